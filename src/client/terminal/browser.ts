@@ -9,7 +9,8 @@ const FAILS_MS = 3000;
  * @param address a link from `linksIn`
  * @param onDone gets what to tell the person: only the address if nothing opened it
  */
-export function openInBrowser(address: string, { BROWSER = '' }: NodeJS.ProcessEnv, onDone: (text: string) => void) {
+export function openInBrowser(address: string, env: NodeJS.ProcessEnv, onDone: (text: string) => void) {
+  const { BROWSER = '' } = env;
   const own = BROWSER.split(':').map((command) => command.split(/\s+/).filter((word) => word !== ''));
   const commands = [...own.filter(({ length }) => length > 0), ['xdg-open'], ['open']].map((words) => {
     const isPlaced = words.some((word) => word.includes('%s'));
@@ -19,7 +20,7 @@ export function openInBrowser(address: string, { BROWSER = '' }: NodeJS.ProcessE
     const [program, ...args] = commands.shift() ?? [];
     if (program === undefined) return onDone(address);
     // Without the terminal, which belongs to the window.
-    const browser = spawn(program, args, { detached: true, stdio: 'ignore' });
+    const browser = spawn(program, args, { env, detached: true, stdio: 'ignore' });
     const onExit = (status: number | null) => status !== 0 && next();
     browser.on('error', next);
     browser.on('exit', onExit);

@@ -8,7 +8,6 @@ const { PATH } = process.env;
 const folder = mkdtempSync(join(tmpdir(), 'synod-browser-'));
 
 afterAll(() => {
-  process.env.PATH = PATH;
   rmSync(folder, { recursive: true });
 });
 
@@ -28,16 +27,14 @@ function told(environment: NodeJS.ProcessEnv, last: string): Promise<readonly st
 }
 
 test('without a browser, the address alone is printed', async () => {
-  process.env.PATH = folder;
-  expect(await told({}, LINK)).toEqual([LINK]);
-  expect(await told({ BROWSER: program('fails', 'exit 1') }, LINK)).toEqual([`opening ${LINK}`, LINK]);
+  expect(await told({ PATH: folder }, LINK)).toEqual([LINK]);
+  expect(await told({ PATH: folder, BROWSER: program('fails', 'exit 1') }, LINK)).toEqual([`opening ${LINK}`, LINK]);
 });
 
 test('the first program in BROWSER that works gets the address as it is', async () => {
-  process.env.PATH = PATH;
   const file = join(folder, 'opened');
   const browser = program('works', `printf '%s|' "$@" >${file}.part; mv ${file}.part ${file}`);
-  await told({ BROWSER: `${folder}/missing:${browser} --new %s` }, `opening ${LINK}`);
+  await told({ PATH, BROWSER: `${folder}/missing:${browser} --new %s` }, `opening ${LINK}`);
   const read = () => {
     try {
       return readFileSync(file, 'utf8');
