@@ -5,7 +5,7 @@
  */
 import { converted, countTo, record } from '../lib/schema';
 import type { ChatEvent } from './events';
-import type { Texts } from './text';
+import { dataViewOf, type Texts } from './text';
 
 /** The state of a digest, from which another can continue. Both are signed 32-bit numbers. */
 export interface DigestState {
@@ -13,7 +13,7 @@ export interface DigestState {
   readonly b: number;
 }
 
-const FIRST: DigestState = { a: 0x811c9dc5, b: 0x9e3779b9 };
+const FIRST: DigestState = { a: 0x811c9dc5 | 0, b: 0x9e3779b9 | 0 };
 
 /** Two independent 32-bit hashes (FNV-1a with different offsets and multipliers) over numbers, texts and bytes. */
 export class Digest {
@@ -32,9 +32,8 @@ export class Digest {
 
   /** The lower 32 bits of a whole number. */
   word(word: number): this {
-    this.a = Math.imul(this.a ^ word, 0x01000193);
-    this.b = Math.imul(this.b ^ word, 0x85ebca6b);
-    this.b ^= this.b >>> 13;
+    this.a = nextA(this.a, word);
+    this.b = nextB(this.b, word);
     return this;
   }
 
@@ -55,17 +54,25 @@ export class Digest {
     return this;
   }
 
-  /** Adds `value[from]` up to, not including, `value[end]`. */
-  bytes(value: Uint8Array, from = 0, end = value.length): this {
+  bytes(value: Uint8Array): this {
+    return this.range(dataViewOf(value), 0, value.length);
+  }
+
+  /** Adds the bytes at `from` up to, not including, `end`. */
+  range(value: DataView, from: number, end: number): this {
     this.word(end - from);
-    // Four bytes at a time: most of the input is lines.
+    // Four bytes at a time, and in local variables: most of the input is lines.
+    let a = this.a | 0;
+    let b = this.b | 0;
     let at = from;
     for (; at + 4 <= end; at += 4) {
-      const low = (value[at] as number) | ((value[at + 1] as number) << 8);
-      const high = (value[at + 2] as number) | ((value[at + 3] as number) << 8);
-      this.word(low | (high << 16));
+      const word = value.getInt32(at, true);
+      a = nextA(a, word);
+      b = nextB(b, word);
     }
-    for (; at < end; at += 1) this.word(value[at] as number);
+    this.a = a;
+    this.b = b;
+    for (; at < end; at += 1) this.word(value.getUint8(at));
     return this;
   }
 
@@ -85,6 +92,15 @@ export class Digest {
   hex(): string {
     return hex(this.a) + hex(this.b);
   }
+}
+
+function nextA(a: number, word: number): number {
+  return Math.imul(a ^ word, 0x01000193);
+}
+
+function nextB(b: number, word: number): number {
+  const mixed = Math.imul(b ^ word, 0x85ebca6b);
+  return mixed ^ (mixed >>> 13);
 }
 
 function hex(word: number): string {
@@ -126,6 +142,7 @@ export function digestAfter(
   // The fields that all lines of a run share are hashed once; each line then adds only the two resulting words.
   const { a, b } = new Digest().text(kind).text(nick).number(time).state();
   const digest = new Digest(before);
+  const bytes = dataViewOf(texts.bytes);
   let start = 0;
   for (let offset = 0; offset < count; offset += 1) {
     const end = start + texts.lengthOf(offset);
@@ -134,7 +151,7 @@ export function digestAfter(
       .word(b)
       .number(index + offset)
       .number(position + offset)
-      .bytes(texts.bytes, start, end);
+      .range(bytes, start, end);
     start = end;
   }
   return digest.state();

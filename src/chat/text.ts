@@ -27,6 +27,11 @@ export function utf8Length(text: string): number {
   return ENCODER.encodeInto(text, SCRATCH).written;
 }
 
+/** Whether a text has more UTF-8 bytes than this. Only measures it if the number of its UTF-16 units does not tell. */
+export function isLongerThan(text: string, bytes: number): boolean {
+  return text.length > bytes || (MOST_UNIT_BYTES * text.length > bytes && utf8Length(text) > bytes);
+}
+
 /** Says why a message is not valid; undefined: it is. */
 export function refuseText(text: string, limits: ChatLimits): Refusal | undefined {
   if (text.trim() === '') return { code: 'bad-text', message: 'the message is empty' };
@@ -39,8 +44,7 @@ export function refuseNote(text: string, limits: ChatLimits): Refusal | undefine
 }
 
 function refuseAnyText(text: string, mostBytes: number, what: string): Refusal | undefined {
-  // A UTF-16 unit takes at least one byte, so this refuses very long texts without measuring them.
-  if (text.length > mostBytes || utf8Length(text) > mostBytes) {
+  if (isLongerThan(text, mostBytes)) {
     return { code: 'text-too-long', message: `${what} is longer than ${mostBytes} bytes` };
   }
   if (PLAIN.test(text)) return undefined;
@@ -210,13 +214,18 @@ function one(bytes: Uint8Array): Texts {
   return new Texts(bytes, [bytes.length]);
 }
 
+/** The same memory, for reading several bytes at once. */
+export function dataViewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
 /** Checks four bytes at once: a byte below the space, above the tilde or outside ASCII sets a highest bit. */
 function isPrintable(bytes: Uint8Array): boolean {
   const { length } = bytes;
+  const view = dataViewOf(bytes);
   let at = 0;
   for (; at + 4 <= length; at += 4) {
-    const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-    const four = low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
+    const four = view.getInt32(at, true);
     if (((four | (four - SPACES) | (four + ONES)) & HIGHEST) === 0) continue;
     for (let one = at; one < at + 4; one += 1) if (!isPrintableByte(bytes[one] as number)) return false;
   }

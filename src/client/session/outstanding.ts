@@ -217,12 +217,14 @@ export class Outstanding {
   /** Notes that these consecutive commands have an outcome. @returns those that had none before */
   settle(firstSeq: number, count: number): readonly OutstandingCommand[] {
     const fresh: OutstandingCommand[] = [];
-    const start = this.firstSeq;
+    const { first, firstSeq: start } = this;
     const end = Math.min(firstSeq + count - 1, this.everSent);
     for (let seq = Math.max(firstSeq, start); seq <= end; seq += 1) {
       if (this.settled.has(seq)) continue;
-      this.settled.add(seq);
-      fresh.push(this.commands[this.first + seq - start] as OutstandingCommand);
+      fresh.push(this.commands[first + seq - start] as OutstandingCommand);
+      // Nearly always it is the oldest one.
+      if (seq === this.firstSeq) this.first += 1;
+      else this.settled.add(seq);
     }
     while (this.settled.delete(this.firstSeq)) this.first += 1;
     if (this.first > COMPACT_AFTER && this.first > this.commands.length / 2) {

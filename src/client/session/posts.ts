@@ -7,11 +7,11 @@
  */
 import type { Command, CommandOf, SessionId } from '../../chat/commands';
 import { isPostedLine } from '../../chat/events';
-import { utf8Length } from '../../chat/text';
+import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import type { AckRun, WireEvent, WireRun } from '../../wire/client';
 import type { EffectQueue } from './effects';
-import { NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
+import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
 import { type ClientLimits, MAX_NAME_UNITS, MAX_REMEMBERED_POSTS, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from './limits';
 import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
@@ -266,15 +266,11 @@ export class Posts {
       this.openPosts -= 1;
       this.remember(position, settled, nowMs);
     } else if (id === '' || isSilent(command)) return;
-    this.out.emit({
-      type: 'ack',
-      id,
-      seq,
-      position,
-      round,
-      ...(sends > 1 && { resends: sends - 1 }),
-      ...(postedMs !== undefined && { afterMs: Math.round(nowMs - postedMs) }),
-    });
+    const ack: AckEvent =
+      postedMs === undefined
+        ? { type: 'ack', id, seq, position, round }
+        : { type: 'ack', id, seq, position, round, afterMs: Math.round(nowMs - postedMs) };
+    this.out.emit(sends > 1 ? { ...ack, resends: sends - 1 } : ack);
   }
 
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
@@ -428,16 +424,15 @@ export function refusalOf(
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
   const text = 'text' in command ? command.text : '';
-  const bytes = utf8Length(text);
-  if (bytes > textBytes) {
-    return { code: 'text-too-long', message: `the text has ${bytes} bytes, at most ${textBytes} are allowed` };
+  if (isLongerThan(text, textBytes)) {
+    return { code: 'text-too-long', message: `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed` };
   }
   return text.isWellFormed() ? undefined : { code: 'bad-text', message: 'the text is not valid Unicode' };
 }
 
 function bytesOf(command: Command): number {
   const text = 'text' in command ? utf8Length(command.text) : 0;
-  return text + utf8Length(namesIn(command).join('')) + COMMAND_OVERHEAD_BYTES;
+  return namesIn(command).reduce((sum, name) => sum + utf8Length(name), text + COMMAND_OVERHEAD_BYTES);
 }
 
 function namesIn(command: Command): readonly string[] {

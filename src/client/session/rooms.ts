@@ -253,6 +253,7 @@ export function eventOf(event: WireEvent): MessageEvent | PresenceEvent {
   const message: MessageEvent = { type: 'message', position, room, index, round, nick, text, time, session, seq };
   switch (kind) {
     case 'message':
+      return message;
     case 'action':
     case 'notice':
     case 'audit':
