@@ -81,10 +81,12 @@ export class Placement {
     return server?.serving ? server : undefined;
   }
 
+  /** Of several with as few clients, the leader comes first: it does not have to forward their posts. */
   private leastOccupied(): ConnectedServer | undefined {
     let least: ConnectedServer | undefined;
     for (const server of this.servers.serving()) {
-      if (!least || this.clients.occupancy(server.id) < this.clients.occupancy(least.id)) least = server;
+      const more = least ? this.clients.occupancy(server.id) - this.clients.occupancy(least.id) : -1;
+      if (more < 0 || (more === 0 && server.leads)) least = server;
     }
     return least;
   }

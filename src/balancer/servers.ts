@@ -21,6 +21,7 @@ export interface ConnectedServer {
   formerPeer: PeerKey | undefined;
   lastHeardMs: number;
   serving: boolean;
+  leads: boolean;
   majority: boolean;
   /** Whether it says that this cluster has served clients before. */
   established: boolean;
@@ -138,7 +139,7 @@ export class Servers {
 
   private admit(peer: PeerKey, beat: Beat, nowMs: number): ConnectedServer {
     const { server: id, instance } = beat;
-    const state = { serving: false, majority: false, established: false, idleSinceMs: nowMs };
+    const state = { serving: false, leads: false, majority: false, established: false, idleSinceMs: nowMs };
     this.registrations += 1;
     const balancer = this.instance.slice(0, 8) + this.registrations.toString(16).padStart(8, '0');
     const server = { id, instance, balancer, peer, formerPeer: undefined, lastHeardMs: nowMs, ...state };
@@ -158,6 +159,7 @@ export class Servers {
   private hear(server: ConnectedServer, beat: Beat, nowMs: number): void {
     server.lastHeardMs = nowMs;
     server.serving = beat.serving;
+    server.leads = beat.leads;
     server.majority = beat.majority;
     server.established = beat.established;
     server.idleSinceMs = beat.serving ? undefined : (server.idleSinceMs ?? nowMs);

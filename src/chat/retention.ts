@@ -121,10 +121,11 @@ function isExpired({ retention, lines, bytes }: RetainedRoom, mark: Mark, time: 
  * mark.
  */
 function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
+  const gapBetween = isLimited(room.retention) ? gapByLimits : gapByDistance;
   let found = 0;
   let least = Number.POSITIVE_INFINITY;
   for (let at = 0; at < marks.length - 1; at += 1) {
-    const cost = gapBetween(room, marks[at - 1] ?? room.floor, marks[at + 1] as Mark);
+    const cost = gapBetween(room, at === 0 ? room.floor : (marks[at - 1] as Mark), marks[at + 1] as Mark);
     if (cost >= least) continue;
     found = at;
     least = cost;
@@ -132,17 +133,21 @@ function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
   return found;
 }
 
-/** The size of a gap relative to the limits or, without limits, to its distance from the end. */
-function gapBetween({ retention, lines, lastTime, bytes }: RetainedRoom, from: Mark, to: Mark): number {
-  const limited = isLimited(retention);
-  const share = (gap: number, limit: number, distance: number, apart: number) => {
-    if (limited) return limit > 0 ? gap / limit : 0;
-    return gap / (distance + apart);
-  };
+/** The size of a gap relative to the limits. */
+function gapByLimits({ retention: { count, bytes, ageMs } }: RetainedRoom, from: Mark, to: Mark): number {
   return (
-    share(to.index - from.index, retention.count, lines - from.index, SPACING.count) +
-    share(to.bytes - from.bytes, retention.bytes, bytes - from.bytes, SPACING.bytes) +
-    share(to.time - from.time, retention.ageMs, lastTime - from.time, SPACING.ageMs)
+    (count > 0 ? (to.index - from.index) / count : 0) +
+    (bytes > 0 ? (to.bytes - from.bytes) / bytes : 0) +
+    (ageMs > 0 ? (to.time - from.time) / ageMs : 0)
+  );
+}
+
+/** The size of a gap relative to its distance from the end. */
+function gapByDistance({ lines, lastTime, bytes }: RetainedRoom, from: Mark, to: Mark): number {
+  return (
+    (to.index - from.index) / (lines - from.index + SPACING.count) +
+    (to.bytes - from.bytes) / (bytes - from.bytes + SPACING.bytes) +
+    (to.time - from.time) / (lastTime - from.time + SPACING.ageMs)
   );
 }
 

@@ -135,6 +135,7 @@ export class Housekeeping {
         server: options.id,
         instance: options.instance,
         serving: this.wasServing,
+        leads: view.leader === options.id,
         majority: view.majority,
         established: this.parts.chat.birth !== '',
         clients: clients.size,

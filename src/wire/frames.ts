@@ -143,6 +143,8 @@ export const FromServer = union(
     instance: Instance,
     /** Whether it can serve clients now: there is a leader, and this server has caught up. */
     serving: flag,
+    /** Whether it is the leader. */
+    leads: flag,
     /** Whether it knows of a living leader with a majority. */
     majority: flag,
     /**

@@ -22,6 +22,12 @@ describe('an attachment', () => {
     expect(world.join('fifth').server).toBe(3);
   });
 
+  test('is on the leader if no server has fewer clients', () => {
+    const world = World.open();
+    world.beat(world.server(2), { leads: true });
+    expect(world.joinMany(5).map(({ server }) => server)).toEqual([2, 1, 3, 2, 1]);
+  });
+
   test('is announced to the server before the client, with the same number', () => {
     const world = World.open();
     world.effects.length = 0;

@@ -92,7 +92,7 @@ describe('the balancer on sockets', () => {
 
     private beat(): void {
       const { id: server, instance } = this;
-      const state = { serving: true, majority: true, established: true, clients: this.attached.size };
+      const state = { serving: true, leads: false, majority: true, established: true, clients: this.attached.size };
       this.send({ type: 'beat', version: PROTOCOL_VERSION, cluster: config.cluster, server, instance, ...state });
     }
 

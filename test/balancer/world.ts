@@ -122,6 +122,7 @@ export class World {
         server: id,
         instance: String(this.instances).padStart(16, '0'),
         serving: true,
+        leads: false,
         majority: true,
         established: true,
         clients: 0,

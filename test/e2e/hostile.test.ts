@@ -224,7 +224,14 @@ describe("with a client's key", () => {
 
 describe("with a server's key", () => {
   const beat = (server: number, fields = {}) => {
-    const state = { instance: 'feedfacefeedface', serving: true, majority: true, established: true, clients: 0 };
+    const state = {
+      instance: 'feedfacefeedface',
+      serving: true,
+      leads: false,
+      majority: true,
+      established: true,
+      clients: 0,
+    };
     const whose = { version: PROTOCOL_VERSION, cluster: config.cluster, server };
     return [encodeServer({ type: 'beat', ...whose, ...state, ...fields }), NOTHING];
   };

@@ -425,7 +425,10 @@ export function refusalOf(
   }
   const text = 'text' in command ? command.text : '';
   if (isLongerThan(text, textBytes)) {
-    return { code: 'text-too-long', message: `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed` };
+    return {
+      code: 'text-too-long',
+      message: `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed`,
+    };
   }
   return text.isWellFormed() ? undefined : { code: 'bad-text', message: 'the text is not valid Unicode' };
 }
