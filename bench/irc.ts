@@ -3,8 +3,10 @@
  * clients of the chat, in turns on the same cluster; and the memory of the door for each of many users.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { childEnv, synod } from '../src/cli/supervise';
 import type { ClientEvent } from '../src/client/session/events';
@@ -12,7 +14,7 @@ import { BenchCluster } from './cluster';
 import { endWith, progress } from './command';
 import { quantile } from './figures';
 import { freePorts } from './ports';
-import { residentMbOf } from './usage';
+import { cpuMsOf, residentMbOf } from './usage';
 
 const TURNS = 20;
 const LINES_A_TURN = 25;
@@ -26,8 +28,9 @@ const REST_MS = 5000;
 const flags = new Command('bench:irc')
   .description('Measures the door for IRC clients, on a cluster of its own on this machine.')
   .option('--users <n>', 'how many users', Number, 2000)
+  .option('--abuse', 'instead of many users: a flood, a client that does not read, and 10,000 silent connections')
   .parse()
-  .opts<{ users: number }>();
+  .opts<{ users: number; abuse?: boolean }>();
 
 endWith(run());
 
@@ -38,8 +41,10 @@ async function run(): Promise<void> {
   const env = { ...childEnv(), SYNOD_LOG: 'error' };
   const door = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env });
   try {
-    await compareLatency(cluster, port);
-    await measureMemory(door, port);
+    const say = await ircPair(port);
+    await compareLatency(cluster, say);
+    if (flags.abuse) await measureAbuse(door, port, say);
+    else await measureUsers(door, port, say);
   } finally {
     door.kill();
     await cluster.stop();
@@ -49,8 +54,8 @@ async function run(): Promise<void> {
 /** Somebody who says a line and waits until somebody else has it. */
 type Say = (text: string) => Promise<void>;
 
-async function compareLatency(cluster: BenchCluster, port: number): Promise<void> {
-  const pairs = [await ircPair(port), await chatPair(cluster)] as const;
+async function compareLatency(cluster: BenchCluster, overIrc: Say): Promise<void> {
+  const pairs = [overIrc, await chatPair(cluster)] as const;
   for (const say of pairs) for (let line = 0; line < FIRST_LINES; line += 1) await say(`first ${line}`);
   const times: readonly number[][] = [[], []];
   for (let turn = 0; turn < TURNS; turn += 1) {
@@ -110,24 +115,80 @@ async function chatPair(cluster: BenchCluster): Promise<Say> {
   };
 }
 
-async function measureMemory(door: ChildProcess, port: number): Promise<void> {
-  const memory = () => residentMbOf(door.pid ?? 0);
+/** The process ids of the front and of its worker. */
+function processesOf({ pid = 0 }: ChildProcess): readonly [number, number] {
+  return [pid, Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'))];
+}
+
+function sumOf(door: ChildProcess, measure: (pid: number) => number): number {
+  return processesOf(door).reduce((sum, pid) => sum + measure(pid), 0);
+}
+
+async function measureAbuse(door: ChildProcess, port: number, say: Say): Promise<void> {
+  const report = async (what: string) => {
+    const times: number[] = [];
+    for (let line = 0; line < 200; line += 1) {
+      await sleep(20);
+      const startMs = performance.now();
+      await say(`${what} ${line}`);
+      times.push(performance.now() - startMs);
+    }
+    times.sort((a, b) => a - b);
+    const [p50, p99] = [0.5, 0.99].map((share) => quantile(times, share).toFixed(1));
+    process.stdout.write(
+      `${what}: a line of others p50 ${p50} ms, p99 ${p99} ms; ${sumOf(door, residentMbOf).toFixed(0)} MB\n`,
+    );
+  };
+  await report('calm');
+  const floods = {
+    'a flood of posts': 'PRIVMSG #flood :more',
+    'a flood of pings': 'PING more',
+    'answers that nobody reads': 'HELP',
+  };
+  for (const [at, [what, line]] of Object.entries(floods).entries()) {
+    const { socket } = await user(port, `flooder-${at}`);
+    if (line === 'HELP') socket.pause();
+    socket.write(`JOIN #flood\r\n${`${line}\r\n`.repeat(100_000)}`);
+    await report(what);
+    socket.resetAndDestroy();
+  }
+  for (let count = 0; count < 10_000; count += 1) await dial(port);
+  await user(port, 'latecomer');
+  await report('10,000 silent connections, and somebody got in after them');
+}
+
+async function measureUsers(door: ChildProcess, port: number, say: Say): Promise<void> {
+  const memory = () => sumOf(door, residentMbOf);
   const before = memory();
+  const users: User[] = [];
   for (let from = 0; from < flags.users; from += GROUP) {
     progress(`${from} of ${flags.users} users`);
     const group = Array.from({ length: Math.min(GROUP, flags.users - from) }, (_, at) =>
       user(port, `user-${from + at}`),
     );
     for (const { socket, until } of await Promise.all(group)) {
+      users.push({ socket, until });
       socket.write(`JOIN #room-${from}\r\n`);
       await until(' 366 ');
     }
   }
   progress('waiting until the door is at rest');
-  await new Promise((resolve) => setTimeout(resolve, REST_MS));
+  await sleep(REST_MS);
+  const cpuMs = sumOf(door, cpuMsOf);
+  await sleep(REST_MS);
+  const busy = Math.round((100 * (sumOf(door, cpuMsOf) - cpuMs)) / REST_MS);
   progress('');
   const each = (1000 * (memory() - before)) / flags.users;
-  process.stdout.write(`${flags.users} users: ${memory().toFixed(0)} MB in all, ${each.toFixed(0)} kB for each\n`);
+  process.stdout.write(
+    `${flags.users} users: ${memory().toFixed(0)} MB in all, ${each.toFixed(0)} kB for each, ${busy} % of a core at rest\n`,
+  );
+  const killedMs = performance.now();
+  process.kill(processesOf(door)[1], 'SIGKILL');
+  await say('after the kill');
+  await Promise.all(users.map(({ socket, until }) => socket.write('PING back\r\n') && until(' PONG ')));
+  process.stdout.write(
+    `the worker is killed: all are served again after ${((performance.now() - killedMs) / 1000).toFixed(1)} s\n`,
+  );
 }
 
 interface User {
@@ -141,7 +202,7 @@ async function user(port: number, nick: string): Promise<User> {
   const socket = await dial(port);
   let wanted: { readonly text: string; readonly resolve: () => void } | undefined;
   createInterface({ input: socket }).on('line', (line) => {
-    if (line.includes(' PING ')) socket.write('PONG\r\n');
+    if (line.includes(' PING ')) socket.write(`PONG ${line.split(' ').at(-1)}\r\n`);
     if (wanted && line.includes(wanted.text)) wanted.resolve();
   });
   const until = (text: string) => {

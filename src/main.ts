@@ -143,6 +143,7 @@ function commandLine(onEnd: (status: number) => void): Command {
     .option('--secret <file>', 'what the doors of a cluster share (default: irc.secret among the keys of the cluster)')
     .option('--register <name>', 'give somebody a password for a shared door, read from standard input, and exit')
     .option('--join <code>', 'with --register: for the person whose device gave this code with /devices add')
+    .addOption(new Option('--worker').hideHelp())
     .action(async (flags) => onEnd(await (await import('./cli/irc')).irc(flags)));
   program
     .command('init')

@@ -52,7 +52,14 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   // A door for the clients of another protocol: each of its people is a client.
   irc: {
     lib: 'all',
-    client: ['session/client', 'session/events', 'session/identity', 'session/questions', 'text/dates', 'text/events'],
+    client: [
+      'session/client',
+      'session/events',
+      'session/questions',
+      'session/saved-session',
+      'text/dates',
+      'text/events',
+    ],
     wire: ['client'],
     chat: NAMES_AND_SAID,
   },

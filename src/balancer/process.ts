@@ -4,7 +4,7 @@ import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import type { Machine } from '../lib/machine';
 import type { Frames, Router, RouterHandlers, Transport } from '../transport/transport';
-import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../wire/frames';
+import { CHANNELS, decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../wire/frames';
 import { Balancer } from './core';
 import type { BalancerEffect } from './effects';
 
@@ -81,7 +81,9 @@ export async function runBalancer({
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('client', peer, reason, now())),
     onDisconnect: () => perform(core.onDisconnect('client')),
   };
-  const clients = await transport.bindRouter(config.balancer.clients, ofClients, config.limits.clientIntake);
+  const clients = await withChannels(ofClients, (handlers) =>
+    transport.bindRouter(config.balancer.clients, handlers, config.limits.clientIntake),
+  );
   const servers = await transport.bindRouter(config.balancer.servers, {
     onMessage: (peer, frames) => perform(core.onServer(peer, frameOf(frames, decodeServer), payloadOf(frames), now())),
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('server', peer, reason, now())),
@@ -98,6 +100,33 @@ export async function runBalancer({
       stopTicking();
       await transport.close(LINGER_MS);
     },
+  };
+}
+
+/** The last frames of a message by its channel: one with the number, or at `CHANNELS` none. */
+const CHANNEL_FRAMES: readonly Frames[] = [
+  ...Array.from({ length: CHANNELS }, (_, number) => [Buffer.from([number])]),
+  [],
+];
+
+/** Makes a peer of each channel of a connection. The first character of its key is the channel. */
+async function withChannels(
+  handlers: RouterHandlers,
+  bind: (handlers: RouterHandlers) => Promise<Router>,
+): Promise<Router> {
+  const split = (peer: string, frames: Frames): [string, Frames] => {
+    const channel =
+      frames.length === 3 && frames[2]?.length === 1 ? Math.min(frames[2][0] as number, CHANNELS) : CHANNELS;
+    return [String.fromCharCode(channel) + peer, channel < CHANNELS ? frames.slice(0, 2) : frames];
+  };
+  const router = await bind({
+    onMessage: (peer, frames) => handlers.onMessage(...split(peer, frames)),
+    onUndelivered: (peer, frames, reason) => handlers.onUndelivered(...split(peer, frames), reason),
+    onDisconnect: () => handlers.onDisconnect(),
+  });
+  return {
+    send: (key, frames) => router.send(key.slice(1), [...frames, ...(CHANNEL_FRAMES[key.charCodeAt(0)] as Frames)]),
+    close: () => router.close(),
   };
 }
 

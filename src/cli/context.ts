@@ -6,7 +6,7 @@ import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { listeningAddresses } from '../config/schema';
-import { createLogger, type Logger, parseLogLevel, writeError } from '../lib/log';
+import { type Logger, logOf, writeError } from '../lib/log';
 import { systemClock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import { Throttle } from '../lib/rate';
@@ -48,11 +48,6 @@ function isFolder(file: string): boolean {
   } catch {
     return false;
   }
-}
-
-/** A log on standard error. SYNOD_LOG sets the lowest level. */
-export function logOf(part: string): Logger {
-  return createLogger(part, parseLogLevel(process.env.SYNOD_LOG) ?? 'info', writeError);
 }
 
 /** Tells the user something, on standard error. */

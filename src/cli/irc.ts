@@ -1,27 +1,20 @@
-/** `synod irc`: a door for IRC clients, and passwords for it. */
-import { randomBytes } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { createInterface } from 'node:readline/promises';
-import { Writable } from 'node:stream';
-import { badNick, nickName } from '../chat/names';
-import { Client } from '../client/session/client';
-import { ConfigError } from '../config/problems';
-import { signerOfPassword } from '../irc/accounts';
-import { ChatSession, type Connect } from '../irc/chat-session';
-import { type DoorOptions, type OpenDoor, openDoor } from '../irc/door';
-import { type ConnectAs, ownersDoor, sharedDoor } from '../irc/doorkeeper';
-import { makeSigner } from '../keys/identity';
-import { OWNER_ONLY, refuseOthers, textOf } from '../keys/text-file';
+/**
+ * `synod irc`: a door for IRC clients. This process is its front (irc/front.ts), and keeps a worker running (irc-worker.ts). It loads
+ * neither the configuration nor ZeroMQ, so that it stays small and need not be updated with them.
+ */
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { constants } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Front, type Step } from '../irc/front';
+import { type Listener, listenForLines, listenForWebSockets, type OnClient, type Place } from '../irc/listen';
 import { EXIT, ExitError } from '../lib/exit';
-import { freshRandom, thisMachine } from '../lib/machine';
-import { createZeroMqTransport } from '../transport/zeromq';
-import { configOf, logOf, tell } from './context';
-import { type IdentityFlags, signersFor } from './identity';
-import { keygen } from './keygen';
-import { untilSignal } from './lifetime';
-import { exitWithParent } from './supervise';
-import { type Target, type TargetFlags, targetOf } from './target';
+import { type Logger, logOf } from '../lib/log';
+import { thisMachine } from '../lib/machine';
+import type { IdentityFlags } from './identity';
+import { nextSignal } from './lifetime';
+import { exitWithParent, RestartPause, spawnBound, synod } from './supervise';
+import type { TargetFlags } from './target';
 
 export interface IrcFlags extends TargetFlags, IdentityFlags {
   readonly host: string;
@@ -36,6 +29,8 @@ export interface IrcFlags extends TargetFlags, IdentityFlags {
   readonly secret?: string;
   /** The name of an account that gets a password, instead of opening the door. */
   readonly register?: string;
+  /** Whether a front has started this process. */
+  readonly worker?: boolean;
   readonly keygen?: boolean;
   /** The code with which the password joins somebody who has another device. */
   readonly join?: string;
@@ -43,67 +38,118 @@ export interface IrcFlags extends TargetFlags, IdentityFlags {
 
 const LOOPBACK = /^(?:127(?:\.\d{1,3}){3}|::1|localhost)$/;
 const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
-const SECRET_BYTES = 32;
-/** ZeroMQ's sockets of one client: its own, and two for its monitor. */
-const SOCKETS_A_CLIENT = 3;
 /** How often a port in use is tried again. */
 const RETRY_MS = 3000;
-/** How many people one door lets in. */
-const MAX_PEOPLE = 10_000;
 
 /** @returns the exit status */
 export async function irc(flags: IrcFlags): Promise<number> {
-  if (flags.keygen) await keygen({ config: configOf(flags).file });
-  const target = targetOf(flags);
-  if (flags.register !== undefined) return register(flags, target, flags.register);
+  if (flags.register !== undefined) return (await import('./irc-worker')).register(flags, flags.register);
+  if (flags.worker) return (await import('./irc-worker')).work(flags);
   if (flags.join !== undefined) throw new ExitError(EXIT.usage, '--join: say with --register NAME who gets a password');
-  const { host, port, shared, tlsCert, tlsKey, websocketPort, passwordFile } = flags;
   checkPlace(flags);
   exitWithParent();
-  const tls = tlsCert !== undefined && tlsKey !== undefined ? { cert: tlsCert, key: tlsKey } : undefined;
-  const places = { host, ...(tls && { tls }) };
+  const signalled = nextSignal().then((signal) => 128 + constants.signals[signal]);
   const log = logOf('irc');
-  const connectAs = connectingTo(target);
-  const keeper = shared
-    ? sharedDoor(connectAs, makeSigner, secretOf(flags), thisMachine)
-    : ownersDoor(connectAs, (nick) => signersFor(flags, nick));
-  const password = passwordFile === undefined ? '' : firstLine(textOf(passwordFile, 'write the password into it'));
-  if (passwordFile !== undefined && password === '')
-    throw new ConfigError([`${passwordFile}: the first line is empty; write the password there`]);
-  const { cluster, limits } = target;
-  const options: DoorOptions = {
-    name: flags.name ?? `${cluster || 'chat'}.synod`,
-    network: cluster || 'Synod',
-    names: limits.chat,
-    textBytes: limits.client.textBytes,
-    password,
-    keeper,
-    lines: { ...places, port },
-    webSockets: websocketPort === undefined ? undefined : { ...places, port: websocketPort },
-    machine: thisMachine,
-    log,
-  };
-  const opening = openWhenFree(options).then((door) => {
-    const [lines, webSockets] = door.ports;
-    const more = webSockets === undefined ? '' : `, and for WebSockets at port ${webSockets}`;
-    log.info(`open for IRC clients at ${host} port ${lines}${tls ? ' with TLS' : ''}${more}`);
-    return { ...door, failed: new Promise<Error>(() => {}) };
-  });
-  return untilSignal(opening, limits.process);
+  const front = new Front(thisMachine.timers);
+  const workers = new Workers(front, log);
+  process.on('SIGUSR2', () => void workers.start());
+  const opening = workers
+    .start()
+    .then(async (failure) => failure ?? listen(flags, (socket) => front.onClient(socket), log));
+  const listeners = await Promise.race([opening, signalled]);
+  if (typeof listeners === 'number') return listeners;
+  const status = await signalled;
+  front.close();
+  await Promise.all([workers.close(), ...listeners.map((listener) => listener.close())]);
+  return status;
 }
 
-/** Opens a door. While something else uses the port, it waits: the cluster that it belongs to must not end for that. */
-async function openWhenFree(options: DoorOptions): Promise<OpenDoor> {
+/** Keeps one worker at work. */
+class Workers {
+  private readonly pause = new RestartPause();
+  private current: ChildProcess | undefined;
+  private isStarting = false;
+  private isClosed = false;
+
+  constructor(
+    private readonly front: Front,
+    private readonly log: Logger,
+  ) {}
+
+  /**
+   * Starts a worker from the program as it is on disk now. The present one works until the new one is ready.
+   * @returns its exit status if it could not start; it has said why
+   */
+  async start(): Promise<number | undefined> {
+    if (this.isStarting || this.isClosed) return undefined;
+    this.isStarting = true;
+    const startedMs = performance.now();
+    const child = spawnBound(synod([...process.argv.slice(2), '--worker']), 'inherit');
+    child.on('error', (error) => this.log.error(`cannot start a worker: ${error.message}`));
+    // Unlike `exit`, `close` comes after the last message.
+    const ended = new Promise((resolve) => child.once('close', resolve)).then(() => this.onEnded(child, startedMs));
+    await Promise.race([new Promise((resolve) => child.once('message', resolve)), ended]);
+    if (child.connected && this.current) {
+      this.current.kill('SIGKILL');
+      await once(this.current, 'close');
+    }
+    this.isStarting = false;
+    if (!child.connected) return child.exitCode || EXIT.failure;
+    this.current = child;
+    child.on('message', (steps: readonly Step[]) => this.front.onSteps(steps));
+    // If sending fails, the next worker gets all of it.
+    this.front.onWorker((events) => child.send(events, () => {}));
+    this.log.info(`worker ${child.pid} is ready; after an update, kill -USR2 ${process.pid} replaces it`);
+    return undefined;
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+    const { current } = this;
+    if (!current?.connected || current.exitCode !== null || current.signalCode !== null) return;
+    current.disconnect();
+    await once(current, 'exit');
+  }
+
+  private onEnded(child: ChildProcess, startedMs: number): void {
+    if (child === this.current) {
+      this.current = undefined;
+      this.front.onWorkerGone();
+      if (child.killed || this.isClosed) return;
+      this.log.warn(`worker ${child.pid} ended with ${child.signalCode ?? child.exitCode}; clients stay connected`);
+    }
+    setTimeout(() => this.current ?? this.start(), this.pause.after(performance.now() - startedMs));
+  }
+}
+
+async function listen(flags: IrcFlags, onClient: OnClient, log: Logger): Promise<readonly Listener[]> {
+  const { host, port, shared, tlsCert, tlsKey, websocketPort, passwordFile } = flags;
+  const tls = tlsCert !== undefined && tlsKey !== undefined && { tls: { cert: tlsCert, key: tlsKey } };
+  const warn = (text: string) => log.warn(text);
+  // Where nobody has to say who they are, every web page could talk as the owner of the door.
+  const isOpenToSites = shared === true || passwordFile !== undefined;
+  const lines = await whenFree({ host, port, ...tls }, log, (place) => listenForLines(place, onClient, warn));
+  const web =
+    websocketPort !== undefined &&
+    (await whenFree({ host, port: websocketPort, ...tls }, log, (place) =>
+      listenForWebSockets(place, onClient, warn, isOpenToSites),
+    ));
+  const more = web ? `, and for WebSockets at port ${web.port}` : '';
+  log.info(`open for IRC clients at ${host} port ${lines.port}${tls ? ' with TLS' : ''}${more}`);
+  return web ? [lines, web] : [lines];
+}
+
+/** Opens a port. While something else uses it, the door waits: the cluster that it belongs to must not end for that. */
+async function whenFree(place: Place, log: Logger, open: (place: Place) => Promise<Listener>): Promise<Listener> {
+  const where = `${place.host} port ${place.port}`;
   for (let tries = 0; ; tries += 1) {
     try {
-      return await openDoor(options);
+      return await open(place);
     } catch (cause) {
       const { code, message } = cause as NodeJS.ErrnoException;
-      const { host, port } = options.lines;
-      if (code !== 'EADDRINUSE') throw new ExitError(EXIT.system, `${host} port ${port}: ${message}`, { cause });
-      if (tries === 0)
-        options.log.warn(`${host} port ${port} is in use; waits until it is free, or choose another --port`);
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      if (code !== 'EADDRINUSE') throw new ExitError(EXIT.system, `${where}: ${message}`, { cause });
+      if (tries === 0) log.warn(`${where} is in use; waits until it is free, or choose another port`);
+      await sleep(RETRY_MS);
     }
   }
 }
@@ -121,81 +167,4 @@ function checkPlace({ host, name, shared, tlsCert, tlsKey }: IrcFlags): void {
   if (tlsCert === undefined) {
     throw new ExitError(EXIT.usage, `--host ${host}: passwords would travel unencrypted; add --tls-cert and --tls-key`);
   }
-}
-
-/** Connects clients, each for one person, over one set of sockets. */
-function connectingTo({ endpoint, cluster, limits, security }: Target): ConnectAs {
-  const maxSockets = SOCKETS_A_CLIENT * MAX_PEOPLE;
-  const transport = createZeroMqTransport({
-    limits: { ...limits.transport, maxSockets },
-    random: freshRandom(),
-    security,
-  });
-  const shared = { endpoint, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
-  return (who) => (onEvent, ready) => {
-    return new Client({ ...shared, ...who, transport, machine: thisMachine, onEvent, ready });
-  };
-}
-
-// ---- Passwords ----------------------------------------------------------------------------------------------------
-
-/** Gives somebody a password: somebody new, or with a code whoever made it. */
-async function register(flags: IrcFlags, target: Target, wanted: string): Promise<number> {
-  const { limits } = target;
-  const nick = nickName(wanted, limits.chat);
-  if (nick === undefined)
-    throw new ExitError(EXIT.usage, `--register ${wanted}: ${badNick(wanted, limits.chat).message}`);
-  const secret = secretOf(flags);
-  const password = await readPassword(nick);
-  if (password === '') throw new ExitError(EXIT.usage, '--register: the password is empty');
-  const signer = await signerOfPassword(secret, nick, password);
-  const code = flags.join === undefined ? {} : { code: flags.join };
-  const connect: Connect = connectingTo(target)({ nick, signer, named: true, ...code });
-  const session = new ChatSession(connect, () => {});
-  const opened = await session.opened;
-  if (opened.type === 'error') {
-    const advice = '; if it is yours, /devices add there gives a code for --join';
-    throw new ExitError(EXIT.failure, `${nick}: ${opened.message}${opened.code === 'nick-in-use' ? advice : ''}`);
-  }
-  await session.close();
-  tell(`${opened.nick} can now log in with this password, as ${nick}`);
-  return EXIT.ok;
-}
-
-/** The secret that all doors of a cluster share. Made if there is none. @throws ConfigError, ExitError */
-function secretOf(flags: IrcFlags): Uint8Array {
-  const file = flags.secret ?? path.join(configOf(flags).keys, 'irc.secret');
-  if (!existsSync(file)) {
-    try {
-      writeFileSync(file, `${randomBytes(SECRET_BYTES).toString('hex')}\n`, {
-        mode: OWNER_ONLY,
-        flag: 'wx',
-        flush: true,
-      });
-      tell(`made ${file}: other doors of this cluster need the same file`);
-    } catch (cause) {
-      const { code } = cause as NodeJS.ErrnoException;
-      if (code !== 'EEXIST') throw new ConfigError([`${file}: cannot be written (${code})`], { cause });
-    }
-  }
-  refuseOthers(file);
-  const secret = firstLine(textOf(file, 'copy it from another door'));
-  if (!/^[0-9a-f]{64}$/.test(secret)) throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits`]);
-  return Buffer.from(secret, 'hex');
-}
-
-function firstLine(text: string): string {
-  return text.split(/\r?\n/)[0] ?? '';
-}
-
-/** Reads a line from standard input. Does not show it if it is typed. */
-async function readPassword(nick: string): Promise<string> {
-  const { stdin } = process;
-  if (stdin.isTTY) process.stderr.write(`password for ${nick}: `);
-  const output = new Writable({ write: (_, __, done) => done() });
-  const lines = createInterface({ input: stdin, output, terminal: stdin.isTTY === true });
-  const { value } = await lines[Symbol.asyncIterator]().next();
-  lines.close();
-  if (stdin.isTTY) process.stderr.write('\n');
-  return value ?? '';
 }

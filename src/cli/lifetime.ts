@@ -34,18 +34,31 @@ export interface Running {
  * @throws the failure
  */
 export async function untilSignal(starting: Running | Promise<Running>, limits: ProcessLimits): Promise<number> {
-  const signal = new Promise<EndingSignal>((resolve) => {
-    const stopListening = onEndingSignal((name) => {
-      stopListening();
-      resolve(name);
-    });
-  });
+  const signal = nextSignal();
   const running = await Promise.race([starting, signal]);
   if (typeof running === 'string') return 128 + constants.signals[running];
   const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.clients)]);
   if (typeof ending !== 'string') throw ending;
   await running.close();
   return 128 + constants.signals[ending];
+}
+
+let wasSignalled = false;
+
+/** Whether `nextSignal` has resolved. */
+export function isEnding(): boolean {
+  return wasSignalled;
+}
+
+/** Resolves with the next signal that asks this process to end. A second one ends it at once. */
+export function nextSignal(): Promise<EndingSignal> {
+  return new Promise((resolve) => {
+    const stopListening = onEndingSignal((name) => {
+      wasSignalled = true;
+      stopListening();
+      resolve(name);
+    });
+  });
 }
 
 /** Resolves when this process uses more memory outside of JavaScript than its limit. */

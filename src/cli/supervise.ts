@@ -12,7 +12,7 @@ import { constants } from 'node:os';
 import path from 'node:path';
 import { EXIT } from '../lib/exit';
 import { writeError } from '../lib/log';
-import { type EndingSignal, onEndingSignal, onForemanGone } from './lifetime';
+import { type EndingSignal, isEnding, onEndingSignal, onForemanGone } from './lifetime';
 
 /** After these exit statuses it would not help to start again. */
 const FINAL: readonly number[] = [EXIT.ok, EXIT.usage];
@@ -153,7 +153,8 @@ export function childEnv(): NodeJS.ProcessEnv {
  */
 export function exitWithParent(): void {
   const endCleanly = () => {
-    process.kill(process.pid, 'SIGTERM');
+    // Unless it is ending already: a second signal would end it at once.
+    if (!isEnding()) process.kill(process.pid, 'SIGTERM');
     // A supervisor needs the first half of this time to end its child.
     setTimeout(() => process.kill(process.pid, 'SIGKILL'), 2 * END_WITHIN_MS).unref();
   };

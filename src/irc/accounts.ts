@@ -5,21 +5,28 @@
 import { createPrivateKey, createPublicKey, scrypt } from 'node:crypto';
 import { fold } from '../chat/names';
 import type { Machine } from '../lib/machine';
-import { type Signer, signerOf } from '../lib/signer';
+import { KEY_BYTES, type Signer, signerOf } from '../lib/signer';
 
-const SEED_BYTES = 32;
 /** 16 MB and some tens of milliseconds for each attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
 /** An Ed25519 private key in PKCS#8 is its seed behind these bytes (RFC 8410). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-/** The key of whoever has this name and password. */
-export async function signerOfPassword(secret: Uint8Array, name: string, password: string): Promise<Signer> {
+/** The secret key of whoever has this name and password, hexadecimal. */
+export async function seedOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
   const salt = Buffer.concat([secret, Buffer.from(fold(name))]);
   const seed = await new Promise<Buffer>((resolve, reject) => {
-    scrypt(password.normalize('NFC'), salt, SEED_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
+    scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
   });
-  const key = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' });
+  return seed.toString('hex');
+}
+
+export function signerOfSeed(seed: string): Signer {
+  const key = createPrivateKey({
+    key: Buffer.concat([PKCS8_HEAD, Buffer.from(seed, 'hex')]),
+    format: 'der',
+    type: 'pkcs8',
+  });
   return signerOf(key, createPublicKey(key));
 }
 

@@ -1,6 +1,6 @@
 /** One person's session of the chat for an IRC client: each command and question gives a promise of its outcome. */
 import type { Command } from '../chat/commands';
-import type { Client } from '../client/session/client';
+import type { Client, ConnectOptions } from '../client/session/client';
 import type {
   AckEvent,
   ClientEvent,
@@ -10,25 +10,35 @@ import type {
   WelcomeEvent,
 } from '../client/session/events';
 import type { Question } from '../client/session/questions';
+import type { SavedSession } from '../client/session/saved-session';
+import type { Credentials } from './doorkeeper';
 
-/** Connects a client of the chat. @param ready if it returns a promise, nothing more is read from the cluster until then */
-export type Connect = (onEvent: (event: ClientEvent) => void, ready?: () => Promise<void> | undefined) => Client;
+/** Connects a client of the chat. */
+export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
+export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
 
 type AnswerTo<Asked extends Question> = Extract<
   ClientEvent,
   { readonly type: Asked['type'] extends 'query' ? 'answer' | 'markers' : Asked['type'] }
 >;
 
+type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
+
 const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
 
 export class ChatSession {
   /** The session is open, or why it cannot be. */
   readonly opened: Promise<WelcomeEvent | ErrorEvent>;
+  /** It has read all that it missed, and the posts of an earlier worker have their outcome; or it has ended. */
+  readonly caughtUp: Promise<void>;
+  private onCaughtUp: () => void = () => {};
+  private wasOnline = false;
+  private hasEnded = false;
   private readonly client: Client;
   /** What waits for an event with this id. */
   private readonly waiting = new Map<string, (event: ClientEvent) => void>();
   /** Who wants to know own lines when they are read from the log: first by the id of the post, then by position. */
-  private readonly posted = new Map<string, (line: MessageEvent) => void>();
+  private readonly posted = new Map<string, OnOwnLine>();
   private readonly awaited = new Map<number, (line: MessageEvent) => void>();
   private lastId = 0;
   private sessionId = '';
@@ -38,18 +48,22 @@ export class ChatSession {
   /** The last error that no command or question caused. */
   private problem: ErrorEvent = ENDED;
 
-  /** @param onEvent gets everything that is not an outcome, and no own lines that `say` posted */
+  /** @param hooks `onEvent` gets everything that is not an outcome, and no own lines that `say` posted */
   constructor(
     connect: Connect,
-    private readonly onEvent: (event: ClientEvent) => void,
+    readonly credentials: Credentials,
+    private readonly hooks: SessionHooks,
   ) {
+    this.caughtUp = new Promise((resolve) => {
+      this.onCaughtUp = resolve;
+    });
     this.opened = new Promise((resolve) => {
       this.onOpened = resolve;
     });
     this.ended = new Promise((resolve) => {
       this.onEnded = resolve;
     });
-    this.client = connect((event) => this.take(event));
+    this.client = connect(credentials, { ...hooks, onEvent: (event) => this.take(event) });
   }
 
   /** Identifies the session in events; '' until it is open. */
@@ -61,13 +75,17 @@ export class ChatSession {
     return this.client.nick;
   }
 
+  get snapshot(): SavedSession {
+    return this.client.snapshot();
+  }
+
   /** Posts a command. */
   post(command: Command): Promise<AckEvent | ErrorEvent> {
     return this.withId((id) => this.client.post(command, id));
   }
 
   /** Posts a line, and resolves when it was read from the log. @param onLine gets it in its place between the lines of others */
-  say(command: Command, onLine: (line: MessageEvent) => void): Promise<AckEvent | ErrorEvent> {
+  say(command: Command, onLine: OnOwnLine): Promise<AckEvent | ErrorEvent> {
     return this.withId((id) => {
       this.posted.set(id, onLine);
       this.client.post(command, id);
@@ -90,7 +108,9 @@ export class ChatSession {
 
   /** Ends the session. @param text what a guest says to their rooms */
   async close(text = ''): Promise<void> {
-    this.client.close(text);
+    // Without a server, it would wait for ever to open a session that nobody wants.
+    if (this.sessionId === '' && !this.hooks.resumed) this.drop();
+    else this.client.close(text);
     await this.ended;
   }
 
@@ -100,6 +120,7 @@ export class ChatSession {
   }
 
   private withId<Event extends ClientEvent>(send: (id: string) => void): Promise<Event> {
+    if (this.hasEnded) return Promise.resolve(this.problem as Event);
     this.lastId += 1;
     const id = String(this.lastId);
     return new Promise((resolve) => {
@@ -120,7 +141,7 @@ export class ChatSession {
       };
       if (!onLine || event.type !== 'ack') return settle();
       this.awaited.set(event.position, (line) => {
-        onLine(line);
+        onLine(line, event);
         settle();
       });
       return;
@@ -139,7 +160,11 @@ export class ChatSession {
         this.awaited.delete(event.position);
         return onLine(event);
       }
+      case 'status':
+        this.wasOnline ||= event.state === 'online';
+        break;
       case 'ended':
+        this.hasEnded = true;
         this.onOpened(this.problem);
         for (const give of this.waiting.values()) give(this.problem);
         this.waiting.clear();
@@ -147,6 +172,7 @@ export class ChatSession {
         this.onEnded();
         break;
     }
-    this.onEvent(event);
+    if (this.hasEnded || (this.wasOnline && this.client.unconfirmedLines === 0)) this.onCaughtUp();
+    this.hooks.onEvent(event);
   }
 }

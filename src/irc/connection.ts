@@ -15,23 +15,24 @@ import type {
   PresenceEvent,
   WelcomeEvent,
 } from '../client/session/events';
+import type { SavedSession } from '../client/session/saved-session';
 import { outageText } from '../client/text/events';
 import type { Logger } from '../lib/log';
 import { type Machine, settledWithin } from '../lib/machine';
 import { ChatSession, type Connect } from './chat-session';
 import { showWelcome } from './commands/door';
-import { showRoom } from './commands/rooms';
+import { learnMembers, showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
-import type { OpenBatch } from './commands/talk';
-import type { Doorkeeper } from './doorkeeper';
+import type { Credentials, Doorkeeper } from './doorkeeper';
 import { type Here, userName } from './here';
+import { readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
-import { playMissed } from './missed';
 import { ERR, RPL } from './numerics';
+import type { Output } from './output';
 import { Receipts } from './receipts';
-import { linesOfMessage, linesOfPresence, type Reader, Sequence } from './relay';
+import { linesOfMessage, linesOfPresence, type Reader, Sequence, targetOf } from './relay';
 import { Reply } from './reply';
-import type { ClientSocket, SocketHandlers } from './socket';
+import { type OpenBatch, readState, writeState } from './saved-connection';
 
 /** What all connections share. */
 export interface Door {
@@ -48,15 +49,13 @@ export interface Door {
   /** What every client has to send with PASS; '' for nothing. */
   readonly password: string;
   readonly keeper: Doorkeeper;
+  readonly connect: Connect;
   readonly here: Here;
   readonly connections: Set<Connection>;
   readonly machine: Machine;
   readonly log: Logger;
 }
 
-/** With so many lines waiting nothing more is read from the client, until there are few again. */
-const MANY_LINES = 64;
-const FEW_LINES = 8;
 /** How many posts of a client may be without an outcome. */
 const MAX_POSTS = 64;
 /** A client has this long to say who it is. */
@@ -68,7 +67,7 @@ const NO_SERVER = 'The chat has no server for you yet; you are let in as soon as
 const SILENCE_MS = 90_000;
 /** How long the servers may take to hear that somebody leaves. */
 const GOODBYE_MS = 2000;
-/** How long a client may read nothing at all. */
+/** How long a client may read nothing at all, and how long its last lines may wait after it has closed. */
 const STUCK_MS = 120_000;
 
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -80,10 +79,12 @@ interface Expected {
   readonly onSeen: () => void;
 }
 
-export class Connection implements Reader, SocketHandlers {
+export class Connection implements Reader {
   readonly capabilities = new Set<string>();
   /** The rooms that the client knows to be in, by folded name. */
   readonly rooms = new Map<string, string>();
+  /** Those whose topic and people it has not been told yet. */
+  readonly unshown = new Set<string>();
   /** The nicks whose coming and going the client wants to know, by folded nick. */
   readonly monitored = new Map<string, string>();
   /** Those of them whom it knows to be here. */
@@ -92,7 +93,8 @@ export class Connection implements Reader, SocketHandlers {
   wantedNick = '';
   user = '';
   realName = '';
-  password = '';
+  /** Whether it has sent the password of the door. */
+  hasPassword = false;
   /** Whether the client is still choosing capabilities. */
   isNegotiating = false;
   /** The name with which the person has logged in; '' for none. */
@@ -104,7 +106,7 @@ export class Connection implements Reader, SocketHandlers {
   /** Joins that the client has asked for, by folded room: the replies go with them. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
   /** Parts of the answer of a client that is logging in; undefined: it is not. */
-  saslParts: string[] | undefined;
+  saslParts: readonly string[] | undefined;
   /** The text of several lines that the client is sending. */
   openBatch: OpenBatch | undefined;
   /** Changes of the nick, and tags, that this client has posted and that it has not seen in the log yet. */
@@ -113,13 +115,19 @@ export class Connection implements Reader, SocketHandlers {
   private readonly held = new Map<string, (MessageEvent | PresenceEvent)[]>();
 
   private stage: 'new' | 'entering' | 'in' | 'gone' = 'new';
-  private readonly input: (Uint8Array | undefined)[] = [];
-  private isWorking = false;
+  /** What is to be done for the client, one thing after the other. */
+  private work: Promise<void> = Promise.resolve();
+  private jobs = 0;
+  /** The reply to the line that is carried out, until that line counts as done. */
+  private current: Reply | undefined;
+  private closedMs: number | undefined;
   /** The person is called by the nick that their client wanted. */
   private onCalled: () => void = () => {};
   private isLeaving = false;
+  /** False while the client changes from one person to another. */
+  private canResume = true;
   /** Posts without an outcome. */
-  private readonly posts = new Set<Promise<void>>();
+  private readonly posts = new Map<Reply, Promise<void>>();
   private readonly sequence = new Sequence();
   private batches = 0;
   private readonly sinceMs: number;
@@ -127,11 +135,13 @@ export class Connection implements Reader, SocketHandlers {
   private pingedMs: number | undefined;
   private fullSinceMs: number | undefined;
   private hasMajority = true;
-  private readonly receipts = new Receipts((room, index) => this.session.markRead(room, index));
+  readonly receipts = new Receipts((room, index) => this.session.markRead(room, index));
 
   constructor(
     readonly door: Door,
-    readonly socket: ClientSocket,
+    /** Where the client connects from. Only for limits: nobody is told. */
+    readonly address: string,
+    readonly output: Output,
   ) {
     this.sinceMs = door.machine.clock.monotonicMs();
     this.heardMs = this.sinceMs;
@@ -171,7 +181,7 @@ export class Connection implements Reader, SocketHandlers {
     if (this.stage === 'gone') return;
     if (answer.command === 'TAGMSG' && !this.capabilities.has('message-tags')) return;
     const tags: Tags = new Map([...(answer.tags ?? [])].filter(([name]) => this.understands(name)));
-    this.socket.send(formatMessage({ ...answer, tags }));
+    this.output.send(formatMessage({ ...answer, tags }));
   }
 
   private understands(tag: string): boolean {
@@ -184,50 +194,63 @@ export class Connection implements Reader, SocketHandlers {
     return { source: this.server, command, params: [this.nick || '*', ...params] };
   }
 
+  /** @param label '' for none */
+  newReply(label: string, batch = ''): Reply {
+    return new Reply(
+      label,
+      this.server,
+      (answer) => this.write(answer),
+      () => this.newBatch(),
+      batch,
+    );
+  }
+
   notice(text: string): void {
     this.write({ source: this.server, command: 'NOTICE', params: [this.nick || '*', text] });
   }
 
   // ---- What the client sends --------------------------------------------------------------------------------------
 
-  onLine(line: Uint8Array | undefined): void {
+  /** @param line a character for each byte; '': it was too long */
+  onLine(line: string): void {
     this.heardMs = this.door.machine.clock.monotonicMs();
-    if (this.isIn) this.receipts.onHeard(this.heardMs);
-    this.input.push(line);
-    if (this.input.length >= MANY_LINES) this.socket.pause();
-    void this.work();
+    this.enqueue(async () => {
+      // Whoever does not read gets no more answers.
+      if (this.output.isFull) await this.output.drained();
+      await this.handle(Buffer.from(line, 'latin1'));
+    });
   }
 
-  /** Does what the client wants, in order. */
-  private async work(): Promise<void> {
-    if (this.isWorking) return;
-    this.isWorking = true;
-    while (this.input.length > 0 && this.stage !== 'gone') {
-      const line = this.input.shift();
-      if (this.input.length === FEW_LINES) this.socket.resume();
+  private enqueue(job: () => Promise<void>): void {
+    this.jobs += 1;
+    this.work = this.work.then(async () => {
       try {
-        await this.handle(line);
-        // Whoever does not read gets no more answers.
-        if (this.socket.isFull) await this.socket.drained();
+        if (!this.isGone) await job();
       } catch (error) {
         this.door.log.error(`a command failed: ${error instanceof Error ? (error.stack ?? error.message) : error}`);
         this.write(this.numeric(ERR.UNKNOWNERROR, '*', 'This server has a fault: the command was not carried out'));
       }
-    }
-    this.isWorking = false;
+      this.onLineDone();
+      this.jobs -= 1;
+    });
   }
 
-  private async handle(line: Uint8Array | undefined): Promise<void> {
-    const text = line && decode(line);
-    const message = line && parseMessage(text ?? LENIENT.decode(line));
-    const label = (this.capabilities.has('labeled-response') && message?.tags.get('label')) || '';
-    const reply = new Reply(
-      label,
-      this.server,
-      (answer) => this.write(answer),
-      () => this.newBatch(),
-    );
-    if (!line || isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
+  /** From now on, the next worker would not carry out the present line again. */
+  private onLineDone(): void {
+    if (this.current) this.output.onLineDone();
+    this.current = undefined;
+  }
+
+  private async handle(line: Uint8Array): Promise<void> {
+    const text = decode(line);
+    const message = parseMessage(text ?? LENIENT.decode(line));
+    // Other clients would take these bytes for the end of a line.
+    const isBroken = line.includes(0) || line.includes(0x0d);
+    const reply = this.newReply((this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
+    this.current = reply;
+    if (line.length === 0 || isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
+    else if (isBroken)
+      reply.send(this.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored'));
     else if (!message) return;
     else if (text === undefined) {
       const why = 'The line is not valid UTF-8, and was ignored';
@@ -245,7 +268,10 @@ export class Connection implements Reader, SocketHandlers {
       } else {
         // Only posts may follow each other before the first has an outcome.
         if (!entry.posts || this.posts.size >= MAX_POSTS) await this.settled();
-        await entry.run(this, { params, tags, reply });
+        if (this.isGone) return;
+        const running = entry.run(this, { params, tags, reply });
+        if (entry.onceWith !== undefined && params.length >= entry.onceWith) this.onLineDone();
+        await running;
         if (entry.posts) return;
       }
     }
@@ -254,13 +280,16 @@ export class Connection implements Reader, SocketHandlers {
 
   /** Resolves when all posts have an outcome. */
   async settled(): Promise<void> {
-    await Promise.all(this.posts);
+    await Promise.all(this.posts.values());
   }
 
-  /** Notes a post that has no outcome yet. */
-  onPosted(outcome: Promise<void>): void {
-    this.posts.add(outcome);
-    void outcome.then(() => this.posts.delete(outcome));
+  /** Notes posts that have no outcome yet, and ends their reply when all have one. */
+  onPosted(reply: Reply, outcomes: readonly Promise<void>[]): void {
+    const ended = Promise.all(outcomes).then(() => {
+      this.posts.delete(reply);
+      reply.end();
+    });
+    this.posts.set(reply, ended);
   }
 
   /** Posts a command whose event is the answer to it. */
@@ -294,36 +323,53 @@ export class Connection implements Reader, SocketHandlers {
   async enterIfReady(): Promise<void> {
     const { door, wantedNick, user } = this;
     if (this.stage !== 'new' || this.isNegotiating || wantedNick === '' || user === '') return;
-    if (door.password !== '' && this.password !== door.password) {
+    if (door.password !== '' && !this.hasPassword) {
       this.write(this.numeric(ERR.PASSWDMISMATCH, 'The password is wrong or missing: send it with PASS'));
       return this.end('wrong password');
     }
     this.stage = 'entering';
-    this.chat ??= this.openSession(door.keeper.connect(wantedNick, this.socket.address));
+    this.chat ??= this.openSession(door.keeper.credentialsFor(wantedNick, this.address));
     const opened = await this.opening(this.chat);
     // The client may have gone meanwhile.
     if (this.isGone) return;
     if (opened.type === 'error') return this.onRefused(opened);
     await this.takeNick();
+    if (this.isGone) return;
     this.stage = 'in';
+    this.onLineDone();
     this.setProfile();
-    await showWelcome(this);
-    const rooms = opened.rooms.filter((room) => !isConversation(room));
-    const missed = opened.rooms.filter((room) => this.holds(room));
-    for (const room of missed) this.held.set(fold(room), []);
-    for (const room of rooms) this.enterRoom(room);
+    showWelcome(this);
+    for (const room of opened.rooms) {
+      if (!this.capabilities.has('draft/chathistory')) this.held.set(room, []);
+      if (!isConversation(room)) this.enterRoom(room);
+    }
+    await this.showRooms([...this.unshown]);
+  }
+
+  /** Tells the client who is in these rooms, and what it has missed anywhere. */
+  private async showRooms(rooms: readonly string[]): Promise<void> {
     for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
-    for (const room of missed) this.release(room, await playMissed(this, room));
+    for (const [room, events] of this.held) {
+      const { lines, more } = await readMissed(this.session, room);
+      if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
+      // Later lines are among the events, or will come as events.
+      const end = events[0]?.position ?? this.session.snapshot.position + 1;
+      for (const line of lines) if (line.type === 'message' && line.position < end) this.tell(line, true);
+      this.held.delete(room);
+      for (const event of events) this.onEvent(event);
+    }
   }
 
   /** Opens a session, whose events count while it is that of this client. */
-  openSession(connect: Connect): ChatSession {
-    const onEvent = (event: ClientEvent) => {
-      if (session === this.chat) this.onEvent(event);
-    };
-    // While the client does not read, nothing more is read for it from the cluster.
-    const ready = () => (this.socket.isFull ? this.socket.drained() : undefined);
-    const session: ChatSession = new ChatSession((onEach) => connect(onEach, ready), onEvent);
+  openSession(credentials: Credentials, resumed?: SavedSession): ChatSession {
+    const { output } = this;
+    const session: ChatSession = new ChatSession(this.door.connect, credentials, {
+      resumed,
+      onEvent: (event) => session === this.chat && this.onEvent(event),
+      // While the client does not read, nothing more is read for it from the cluster.
+      ready: () => (output.isFull ? output.drained() : undefined),
+      afterSaved: (send) => output.afterSaved(send),
+    });
     return session;
   }
 
@@ -345,8 +391,10 @@ export class Connection implements Reader, SocketHandlers {
     if (!before || !isIn) return void before?.close();
     // The nick of a guest is free once they have left.
     this.stage = 'entering';
+    this.canResume = false;
     await settledWithin(GOODBYE_MS, before.close(`is now ${account}`), this.door.machine);
     await this.takeNick();
+    if (this.isGone) return;
     this.stage = 'in';
     this.setProfile();
     for (const room of rooms) {
@@ -355,6 +403,7 @@ export class Connection implements Reader, SocketHandlers {
       this.rooms.delete(fold(room));
       this.write({ source: this.here.sourceOf(this.nick), command: 'PART', params: [`#${room}`, outcome.message] });
     }
+    this.canResume = true;
   }
 
   private setProfile(): void {
@@ -362,7 +411,7 @@ export class Connection implements Reader, SocketHandlers {
     this.here.setProfile(nick, {
       user: userName(user),
       realName,
-      account: account || (this.door.keeper.isForGuests ? '' : nick),
+      account: account || (this.session.credentials.guest ? '' : nick),
       isInvisible: false,
       isOperator: false,
     });
@@ -397,21 +446,10 @@ export class Connection implements Reader, SocketHandlers {
     this.end(message);
   }
 
-  /** Whether the client gets what it missed in this room without asking for it. */
-  private holds(room: string): boolean {
-    return !this.capabilities.has('draft/chathistory') && !this.held.has(fold(room));
-  }
-
-  /** Sends what happened in a room while the client got what it had missed there. @param through the last position that it got */
-  private release(room: string, through: number): void {
-    const events = this.held.get(fold(room)) ?? [];
-    this.held.delete(fold(room));
-    for (const event of events) if (event.position > through) this.onEvent(event);
-  }
-
   /** Tells the client that it is in a room. */
   enterRoom(room: string): void {
     this.rooms.set(fold(room), room);
+    this.unshown.add(room);
     const { account, realName } = this.here.profileOf(this.nick);
     const more = this.capabilities.has('extended-join') ? [account || '*', realName] : [];
     const answer = { source: this.here.sourceOf(this.nick), command: 'JOIN', params: [`#${room}`, ...more] };
@@ -428,23 +466,27 @@ export class Connection implements Reader, SocketHandlers {
   private onEvent(event: ClientEvent): void {
     if (event.type === 'ended') return this.onSessionEnded();
     if (event.type === 'presence' && event.event === 'nick' && event.text === this.nick) this.onCalled();
-    if (!this.isIn) return;
+    // Whoever leaves gets later lines when they return.
+    if (!this.isIn || (this.isLeaving && event.type === 'message')) return;
     if (event.type === 'message' || event.type === 'presence') {
-      const held = this.held.get(fold(event.room));
-      if (held && event.room !== '') {
+      const held = this.held.get(event.room);
+      if (held) {
         held.push(event);
         return;
       }
     }
     switch (event.type) {
       case 'message':
-        return this.tell(event);
+        // An own line comes this way if an earlier worker posted it.
+        return event.session === this.session.id ? this.echo(event, this.newReply('')) : this.tell(event);
       case 'presence':
         return this.onPresence(event);
       case 'seam':
         return this.notice(outageText(event));
       case 'status':
-        return this.onMajority(event.state !== 'no-majority', event.reason);
+        if (event.state === 'online' || event.state === 'no-majority')
+          this.onMajority(event.state === 'online', event.reason);
+        return;
       case 'error':
         return this.notice(event.message);
     }
@@ -454,19 +496,26 @@ export class Connection implements Reader, SocketHandlers {
   tell(line: MessageEvent, late = false): void {
     const tags = this.sequence.tagsFor(line);
     for (const answer of linesOfMessage(line, this, tags, late)) this.write(answer);
-    if (!this.marksItself) this.receipts.onSent(line.room, line.index);
+    this.onSent(line);
   }
 
-  /** An own line that this client has posted, as it comes back from the log. */
-  echo(line: MessageEvent, reply: Reply): void {
-    const tags = this.sequence.tagsFor(line);
+  /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
+  echo(line: MessageEvent, reply: Reply, resends = 0): void {
+    const tags = new Map(this.sequence.tagsFor(line));
+    if (resends > 0) tags.set('synod/resent', String(resends));
     const answers = linesOfMessage(line, this, tags);
     if (this.capabilities.has('echo-message')) reply.only(answers);
     // Whoever writes to themselves gets it, too.
     if (isConversation(line.room) && fold(line.room.slice(1)) === fold(this.nick)) {
       for (const answer of answers) this.write(answer);
     }
-    if (!this.marksItself) this.receipts.onSent(line.room, line.index);
+    this.onSent(line);
+  }
+
+  private onSent({ room, index }: Pick<MessageEvent, 'room' | 'index'>): void {
+    if (this.marksItself) return;
+    this.receipts.onSent(room, index);
+    this.output.afterWritten(() => this.receipts.onWritten(room, index));
   }
 
   private onPresence(event: PresenceEvent): void {
@@ -542,27 +591,91 @@ export class Connection implements Reader, SocketHandlers {
     this.notice(hasMajority ? 'the servers agree again; nothing is lost' : reason);
   }
 
+  // ---- From one worker to the next --------------------------------------------------------------------------------
+
+  save(): string {
+    if (this.isLeaving || !this.canResume) return writeState(undefined);
+    const { chat, current, wantedNick, user, realName, hasPassword, isNegotiating, account } = this;
+    const { saslParts, openBatch, batches, hasMajority } = this;
+    const replies = [...this.posts.keys(), ...(current?.batch ? [current] : [])];
+    return writeState({
+      plain: {
+        wantedNick,
+        user,
+        realName,
+        hasPassword,
+        isNegotiating,
+        account,
+        saslParts,
+        openBatch,
+        batches,
+        hasMajority,
+      },
+      chat: chat && { credentials: chat.credentials, session: chat.snapshot },
+      powers: this.powers?.credentials,
+      profile: this.isIn ? this.here.profileOf(this.nick) : undefined,
+      capabilities: [...this.capabilities],
+      rooms: [...this.rooms.values()],
+      unshown: [...this.unshown],
+      held: [...this.held.keys()],
+      monitored: [...this.monitored.values()],
+      online: [...this.online],
+      unconfirmed: Array.from(this.receipts.unconfirmed, ([room, index]) => ({ room, index })),
+      replies: replies.filter(({ label, isOver }) => label !== '' && !isOver),
+    });
+  }
+
+  /** Goes on where another worker stopped. Its session goes on too, so no line is posted or shown twice. */
+  resume(state: string): void {
+    const saved = readState(state);
+    if (!saved) return this.end('this door has restarted; connect again');
+    const { plain, chat, powers, profile } = saved;
+    Object.assign(this, plain);
+    for (const name of saved.capabilities) this.capabilities.add(name);
+    for (const room of saved.rooms) this.rooms.set(fold(room), room);
+    for (const room of saved.unshown) this.unshown.add(room);
+    for (const room of saved.held) this.held.set(room, []);
+    for (const nick of saved.monitored) this.monitored.set(fold(nick), nick);
+    for (const nick of saved.online) this.online.add(nick);
+    this.chat = chat && this.openSession(chat.credentials, chat.session);
+    this.powers = powers && this.openSession(powers);
+    if (!profile) return;
+    this.stage = 'in';
+    this.here.setProfile(this.nick, profile);
+    // When this is written, the lines of the last worker are too.
+    if (saved.unconfirmed.length > 0) this.ping(this.server);
+    for (const line of saved.unconfirmed) this.onSent(line);
+    for (const { label, batch } of saved.replies) this.onPosted(this.newReply(label, batch), [this.session.caughtUp]);
+    this.enqueue(async () => {
+      await this.session.caughtUp;
+      await this.showRooms(saved.unshown);
+      for (const room of saved.rooms) if (!this.here.knowsMembers(room)) await learnMembers(this, room);
+    });
+  }
+
   // ---- Going ------------------------------------------------------------------------------------------------------
 
   /** To be called every second or so. */
   tick(): void {
     const now = this.door.machine.clock.monotonicMs();
+    if (this.closedMs !== undefined && now - this.closedMs > STUCK_MS) return this.lose('closed');
     // While lines of the client wait, it is the door that is slow.
-    if (this.isWorking) this.heardMs = now;
+    if (this.jobs > 0) this.heardMs = now;
     else if (this.stage === 'new' && now - this.sinceMs > LOGIN_MS) return this.end('you did not say who you are');
-    this.fullSinceMs = this.socket.isFull ? (this.fullSinceMs ?? now) : undefined;
+    this.fullSinceMs = this.output.isFull ? (this.fullSinceMs ?? now) : undefined;
     if (this.fullSinceMs !== undefined && now - this.fullSinceMs > STUCK_MS) return this.lose('you do not read');
     if (!this.isIn) return;
     if (now - this.heardMs < SILENCE_MS) this.pingedMs = undefined;
     else if (this.pingedMs === undefined) {
       this.pingedMs = now;
-      this.ping();
+      this.ping(this.server);
     } else if (now - this.pingedMs > SILENCE_MS) return this.lose('ping timeout');
-    if (this.receipts.tick(now)) this.ping();
+    const token = this.receipts.tick(now, () => this.newBatch());
+    if (token !== undefined) this.ping(token);
   }
 
-  private ping(): void {
-    this.write({ source: this.server, command: 'PING', params: [this.server] });
+  private ping(token: string): void {
+    this.write({ source: this.server, command: 'PING', params: [token] });
   }
 
   /**
@@ -573,45 +686,57 @@ export class Connection implements Reader, SocketHandlers {
     return this.capabilities.has('draft/read-marker');
   }
 
+  /** What the client has sent before is still carried out. @param isClean whether it has read everything */
   onClose(isClean: boolean): void {
-    if (this.stage === 'gone') return;
-    if (isClean && this.isIn) this.receipts.settle();
-    const { nick } = this;
-    this.leave();
-    const { keeper } = this.door;
-    if (!keeper.isForGuests || this.account !== '') return void this.chat?.close();
-    keeper.onLost(nick, this.socket.address);
-    this.chat?.drop();
+    this.closedMs = this.door.machine.clock.monotonicMs();
+    this.output.close();
+    if (isClean) this.receipts.settle();
+    this.enqueue(async () => {
+      await this.settled();
+      this.lose('connection closed');
+    });
   }
 
-  /** The client does not answer any more. It may not have got the last lines, and it may return. */
+  /** Resolves when the session has ended. The system still sends what it has taken, unless the link was dead before. */
+  async onFrontGone(): Promise<void> {
+    this.output.close();
+    if (!this.receipts.isOverdue(this.door.machine.clock.monotonicMs())) this.receipts.settle();
+    await this.work;
+    this.end('the door has closed');
+    await this.chat?.close();
+  }
+
+  /** The link is gone. A guest keeps their place if they can return. */
   private lose(reason: string): void {
-    this.write({ source: this.server, command: 'ERROR', params: [`Closing link: ${reason}`] });
-    this.socket.close();
-    this.onClose(false);
+    const { chat, nick, isIn, door, address } = this;
+    if (!isIn || !chat?.credentials.guest || !door.keeper.onLost({ ...chat.credentials, nick }, address))
+      return this.end(reason);
+    this.leave(reason);
+    chat.drop();
   }
 
   /** The client leaves. @param text what a guest says to their rooms */
   async quit(text: string): Promise<void> {
-    if (this.isIn) this.receipts.settle();
+    const { machine } = this.door;
     this.isLeaving = true;
+    await settledWithin(GOODBYE_MS, this.output.drained(), machine);
+    this.receipts.settle();
     // A guest's nick is free when the client is told.
-    if (this.chat) await settledWithin(GOODBYE_MS, this.chat.close(text), this.door.machine);
+    if (this.chat) await settledWithin(GOODBYE_MS, this.chat.close(text), machine);
     this.end(text || 'bye');
   }
 
-  /** Closes the connection. */
+  /** Closes the connection, and the session. */
   end(reason: string): void {
-    if (this.stage === 'gone') return;
-    if (this.isIn && !this.isLeaving) this.receipts.settle();
-    this.write({ source: this.server, command: 'ERROR', params: [`Closing link: ${reason}`] });
-    this.leave();
-    this.socket.close();
+    if (this.isGone) return;
+    this.leave(reason);
     void this.chat?.close(reason);
   }
 
-  private leave(): void {
+  private leave(reason: string): void {
+    this.write({ source: this.server, command: 'ERROR', params: [`Closing link: ${reason}`] });
     this.stage = 'gone';
+    this.output.close();
     void this.powers?.close();
     this.door.connections.delete(this);
   }

@@ -4,19 +4,21 @@
  */
 import { fold } from '../chat/names';
 import type { PresenceEvent } from '../client/session/events';
+import { flag, type Of, record, text } from '../lib/schema';
 
 /** What a client says about its person. */
-export interface Profile {
+export const Profile = record({
   /** The user name, as IRC has it between `!` and `@`. */
-  readonly user: string;
-  readonly realName: string;
+  user: text,
+  realName: text,
   /** The name with which the person has logged in; '' for a guest. */
-  readonly account: string;
+  account: text,
   /** Whether WHOIS hides rooms from people who are not in them (user mode `i`). */
-  readonly isInvisible: boolean;
+  isInvisible: flag,
   /** Whether their client has the powers of an operator (OPER). */
-  readonly isOperator: boolean;
-}
+  isOperator: flag,
+});
+export type Profile = Of<typeof Profile>;
 
 /** Who set the topic of a room, and when. */
 export interface TopicChange {
@@ -77,6 +79,10 @@ export class Here {
   mostPeople(now: number): number {
     this.most = Math.max(this.most, now);
     return this.most;
+  }
+
+  knowsMembers(room: string): boolean {
+    return this.members.has(fold(room));
   }
 
   setMembers(room: string, nicks: readonly string[]): void {

@@ -43,3 +43,14 @@ export async function readLines(
 function countOf(lines: readonly Line[]): number {
   return lines.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
 }
+
+/** How many missed lines a client gets from a room. */
+const MAX_MISSED = 2000;
+
+/** What a person has not read in a room, for clients that cannot ask for it. */
+export async function readMissed(session: ChatSession, room: string): ReturnType<typeof readLines> {
+  const known = await session.ask({ type: 'query', what: 'markers', name: '' });
+  // Whoever joins a room has read what was there. So without a marker, all of it is new.
+  const read = known.type === 'markers' ? known.markers.find((marker) => marker.room === room)?.index : undefined;
+  return readLines(session, room, { after: read ?? 0, limit: MAX_MISSED });
+}

@@ -5,8 +5,8 @@ import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createSecureContext, createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './front';
 import { LINE_BYTES, TAG_BYTES } from './message';
-import type { ClientSocket, SocketHandlers } from './socket';
 
 /** Where to listen. Port 0: any free one. */
 export interface Place {
@@ -26,17 +26,15 @@ export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
 /** The longest line with its tags, and some space for clients that end lines with more than CR LF. */
 const MAX_BYTES = TAG_BYTES + LINE_BYTES + 16;
-/** A client with so many bytes that it has not read gets nothing more for now. */
-const FULL_BYTES = 1024 * 1024;
-/** The most connections at a time, from anywhere. */
-const MAX_CONNECTIONS = 10_000;
+/** A longer message closes a WebSocket. */
+const MAX_MESSAGE_BYTES = 64 * 1024;
+/** The most connections that have not logged in. */
+const MAX_NEWCOMERS = 4096;
 const SUBPROTOCOLS = ['binary.ircv3.net', 'text.ircv3.net'];
 /** How often the files of a certificate are looked at. */
 const LOOK_MS = 5000;
 /** Whoever does not read what was sent last has this long after the door has closed the connection. */
 const LAST_READ_MS = 2000;
-/** How often a full WebSocket is looked at. */
-const FULL_MS = 200;
 
 const CR = 0x0d;
 const LF = 0x0a;
@@ -47,11 +45,10 @@ export async function listenForLines(
   onClient: OnClient,
   warn: (text: string) => void,
 ): Promise<Listener> {
-  const accept = (socket: Socket) => serve(socket, onClient);
-  const server = place.tls
-    ? createTlsServer(readTls(place.tls), accept)
-    : createServer({ noDelay: true, keepAlive: true }, accept);
-  return listening(server, place, warn);
+  const newcomers = new Newcomers();
+  const accept = (socket: Socket) => serve(socket, onClient, newcomers);
+  const server = place.tls ? createTlsServer(readTls(place.tls), accept) : createServer(accept);
+  return listening(server, place, warn, newcomers);
 }
 
 /**
@@ -67,13 +64,19 @@ export async function listenForWebSockets(
 ): Promise<Listener> {
   const server = place.tls ? createHttpsServer(readTls(place.tls)) : createHttpServer();
   const sockets = new WebSocketServer({
-    server,
-    maxPayload: MAX_BYTES,
+    noServer: true,
+    clientTracking: false,
+    allowSynchronousEvents: false,
+    maxPayload: MAX_MESSAGE_BYTES,
     verifyClient: ({ origin }: { origin?: string }) => isOpenToSites || isOfThisMachine(origin),
     handleProtocols: (offered) => [...offered].find((name) => SUBPROTOCOLS.includes(name)) ?? false,
   });
-  sockets.on('connection', (socket, request) => serveWebSocket(socket, request.socket, onClient));
-  return listening(server, place, warn);
+  const newcomers = new Newcomers();
+  server.on('request', (_, response) => response.writeHead(426).end('This port is for IRC over WebSocket.\n'));
+  server.on('upgrade', (request, tcp, head) => {
+    sockets.handleUpgrade(request, tcp, head, (socket) => serveWebSocket(socket, request.socket, onClient, newcomers));
+  });
+  return listening(server, place, warn, newcomers);
 }
 
 /** @param origin undefined: this is no web page */
@@ -81,16 +84,49 @@ function isOfThisMachine(origin: string | undefined): boolean {
   return origin === undefined || /^https?:\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/.test(origin);
 }
 
-async function listening(server: Server, { host, port, tls }: Place, warn: (text: string) => void): Promise<Listener> {
+/** Connections that have not logged in. If there are too many, the oldest one is closed: so silent ones keep nobody out. */
+class Newcomers {
+  /** By address and port, which a TLS socket shares with the TCP socket below it. */
+  private readonly sockets = new Map<string, Socket>();
+
+  add(socket: Socket): void {
+    this.sockets.set(peerOf(socket), socket);
+    socket.once('close', this.remover(socket));
+    for (const [peer, oldest] of this.sockets) {
+      if (this.sockets.size <= MAX_NEWCOMERS) break;
+      this.sockets.delete(peer);
+      oldest.destroy();
+    }
+  }
+
+  /** @returns what takes the connection off the list */
+  remover(socket: Socket): () => void {
+    const peer = peerOf(socket);
+    return () => void this.sockets.delete(peer);
+  }
+}
+
+function peerOf({ remoteAddress, remotePort, localAddress }: Socket): string {
+  return `${remoteAddress} ${remotePort} ${localAddress}`;
+}
+
+async function listening(
+  server: Server,
+  { host, port, tls }: Place,
+  warn: (text: string) => void,
+  newcomers: Newcomers,
+): Promise<Listener> {
   server.maxConnections = MAX_CONNECTIONS;
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
+    socket.setNoDelay().setKeepAlive(true);
+    newcomers.add(socket);
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));
   });
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(port, host, () => {
+    server.listen(port, host, MAX_NEWCOMERS, () => {
       server.off('error', reject);
       resolve();
     });
@@ -155,20 +191,24 @@ export class LineReader {
 
   constructor(private readonly onLine: (line: Uint8Array | undefined) => void) {}
 
-  push(chunk: Uint8Array): void {
+  /** @returns how many bytes were read: fewer than all if `isPaused` says so after a line */
+  push(chunk: Uint8Array, isPaused = () => false): number {
     let start = 0;
     for (let end = chunk.indexOf(LF); end >= 0; end = chunk.indexOf(LF, start)) {
       this.add(chunk.subarray(start, end));
       this.endLine();
       start = end + 1;
+      if (isPaused()) return start;
     }
     this.add(chunk.subarray(start));
+    return chunk.length;
   }
 
   private add(part: Uint8Array): void {
+    if (part.length === 0) return;
     this.bytes += part.length;
     // Copied, because a view would keep the whole chunk in memory.
-    if (this.bytes <= MAX_BYTES) this.parts.push(Uint8Array.from(part));
+    if (this.bytes <= MAX_BYTES) this.parts.push(Buffer.from(part));
     else this.parts = [];
   }
 
@@ -183,21 +223,25 @@ export class LineReader {
   }
 }
 
-function serve(socket: Socket, onClient: OnClient): void {
+function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers): void {
   let isClean = false;
   const handlers = onClient({
     address: socket.remoteAddress ?? '',
-    send: (line) => void socket.write(`${line}\r\n`),
-    get isFull() {
-      return socket.writableLength > FULL_BYTES;
+    send: (lines, onWritten) => {
+      // A socket that is destroyed reports no error for what it did not write.
+      if (socket.writable)
+        socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || onWritten?.());
     },
-    drained: () => new Promise((resolve) => socket.once('drain', resolve).once('close', resolve)),
+    admit: newcomers.remover(socket),
     pause: () => void socket.pause(),
     resume: () => void socket.resume(),
     close: () => closeSoon(socket),
   });
   const reader = new LineReader((line) => handlers.onLine(line));
-  socket.on('data', (chunk) => reader.push(chunk));
+  socket.on('data', (chunk) => {
+    const read = reader.push(chunk, () => socket.isPaused());
+    if (read < chunk.length) socket.unshift(chunk.subarray(read));
+  });
   // Whoever closes without having read everything causes an error instead.
   socket.on('end', () => {
     isClean = socket.writableLength === 0;
@@ -210,15 +254,18 @@ function serve(socket: Socket, onClient: OnClient): void {
 
 // ---- WebSockets: a line each --------------------------------------------------------------------------------------
 
-function serveWebSocket(socket: WebSocket, tcp: Socket, onClient: OnClient): void {
+function serveWebSocket(socket: WebSocket, tcp: Socket, onClient: OnClient, newcomers: Newcomers): void {
   const isBinary = socket.protocol === 'binary.ircv3.net';
   const handlers = onClient({
     address: tcp.remoteAddress ?? '',
-    send: (line) => socket.send(isBinary ? Buffer.from(line) : line),
-    get isFull() {
-      return socket.bufferedAmount > FULL_BYTES;
+    send: (lines, onWritten) => {
+      const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();
+      tcp.cork();
+      for (const [at, line] of lines.entries())
+        socket.send(line, { binary: isBinary }, at === lines.length - 1 ? onLast : undefined);
+      tcp.uncork();
     },
-    drained: () => whileFull(socket),
+    admit: newcomers.remover(tcp),
     pause: () => socket.pause(),
     resume: () => socket.resume(),
     close: () => {
@@ -230,15 +277,8 @@ function serveWebSocket(socket: WebSocket, tcp: Socket, onClient: OnClient): voi
     // Some clients end the line all the same.
     const end = data.indexOf(LF) < 0 ? data.length : data.indexOf(LF);
     const line = data.subarray(0, data[end - 1] === CR ? end - 1 : end);
-    if (line.length > 0) handlers.onLine(line);
+    if (line.length > 0) handlers.onLine(line.length > MAX_BYTES ? undefined : line);
   });
   socket.on('error', () => {});
   socket.on('close', (code) => handlers.onClose(code === 1000 || code === 1001));
-}
-
-/** A WebSocket does not tell when it has sent everything. */
-async function whileFull(socket: WebSocket): Promise<void> {
-  while (socket.readyState === socket.OPEN && socket.bufferedAmount > FULL_BYTES / 2) {
-    await new Promise((resolve) => setTimeout(resolve, FULL_MS));
-  }
 }

@@ -1,51 +1,68 @@
 /**
- * Finds out which lines a client has got, so that it gets the others when it returns. What a client sends a moment after a line shows
- * that it has got the line. A client that is silent is asked.
+ * Finds out which lines a client has got, so that it gets the others when it returns. The answer to a PING shows that it has got all lines
+ * before the PING.
  */
 
-/** So much later than a line a client must have sent something. */
-const MOMENT_MS = 500;
-/** After this silence a client is asked. */
-const SILENCE_MS = 5000;
+/** So long after a line the client is asked. */
+const ASK_MS = 5000;
+/** A client that takes longer to answer may be gone. */
+const ANSWER_MS = 2000;
+
+/** The index of the last line in each room. */
+type Lines = Map<string, number>;
 
 export class Receipts {
-  /** The index of the last line sent in each room: new ones, and those that wait for a sign. */
-  private sent = new Map<string, number>();
-  private waiting:
-    | { readonly lines: ReadonlyMap<string, number>; readonly sinceMs: number; isAsked: boolean }
-    | undefined;
+  /** Lines that were sent and are not confirmed. */
+  readonly unconfirmed: Lines = new Map();
+  /** Those of them that the system has taken. */
+  private readonly written: Lines = new Map();
+  private sinceMs: number | undefined;
+  private asked: { readonly token: string; readonly lines: Lines; readonly atMs: number } | undefined;
 
   /** @param onGot the client has got the lines of a room up to this index */
   constructor(private readonly onGot: (room: string, index: number) => void) {}
 
   onSent(room: string, index: number): void {
-    this.sent.set(room, Math.max(index, this.sent.get(room) ?? 0));
+    raise(this.unconfirmed, room, index);
   }
 
-  /** The client has sent something. */
-  onHeard(nowMs: number): void {
-    const { waiting } = this;
-    if (!waiting || nowMs - waiting.sinceMs < MOMENT_MS) return;
-    this.waiting = undefined;
-    for (const [room, index] of waiting.lines) this.onGot(room, index);
+  onWritten(room: string, index: number): void {
+    raise(this.written, room, index);
   }
 
-  /** To be called every second or so. @returns whether the client should be asked for a sign */
-  tick(nowMs: number): boolean {
-    if (!this.waiting && this.sent.size > 0) {
-      this.waiting = { lines: this.sent, sinceMs: nowMs, isAsked: false };
-      this.sent = new Map();
-    }
-    const { waiting } = this;
-    if (!waiting || waiting.isAsked || nowMs - waiting.sinceMs < SILENCE_MS) return false;
-    waiting.isAsked = true;
-    return true;
+  /** To be called every second or so. @returns the token of a PING to send now */
+  tick(nowMs: number, newToken: () => string): string | undefined {
+    if (this.asked || this.written.size === 0) return undefined;
+    this.sinceMs ??= nowMs;
+    if (nowMs - this.sinceMs < ASK_MS) return undefined;
+    this.sinceMs = undefined;
+    this.asked = { token: newToken(), lines: new Map(this.written), atMs: nowMs };
+    return this.asked.token;
   }
 
-  /** The client has got everything. */
+  onPong(tokens: readonly string[]): void {
+    if (this.asked && tokens.includes(this.asked.token)) this.confirm(this.asked.lines);
+  }
+
+  /** Whether the client owes an answer, so that its link may have been dead for a while. */
+  isOverdue(nowMs: number): boolean {
+    return this.asked !== undefined && nowMs - this.asked.atMs > ANSWER_MS;
+  }
+
+  /** The client has got all that the system has taken. */
   settle(): void {
-    for (const [room, index] of [...(this.waiting?.lines ?? []), ...this.sent]) this.onGot(room, index);
-    this.waiting = undefined;
-    this.sent.clear();
+    this.confirm(this.written);
   }
+
+  private confirm(lines: Lines): void {
+    this.asked = undefined;
+    for (const [room, index] of lines) {
+      for (const open of [this.unconfirmed, this.written]) if (open.get(room) === index) open.delete(room);
+      this.onGot(room, index);
+    }
+  }
+}
+
+function raise(lines: Lines, room: string, index: number): void {
+  lines.set(room, Math.max(index, lines.get(room) ?? 0));
 }

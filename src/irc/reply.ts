@@ -6,15 +6,16 @@ import type { Answer, Tags } from './message';
 
 export class Reply {
   private first: Answer | undefined;
-  private batch = '';
-  private isOver = false;
+  isOver = false;
 
   /** @param label '' for none @param write sends an answer now @param newBatch makes the name of a batch */
   constructor(
-    private readonly label: string,
+    readonly label: string,
     private readonly server: string,
     private readonly write: (answer: Answer) => void,
     private readonly newBatch: () => string,
+    /** The batch that has the answers; '' until there are several. */
+    public batch = '',
   ) {}
 
   send(answer: Answer): void {

@@ -98,3 +98,8 @@ export function writeError(text: string): void {
   standardError ??= new LineOutput(process.stderr);
   standardError.write(text);
 }
+
+/** A log on standard error. SYNOD_LOG sets the lowest level. */
+export function logOf(part: string): Logger {
+  return createLogger(part, parseLogLevel(process.env.SYNOD_LOG) ?? 'info', writeError);
+}

@@ -183,44 +183,6 @@ export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<voi
 }
 
 /**
- * Watches sockets that connect to the same address. What happens to one of them happens to all, so only one has a monitor, and the
- * others get its events: a monitor takes nearly as much memory as the connection.
- */
-export class SharedMonitor {
-  private readonly members = new Map<Socket, { readonly onEvent: OnEvent; readonly onEnded: () => void }>();
-  private watched: Socket | undefined;
-
-  /** @returns a promise that resolves when the socket was closed. With a monitor, that is after it has sent everything */
-  watch(socket: Socket, onEvent: OnEvent): Promise<void> {
-    return new Promise((resolve) => {
-      this.members.set(socket, { onEvent, onEnded: resolve });
-      if (!this.watched) void this.follow(socket);
-    });
-  }
-
-  /** To be called when a socket is closed. */
-  onClosed(socket: Socket): void {
-    if (socket !== this.watched) this.remove(socket);
-  }
-
-  private async follow(socket: Socket): Promise<void> {
-    this.watched = socket;
-    await readMonitor(socket, (type, code) => {
-      for (const { onEvent } of this.members.values()) onEvent(type, code);
-    });
-    this.watched = undefined;
-    this.remove(socket);
-    const [next] = this.members.keys();
-    if (next) void this.follow(next);
-  }
-
-  private remove(socket: Socket): void {
-    this.members.get(socket)?.onEnded();
-    this.members.delete(socket);
-  }
-}
-
-/**
  * Calls `onLink` when the one connection of a socket opens or closes, and when it is refused. Other failed attempts
  * change nothing.
  */

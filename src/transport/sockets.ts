@@ -360,7 +360,6 @@ export class ZeroMqDealer implements Dealer {
     private readonly socket: DealerSocket,
     private readonly guard: SizeGuard,
     limits: OutboxLimits,
-    private readonly onClosed: () => void,
   ) {
     this.outbox = new Outbox({ send: (frames) => socket.send(frames as Buffer[]) }, limits, guard);
   }
@@ -385,7 +384,6 @@ export class ZeroMqDealer implements Dealer {
   close(): void {
     this.outbox.close();
     this.socket.close();
-    this.onClosed();
   }
 }
 

@@ -90,6 +90,9 @@ export interface Transport {
   close(lingerMs?: number): Promise<void>;
 }
 
+/** What a client needs of the sockets. */
+export type ClientTransport = Pick<Transport, 'connectDealer' | 'keyAt'>;
+
 /** An address cannot be bound or connected to. */
 export class TransportError extends Error {
   override readonly name = 'TransportError';

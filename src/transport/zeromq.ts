@@ -11,7 +11,6 @@ import {
   type OnEvent,
   readMonitor,
   refusalEvents,
-  SharedMonitor,
 } from './connection';
 import type { TransportLimits } from './limits';
 import { INSECURE, type OnRefusal, type SocketSecurity, ZapHandler } from './security';
@@ -72,8 +71,6 @@ class ZeroMqTransport implements Transport {
   private readonly connecting;
   private readonly open = new Set<Open>();
   private readonly bindings = new Map<string, Binding>();
-  /** Many clients of one process connect to the same address. */
-  private readonly dealers = new Map<string, SharedMonitor>();
   private readonly context: Context;
   private zap: Promise<ZapHandler> | undefined;
 
@@ -172,11 +169,8 @@ class ZeroMqTransport implements Transport {
 
   connectDealer(address: string, onMessage: OnFrames, onLink: OnLink): ZeroMqDealer {
     const socket = new Dealer({ ...this.connectingTo(address), ...this.sending, ...this.receiving });
-    const monitor = this.dealers.get(address) ?? new SharedMonitor();
-    this.dealers.set(address, monitor);
-    const onClosed = () => monitor.onClosed(socket);
-    const link = new ZeroMqDealer(socket, this.guard(address), this.options.limits, onClosed);
-    const dealer = this.connected(address, socket, link, linkEvents(socket, onLink), monitor);
+    const link = new ZeroMqDealer(socket, this.guard(address), this.options.limits);
+    const dealer = this.connected(address, socket, link, linkEvents(socket, onLink));
     void dealer.receiveAll(onMessage);
     return dealer;
   }
@@ -208,15 +202,13 @@ class ZeroMqTransport implements Transport {
     link: Link,
     onEvent: OnEvent = () => {},
     connection?: Connection,
-    monitor?: SharedMonitor,
   ): Link {
     const onRefusal = refusalEvents(socket, address, connection === undefined, this.options.onRefusal ?? (() => {}));
-    const onEach: OnEvent = (type, code) => {
+    const ended = readMonitor(socket, (type, code) => {
       onEvent(type, code);
       connection?.onEvent(type);
       onRefusal(type, code);
-    };
-    const ended = (monitor ? monitor.watch(socket, onEach) : readMonitor(socket, onEach)).then(() => {
+    }).then(() => {
       this.open.delete(open);
       connection?.close();
     });
@@ -231,11 +223,10 @@ class ZeroMqTransport implements Transport {
     socket: Subscriber | Request | Dealer,
     link: Link,
     onEvent?: OnEvent,
-    monitor?: SharedMonitor,
   ): Link {
     const { limits, security } = this.options;
     const connection = new Connection(socket, address, security, REFUSED_PAUSES * limits.reconnectMaxMs);
-    this.opened(address, socket, link, onEvent, connection, monitor);
+    this.opened(address, socket, link, onEvent, connection);
     connection.connect();
     return link;
   }

@@ -33,6 +33,9 @@ import { MAX_FAN_OUT } from './limits';
 /** The version of the routing frames and of the payloads. */
 export const PROTOCOL_VERSION = 12;
 
+/** How many clients may share a connection to the balancer (transport/channels.ts). */
+export const CHANNELS = 16;
+
 const Attachment = countTo(2 ** 32 - 1);
 export type Attachment = number;
 

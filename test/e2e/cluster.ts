@@ -142,6 +142,20 @@ export class Cluster {
     return port;
   }
 
+  /** Kills the worker of the door, or has the door replace it. Waits until the next one is ready. */
+  async replaceWorker(how: 'killed' | 'updated'): Promise<void> {
+    const [, worker, front] = /.*worker (\d+) is ready.*?USR2 (\d+)/s.exec(this.logs.get('door') ?? '') ?? [];
+    this.logs.delete('door');
+    if (how === 'killed') process.kill(Number(worker), 'SIGKILL');
+    else process.kill(Number(front), 'SIGUSR2');
+    await this.untilLogged('door', /is ready/);
+  }
+
+  /** All lines of #lobby. */
+  async history(): Promise<string> {
+    return (await synod(['history', '--config', this.config, '--room', 'lobby'])).stdout;
+  }
+
   /** From its next start on the server has a disk that does as it is told. */
   faultyDisk(id: number): FaultyDisk {
     const disk = this.disks.get(id) ?? new FaultyDisk(path.join(this.folder, `disk-${id}`));

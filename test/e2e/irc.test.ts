@@ -1,6 +1,12 @@
 /** IRC clients at the doors of a real cluster: talking while everything behind and at the door fails. */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import path from 'node:path';
+import { connect } from 'node:tls';
+import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';
 import { IrcClient } from './irc-client';
+import { testWith } from './programs';
 
 let cluster: Cluster;
 const clients: IrcClient[] = [];
@@ -71,7 +77,9 @@ test('three clients lose nothing while the leader, the balancer and the door fai
   }
 
   // A new door, where somebody speaks before the others are back.
-  await cluster.signal('door', 'SIGTERM');
+  for (const person of people) await person.does();
+  await cluster.signal('door', 'SIGKILL');
+  await cluster.until(({ balancer }) => balancer.clients === 0, 'the worker has ended its sessions');
   const next = await cluster.startDoor();
   const [anna, ben, cleo] = people as [IrcClient, IrcClient, IrcClient];
   await anna.enter(next);
@@ -170,4 +178,48 @@ test('at a shared door people log in with a password, and guests leave nothing b
   const from = dora.lines.length;
   await dora.enter(port);
   expect(await dora.until(/ JOIN /, from)).toBe(':dora!dora@synod JOIN #yard');
+
+  // Also when they move to another door.
+  const watcher = cluster.client('watcher', '--room', 'yard');
+  await watcher.joined('yard');
+  await cluster.signal('door', 'SIGTERM');
+  await dora.enter(await cluster.startDoor('--shared'));
+  await cluster.replaceWorker('killed');
+  await dora.does('PRIVMSG #yard :moved');
+  await watcher.sees(['moved'], 'yard');
+  expect(watcher.events.filter(({ nick, room }) => nick === 'dora' && room === 'yard').map(({ text }) => text)).toEqual(
+    ['moved'],
+  );
+  expect(cluster.showLogs()).not.toContain('sesame');
 }, 120_000);
+
+testWith(['openssl'], 'a connection with TLS outlives its certificate and its worker', async () => {
+  const [cert, key] = [path.join(cluster.folder, 'cert.pem'), path.join(cluster.folder, 'key.pem')];
+  const certify = (name: string) =>
+    execFileSync(
+      'openssl',
+      [...'req -x509 -newkey ed25519 -nodes -subj'.split(' '), `/CN=${name}`, '-out', cert, '-keyout', key],
+      { stdio: 'ignore' },
+    );
+  certify('first');
+  const port = await cluster.startDoor('--shared', '--tls-cert', cert, '--tls-key', key);
+  const dial = () => connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
+  let got = '';
+  const socket = dial().on('data', (chunk) => {
+    got += chunk;
+  });
+  socket.write('NICK ida\r\nUSER ida 0 * :Ida\r\n');
+  await until('she is in', () => got.includes(' 376 '));
+  certify('second');
+  await cluster.replaceWorker('updated');
+  await until('the new certificate is used', async () => {
+    const next = dial();
+    await once(next, 'secureConnect');
+    const name = next.getPeerCertificate().subject.CN;
+    next.destroy();
+    return name === 'second';
+  });
+  socket.write('WHOIS ida\r\n');
+  await until('she is still there', () => got.includes(' 311 ida ida ida synod * Ida'));
+  socket.destroy();
+});

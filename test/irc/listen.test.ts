@@ -1,7 +1,9 @@
 /** The sockets of a door, with real clients. */
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import WebSocket from 'ws';
 import { type Listener, listenForLines, listenForWebSockets } from '../../src/irc/listen';
+import { until } from '../transport/until';
 
 const PLACE = { host: '127.0.0.1', port: 0 };
 const SILENT = { onLine: () => {}, onClose: () => {} };
@@ -49,7 +51,7 @@ test('a door closes though a client does not read', async () => {
   listener = await listenForLines(
     PLACE,
     (socket) => {
-      while (!socket.isFull) socket.send('x'.repeat(500));
+      socket.send(Array.from({ length: 20_000 }, () => 'x'.repeat(500)));
       return SILENT;
     },
     warn,
@@ -61,4 +63,30 @@ test('a door closes though a client does not read', async () => {
   await listener.close();
   listener = undefined;
   client.destroy();
+});
+
+test('a port for WebSockets that is in use is an error like any other', async () => {
+  listener = await listenForLines(PLACE, () => SILENT, warn);
+  await expect(listenForWebSockets({ ...PLACE, port: listener.port }, () => SILENT, warn, false)).rejects.toMatchObject(
+    { code: 'EADDRINUSE' },
+  );
+});
+
+test('a pause holds from the next line on, and loses none', async () => {
+  const lines: string[] = [];
+  let resume = () => {};
+  listener = await listenForLines(
+    PLACE,
+    (socket) => {
+      resume = socket.resume;
+      return { ...SILENT, onLine: (line) => lines.push(String(line)) === 1 && socket.pause() };
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host).end('one\r\ntwo\r\nthree\r\nhalf');
+  await until('a line', () => lines.length > 0);
+  expect(lines).toEqual(['one']);
+  resume();
+  await once(client, 'close');
+  expect(lines).toEqual(['one', 'two', 'three']);
 });

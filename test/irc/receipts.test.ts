@@ -3,37 +3,33 @@ import { Receipts } from '../../src/irc/receipts';
 
 function receipts() {
   const got: string[] = [];
-  return { got, these: new Receipts((room, index) => got.push(`${room} ${index}`)) };
+  const these = new Receipts((room, index) => got.push(`${room} ${index}`));
+  const write = (room: string, index: number) => {
+    these.onSent(room, index);
+    these.onWritten(room, index);
+  };
+  return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('what a client sends a moment later confirms the lines before it', () => {
-  const { got, these } = receipts();
-  these.onSent('lobby', 2);
-  these.onSent('lobby', 1);
-  these.onHeard(100);
-  expect(these.tick(1000)).toBe(false);
+test('a client is asked once, and its answer confirms the lines before the question', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 2);
+  write('lobby', 1);
+  expect(ticks(0, 4900, 5000, 20_000)).toEqual([undefined, undefined, 't5000', undefined]);
+  write('lobby', 3);
+  these.onPong(['another']);
+  expect([got, these.isOverdue(5100), these.isOverdue(20_000)]).toEqual([[], false, true]);
+  these.onPong(['t5000']);
+  expect([got, [...these.unconfirmed]]).toEqual([['lobby 2'], [['lobby', 3]]]);
+});
+
+test('whoever leaves in order has got all that was written', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 1);
+  ticks(0, 5000);
+  write('yard', 1);
+  write('lobby', 2);
   these.onSent('lobby', 3);
-  these.onHeard(1100);
-  expect(got).toEqual([]);
-  these.onHeard(1500);
-  expect(got).toEqual(['lobby 2']);
-});
-
-test('a silent client is asked once', () => {
-  const { got, these } = receipts();
-  these.onSent('lobby', 1);
-  const asked = [0, 1000, 4900, 5000, 6000, 20_000].map((now) => these.tick(now));
-  expect(asked).toEqual([false, false, false, true, false, false]);
-  these.onHeard(20_100);
-  expect(got).toEqual(['lobby 1']);
-});
-
-test('whoever leaves in order has got everything', () => {
-  const { got, these } = receipts();
-  these.onSent('lobby', 1);
-  these.tick(0);
-  these.onSent('yard', 1);
-  these.onSent('lobby', 2);
   these.settle();
-  expect(got).toEqual(['lobby 1', 'yard 1', 'lobby 2']);
+  expect(got).toEqual(['lobby 2', 'yard 1']);
 });

@@ -1,7 +1,7 @@
 /** A client's session on a socket and a clock, as the window, the line modes, the library and the benchmarks use it. */
 import type { Command } from '../../chat/commands';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
-import type { Dealer, Frames, Transport } from '../../transport/transport';
+import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
 import { type ClientCodec, createClientCodec } from '../../wire/client';
 import { decodeToClient, encodeClient } from '../../wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../wire/proof';
@@ -21,11 +21,13 @@ const NO_PAYLOAD = new Uint8Array(0);
 export interface ConnectOptions extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox'> {
   /** The balancer's address for clients. */
   readonly endpoint: string;
-  readonly transport: Transport;
+  readonly transport: ClientTransport;
   readonly machine: Machine;
   readonly onEvent: (event: ClientEvent) => void;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;
+  /** For an owner that saves each `snapshot` itself: whatever changes the log is only sent when it has. */
+  readonly afterSaved?: (send: () => void) => void;
   /** If it returns a promise, nothing more is read from the cluster until the promise resolves. */
   readonly ready?: (() => Promise<void> | undefined) | undefined;
 }
@@ -98,6 +100,11 @@ export class Client {
   /** Questions without an answer, including those for the earlier lines of a joined room. */
   get unanswered(): number {
     return this.session.unanswered;
+  }
+
+  /** What another process needs to go on with the session, right after the last event. */
+  snapshot(): SavedSession {
+    return this.session.snapshot();
   }
 
   /** Sends commands that are posted in one turn of the event loop together. @param line the line of the input, for errors */
@@ -177,11 +184,16 @@ export class Client {
     for (const effect of effects) {
       if (effect.type === 'event') this.options.onEvent(this.asInvited(effect.event));
       else if (effect.type === 'save') this.save(effect.saved);
-      else {
-        const payload = effect.request ? this.codec.encodeRequest(effect.request) : NO_PAYLOAD;
-        this.dealer.send([encodeClient(effect.frame), payload]);
-      }
+      else this.send(effect);
     }
+  }
+
+  private send({ frame, request }: Extract<SessionEffect, { readonly type: 'send' }>): void {
+    const { afterSaved } = this.options;
+    const frames = [encodeClient(frame), request ? this.codec.encodeRequest(request) : NO_PAYLOAD];
+    if (afterSaved && (request?.type === 'submit' || request?.type === 'open'))
+      afterSaved(() => this.dealer.send(frames));
+    else this.dealer.send(frames);
   }
 
   /** The session knows only the hash of a code. */

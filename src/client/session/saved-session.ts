@@ -129,7 +129,7 @@ export class SessionSaver {
     this.isDone = true;
   }
 
-  private snapshot(): SavedSession {
+  snapshot(): SavedSession {
     const { identity, posts, reader, rooms } = this.parts;
     const { device, nick, salt, birth } = identity;
     const { position, epoch } = reader;

@@ -33,7 +33,7 @@ import { ReadMarkers } from './read-markers';
 import { Reader } from './reader';
 import { Retry } from './retry';
 import { isTags, Rooms, type RoomsOptions } from './rooms';
-import { type Outbox, SessionSaver } from './saved-session';
+import { type Outbox, type SavedSession, SessionSaver } from './saved-session';
 
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
   /** The cluster's name; '' for any. */
@@ -49,6 +49,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly limits: ClientLimits;
   /** If given, the session saves what the next process needs to resume it. Otherwise posts without an outcome are lost. */
   readonly outbox?: Pick<Outbox, 'saved'>;
+  /** A `snapshot` to go on from, for an owner that saves the session itself. */
+  readonly resumed?: SavedSession | undefined;
   /** Whether to skip the comparison of lines with the server's, which costs time for each line. */
   readonly trusting?: boolean;
 }
@@ -80,7 +82,7 @@ export class ClientSession {
   private readonly saver: SessionSaver;
 
   constructor(private readonly options: SessionOptions) {
-    const { cluster, endpoint = '', nick, spareNicks = [], limits, random, outbox } = options;
+    const { cluster, endpoint = '', nick, spareNicks = [], limits, random, outbox, resumed = outbox?.saved } = options;
     const { out } = this;
     const isSaved = outbox !== undefined;
     const request = (asked: ClientRequest) => this.link.request(asked, this.nowMs);
@@ -88,7 +90,7 @@ export class ClientSession {
     const forget = (question: number) => this.questions.forget(question);
 
     this.spareNicks = [...spareNicks];
-    this.identity = new Identity(nick, options, outbox?.saved);
+    this.identity = new Identity(nick, options, resumed);
     this.link = new Link(cluster, endpoint, limits, random, out);
     this.openAgain = new Retry(limits.resendMs, limits.resendMostMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
@@ -135,7 +137,7 @@ export class ClientSession {
     this.outages = new Outages(this.gaps, (event) => out.emit(event));
     const { identity, posts, reader, rooms } = this;
     this.saver = new SessionSaver({ identity, posts, reader, rooms }, out, isSaved);
-    if (outbox?.saved) this.saver.restore(outbox.saved);
+    if (resumed) this.saver.restore(resumed);
     this.isRestored = identity.isWelcome;
   }
 
@@ -179,6 +181,10 @@ export class ClientSession {
   nextTryMs(nowMs: number): number | undefined {
     if (this.stage === 'opening') return this.openAgain.leftMs(nowMs);
     return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.link.nextTryMs(nowMs);
+  }
+
+  snapshot(): SavedSession {
+    return this.saver.snapshot();
   }
 
   // ---- Calls of the owner -----------------------------------------------------------------------------------------

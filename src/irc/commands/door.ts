@@ -30,7 +30,7 @@ export const DOOR_COMMANDS: Commands = {
   PONG: {
     help: 'PONG token: the answer to a PING',
     early: true,
-    run: () => {},
+    run: (connection, { params }) => connection.receipts.onPong(params),
   },
   MOTD: { help: 'MOTD: the greeting', run: (connection) => showMotd(connection) },
   LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },

@@ -23,7 +23,7 @@ export const LOGIN_COMMANDS: Commands = {
     least: 1,
     run: (connection, { params: [password = ''], reply }) => {
       if (connection.isIn) reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
-      else connection.password = password;
+      else connection.hasPassword = password === connection.door.password;
     },
   },
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
@@ -139,13 +139,16 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
     connection.saslParts = undefined;
     return answer(isPart ? ERR.SASLTOOLONG : ERR.SASLFAIL, 'The answer is too long');
   }
-  connection.saslParts.push(part === '+' ? '' : part);
-  if (part.length === SASL_PART) return;
-  const credentials = readPlain(connection.saslParts.join(''));
+  const parts = [...connection.saslParts, part === '+' ? '' : part];
+  if (part.length === SASL_PART) {
+    connection.saslParts = parts;
+    return;
+  }
+  const { name = '', password = '' } = readPlain(parts.join('')) ?? {};
+  const session = name === '' ? undefined : await openAccount(connection, login, name, password);
+  // Not before: the next worker would carry out this line again.
   connection.saslParts = undefined;
-  if (!credentials) return answer(ERR.SASLFAIL, 'That is no name and password');
-  const { name, password } = credentials;
-  const session = await openAccount(connection, login, name, password);
+  if (name === '') return answer(ERR.SASLFAIL, 'That is no name and password');
   if (connection.isGone) return void session?.close();
   if (!session) return answer(ERR.SASLFAIL, 'The name or the password is wrong');
   const { nick: before, isIn, here } = connection;
@@ -164,8 +167,9 @@ async function openAccount(
   name: string,
   password: string,
 ): Promise<ChatSession | undefined> {
-  const attempt = await login(name, password, connection.socket.address);
-  const session = connection.openSession(attempt.connect);
+  const attempt = await login(name, password, connection.address);
+  if (connection.isGone) return undefined;
+  const session = connection.openSession(attempt.credentials);
   const opened = await connection.opening(session);
   const isRight = opened.type === 'welcome';
   attempt.onOutcome(isRight);

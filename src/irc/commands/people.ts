@@ -221,7 +221,8 @@ async function userHost(connection: Connection, { params, reply }: Call): Promis
 }
 
 async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
-  const nicks = params.flatMap((text) => text.split(' ')).slice(0, MAX_NICKS);
-  const states = await Promise.all(nicks.map((nick) => stateOf(connection, nick)));
+  const nicks = params.flatMap((text) => text.split(' '));
+  const states: (string | undefined)[] = [];
+  for (const nick of nicks) states.push(await stateOf(connection, nick));
   reply.send(connection.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' ')));
 }

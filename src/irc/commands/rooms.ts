@@ -21,10 +21,10 @@ export const ROOM_COMMANDS: Commands = {
   JOIN: { help: 'JOIN #room[,#room]: join rooms', run: join },
   PART: { help: 'PART #room[,#room] [:why]: leave rooms', least: 1, run: part },
   NAMES: { help: 'NAMES [#room]: who is in a room', run: names },
-  TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', least: 1, run: topic },
+  TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', least: 1, onceWith: 2, run: topic },
   LIST: { help: 'LIST [mask|>n|<n]: all rooms, or those with such a name or so many people', run: list },
   KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', least: 2, run: kick },
-  INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
+  INVITE: { help: 'INVITE nick #room: invite somebody into a room', onceWith: 2, run: invite },
   MODE: {
     help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers',
     least: 1,
@@ -34,22 +34,31 @@ export const ROOM_COMMANDS: Commands = {
 
 /** The topic of a room and who is there, as a client gets it when it joins. */
 export async function showRoom(connection: Connection, room: string, send: (answer: Answer) => void): Promise<void> {
-  const { session, here } = connection;
-  const [found, members] = await Promise.all([
-    session.ask({ type: 'query', what: 'rooms', name: room }),
-    session.ask({ type: 'query', what: 'names', name: room }),
+  const [found, rows] = await Promise.all([
+    connection.session.ask({ type: 'query', what: 'rooms', name: room }),
+    learnMembers(connection, room),
   ]);
   const text = found.type === 'answer' ? (found.rows[0]?.text ?? '') : '';
   if (text !== '') sendTopic(connection, `#${room}`, text, send);
-  const rows = members.type === 'answer' ? members.rows : [];
+  sendNames(connection, `#${room}`, rows, send);
+  if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, `#${room}`, send);
+  send(connection.numeric(RPL.ENDOFNAMES, `#${room}`, 'End of /NAMES'));
+  connection.unshown.delete(room);
+}
+
+/** Asks who is in a room, and notes it for all connections. */
+export async function learnMembers({ session, here }: Connection, room: string): Promise<readonly QueryRow[]> {
+  // So that other connections know that somebody asks.
+  if (!here.knowsMembers(room)) here.setMembers(room, []);
+  const members = await session.ask({ type: 'query', what: 'names', name: room });
+  if (members.type !== 'answer') return [];
+  const { rows } = members;
   here.setMembers(
     room,
     rows.map(({ name }) => name),
   );
   for (const { name, text: state } of rows) if (state !== 'offline') here.setAway(name, state);
-  sendNames(connection, `#${room}`, rows, send);
-  if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, `#${room}`, send);
-  send(connection.numeric(RPL.ENDOFNAMES, `#${room}`, 'End of /NAMES'));
+  return rows;
 }
 
 function sendTopic(connection: Connection, target: string, text: string, send: (answer: Answer) => void): void {

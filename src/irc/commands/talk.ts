@@ -4,7 +4,7 @@ import { fold } from '../../chat/names';
 import type { AckEvent, ErrorEvent } from '../../client/session/events';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
-import { formatTags, LINE_BYTES, type Tags } from '../message';
+import { formatTags, LINE_BYTES, parseTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { clientTags, JOINTS } from '../relay';
 import { readText } from '../text';
@@ -30,19 +30,6 @@ export const TALK_COMMANDS: Commands = {
     run: batch,
   },
 };
-
-/** A text of several lines that the client is still sending. */
-export interface OpenBatch {
-  readonly id: string;
-  readonly target: string;
-  readonly tags: Tags;
-  readonly label: Call['reply'];
-  /** How many lines came so far, and where one of them goes on with the line before it. */
-  lines: number;
-  readonly joints: number[];
-  kind: Exclude<LineKind, 'action'>;
-  text: string;
-}
 
 function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'action'>): void {
   const { params, tags, reply } = call;
@@ -93,10 +80,10 @@ function post(
     if (marks.size > 0) {
       void connection.session.post({ type: 'tags', room: room ?? `@${target}`, text: formatTags(marks), next: true });
     }
-    const outcome = await connection.session.say(command, (line) => connection.echo(line, reply));
+    const outcome = await connection.session.say(command, (line, { resends }) => connection.echo(line, reply, resends));
     if (kind !== 'notice') onOutcome(connection, reply, target, outcome);
   });
-  connection.onPosted(Promise.all(outcomes).then(() => reply.end()));
+  connection.onPosted(reply, outcomes);
 }
 
 function onOutcome(connection: Connection, reply: Call['reply'], target: string, outcome: AckEvent | ErrorEvent): void {
@@ -121,7 +108,7 @@ function tagMessage(connection: Connection, { params: [targets = ''], tags, repl
     const outcome = await connection.postExpecting({ type: 'tags', room, text: formatTags(marks), next: false }, reply);
     if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
   });
-  connection.onPosted(Promise.all(outcomes).then(() => reply.end()));
+  connection.onPosted(reply, outcomes);
 }
 
 // ---- Several lines ------------------------------------------------------------------------------------------------
@@ -135,8 +122,8 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
     connection.openBatch = {
       id: name.slice(1),
       target,
-      tags,
-      label: reply,
+      tags: formatTags(tags),
+      label: reply.label,
       lines: 0,
       joints: [],
       kind: 'message',
@@ -146,9 +133,10 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   }
   if (!openBatch || name !== `-${openBatch.id}`) return reply.end();
   connection.openBatch = undefined;
-  const { label, kind, text } = openBatch;
+  const { kind, text, target: to, joints } = openBatch;
+  const label = connection.newReply(openBatch.label);
   if (text.trim() === '') return failBatch(connection, label, 'MULTILINE_INVALID', 'There is no text');
-  const { tags: own, target: to, joints } = openBatch;
+  const own = parseTags(openBatch.tags);
   const marks: Tags = joints.length === 0 ? own : new Map([...own, [JOINTS, joints.join('.')]]);
   post(connection, { tags: marks, reply: label }, [to], { text, kind });
 }
@@ -165,12 +153,10 @@ function addToBatch(
   const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && line === '');
   if (!openBatch || !isValid)
     return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
-  if (isConcat) openBatch.joints.push(openBatch.text.length);
+  const joints = isConcat ? [...openBatch.joints, openBatch.text.length] : openBatch.joints;
   const text = openBatch.lines === 0 ? line : `${openBatch.text}${isConcat ? '' : '\n'}${line}`;
-  openBatch.lines += 1;
-  openBatch.text = text;
-  openBatch.kind = kind;
-  if (openBatch.lines > MAX_LINES) {
+  connection.openBatch = { ...openBatch, lines: openBatch.lines + 1, joints, text, kind };
+  if (openBatch.lines >= MAX_LINES) {
     return failBatch(connection, reply, 'MULTILINE_MAX_LINES', 'Too many lines', String(MAX_LINES));
   }
   if (Buffer.byteLength(text) > door.textBytes) {

@@ -1,0 +1,158 @@
+/** The parts of `synod irc` that talk to the cluster: the worker of a door, and `--register`. */
+
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline/promises';
+import { Writable } from 'node:stream';
+import { badNick, nickName } from '../chat/names';
+import { Client } from '../client/session/client';
+import { ConfigError } from '../config/problems';
+import { seedOfPassword, signerOfSeed } from '../irc/accounts';
+import { ChatSession, type Connect } from '../irc/chat-session';
+import { PERSONAL_DOOR, sharedDoor } from '../irc/doorkeeper';
+import type { FrontEvent } from '../irc/front';
+import { Worker } from '../irc/worker';
+import { OWNER_ONLY, refuseOthers, textOf } from '../keys/text-file';
+import { EXIT, ExitError } from '../lib/exit';
+import { logOf } from '../lib/log';
+import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
+import { sharingConnections } from '../transport/channels';
+import { createZeroMqTransport } from '../transport/zeromq';
+import { CHANNELS } from '../wire/frames';
+import { configOf, tell } from './context';
+import { signersFor } from './identity';
+import type { IrcFlags } from './irc';
+import { keygen } from './keygen';
+import { untilSignal } from './lifetime';
+import { exitWithParent } from './supervise';
+import { type Target, targetOf } from './target';
+
+const SECRET_BYTES = 32;
+/** Service managers signal all processes at once. So after a signal, the worker waits this long whether the front ends, too. */
+const FRONT_MS = 500;
+/** How long the sessions may take to end after the front has. */
+const GOODBYE_MS = 5000;
+/** How long `--register` looks for a server. */
+const CONNECT_MS = 10_000;
+
+/** Works for the front that started this process. @returns the exit status */
+export async function work(flags: IrcFlags): Promise<number> {
+  exitWithParent();
+  if (flags.keygen) await keygen({ config: configOf(flags).file });
+  const target = targetOf(flags);
+  const { cluster, limits } = target;
+  const options = {
+    name: flags.name ?? `${cluster || 'chat'}.synod`,
+    network: cluster || 'Synod',
+    names: limits.chat,
+    textBytes: limits.client.textBytes,
+    password: passwordOf(flags),
+    keeper: flags.shared ? sharedDoor(secretOf(flags), thisMachine) : PERSONAL_DOOR,
+    connect: connectingTo(target, flags),
+    machine: thisMachine,
+    log: logOf('irc'),
+  };
+  const worker = new Worker(options, (steps, onSent) => process.send?.(steps, onSent));
+  process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
+  // The first message says that it is ready.
+  process.send?.([], () => {});
+  const close = async () => {
+    if (process.connected)
+      await settledWithin(
+        FRONT_MS,
+        once(process, 'disconnect').then(() => {}),
+      );
+    if (!process.connected) await settledWithin(GOODBYE_MS, worker.onFrontGone());
+  };
+  return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
+}
+
+function connectingTo({ endpoint, cluster, limits, security }: Target, flags: IrcFlags): Connect {
+  const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+  const transport = sharingConnections(sockets, CHANNELS);
+  const shared = { endpoint, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
+  return ({ nick, seed, guest }, hooks) => {
+    const keys = seed === '' ? signersFor(flags, nick) : { signer: signerOfSeed(seed) };
+    const named = nick !== '' && !guest;
+    return new Client({ ...shared, ...keys, ...hooks, nick, guest, named, transport, machine: thisMachine });
+  };
+}
+
+// ---- Passwords ----------------------------------------------------------------------------------------------------
+
+/** Gives somebody a password: somebody new, or with a code whoever made it. */
+export async function register(flags: IrcFlags, wanted: string): Promise<number> {
+  const target = targetOf(flags);
+  const { limits } = target;
+  const nick = nickName(wanted, limits.chat);
+  if (nick === undefined)
+    throw new ExitError(EXIT.usage, `--register ${wanted}: ${badNick(wanted, limits.chat).message}`);
+  const secret = secretOf(flags);
+  const password = await readPassword(nick);
+  if (password === '') throw new ExitError(EXIT.usage, '--register: the password is empty');
+  const credentials = { nick, seed: await seedOfPassword(secret, nick, password), guest: false };
+  const session = new ChatSession(connectingTo(target, flags), credentials, {
+    code: flags.join ?? '',
+    onEvent: () => {},
+  });
+  const stopWaiting = thisMachine.timers.after(CONNECT_MS, () => session.drop());
+  const opened = await session.opened;
+  stopWaiting();
+  if (opened.type === 'error') {
+    if (opened.code === 'ended')
+      throw new ExitError(EXIT.unreachable, `no server answers at ${target.endpoint}: is the cluster running?`);
+    const advice = '; if it is yours, /devices add there gives a code for --join';
+    throw new ExitError(EXIT.failure, `${nick}: ${opened.message}${opened.code === 'nick-in-use' ? advice : ''}`);
+  }
+  await session.close();
+  tell(`${opened.nick} can now log in with this password, as ${nick}`);
+  return EXIT.ok;
+}
+
+/** The secret that all doors of a cluster share. Made if there is none. @throws ConfigError, ExitError */
+function secretOf(flags: IrcFlags): Uint8Array {
+  const file = flags.secret ?? path.join(configOf(flags).keys, 'irc.secret');
+  if (!existsSync(file)) {
+    try {
+      writeFileSync(file, `${randomBytes(SECRET_BYTES).toString('hex')}\n`, {
+        mode: OWNER_ONLY,
+        flag: 'wx',
+        flush: true,
+      });
+      tell(`made ${file}: other doors of this cluster need the same file`);
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code !== 'EEXIST') throw new ConfigError([`${file}: cannot be written (${code})`], { cause });
+    }
+  }
+  refuseOthers(file);
+  const secret = firstLine(textOf(file, 'copy it from another door'));
+  if (!/^[0-9a-f]{64}$/.test(secret)) throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits`]);
+  return Buffer.from(secret, 'hex');
+}
+
+/** The password of the door; '' for none. @throws ConfigError */
+function passwordOf({ passwordFile }: IrcFlags): string {
+  if (passwordFile === undefined) return '';
+  const password = firstLine(textOf(passwordFile, 'write the password into it'));
+  if (password === '') throw new ConfigError([`${passwordFile}: the first line is empty; write the password there`]);
+  return password;
+}
+
+function firstLine(text: string): string {
+  return text.split(/\r?\n/)[0] ?? '';
+}
+
+/** Reads a line from standard input. Does not show it if it is typed. */
+async function readPassword(nick: string): Promise<string> {
+  const { stdin } = process;
+  if (stdin.isTTY) process.stderr.write(`password for ${nick}: `);
+  const output = new Writable({ write: (_, __, done) => done() });
+  const lines = createInterface({ input: stdin, output, terminal: stdin.isTTY === true });
+  const { value } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (stdin.isTTY) process.stderr.write('\n');
+  return value ?? '';
+}

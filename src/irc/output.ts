@@ -1,0 +1,86 @@
+/** What goes into the next step of a connection (front.ts), and what waits until the front has a step or has written its lines. */
+
+/** A client with so many characters that it has not read gets nothing more for now. */
+const FULL_CHARS = 256 * 1024;
+
+export class Output {
+  private step = emptyStep();
+  /** Steps whose lines the front has not written yet, the oldest first. */
+  private readonly unwritten: Pick<Output['step'], 'chars' | 'afterWritten'>[] = [];
+  private chars = 0;
+  private isClosed = false;
+  private readonly draining: (() => void)[] = [];
+
+  /** @param onChange there is a step to take */
+  constructor(private readonly onChange: () => void) {}
+
+  /** Whether the client reads so slowly that nothing more should be sent to it now. */
+  get isFull(): boolean {
+    return this.chars > FULL_CHARS;
+  }
+
+  /** @param line without its end */
+  send(line: string): void {
+    if (this.isClosed) return;
+    this.step.lines.push(line);
+    this.step.chars += line.length;
+    this.chars += line.length;
+    this.onChange();
+  }
+
+  /** The oldest line of the client is done: the next worker must not carry it out again. */
+  onLineDone(): void {
+    this.step.done += 1;
+    this.onChange();
+  }
+
+  /** Acts once the next worker would get the present state. */
+  afterSaved(act: () => void): void {
+    this.step.afterSaved.push(act);
+    this.onChange();
+  }
+
+  /** Acts once the system has taken all lines so far; never, if the connection closes first. */
+  afterWritten(act: () => void): void {
+    if (this.isClosed) return;
+    const last = this.step.lines.length > 0 ? this.step : this.unwritten.at(-1);
+    if (last) last.afterWritten.push(act);
+    else act();
+  }
+
+  /** Resolves when the system has taken all lines, or the connection is closed. */
+  async drained(): Promise<void> {
+    if (this.chars > 0) await new Promise<void>((resolve) => this.draining.push(resolve));
+  }
+
+  take(): Output['step'] {
+    const { step } = this;
+    this.step = emptyStep();
+    if (step.lines.length > 0) this.unwritten.push({ chars: step.chars, afterWritten: step.afterWritten });
+    return step;
+  }
+
+  onWritten(): void {
+    const step = this.unwritten.shift();
+    if (!step || this.isClosed) return;
+    for (const act of step.afterWritten) act();
+    this.setChars(this.chars - step.chars);
+  }
+
+  /** Later lines go nowhere. */
+  close(): void {
+    this.isClosed = true;
+    this.setChars(0);
+    this.onChange();
+  }
+
+  private setChars(chars: number): void {
+    this.chars = chars;
+    if (chars === 0) for (const resolve of this.draining.splice(0)) resolve();
+  }
+}
+
+function emptyStep() {
+  type Acts = (() => void)[];
+  return { lines: [] as string[], chars: 0, done: 0, afterSaved: [] as Acts, afterWritten: [] as Acts };
+}

@@ -1,0 +1,96 @@
+/** The IRC clients that people have, unchanged, at the door of a real cluster. */
+import { once } from 'node:events';
+import { readFile } from 'node:fs';
+import { createServer } from 'node:http';
+import path from 'node:path';
+import { launchBrowser } from '../../bench/browser';
+import { freePorts } from '../../bench/ports';
+import { ChatWindow } from './chat-window';
+import { Cluster } from './cluster';
+import { Conversation, ircFramework, irssi, testWith, weechat } from './programs';
+
+let cluster: Cluster;
+const open: { close(): unknown }[] = [];
+
+beforeEach(async () => {
+  cluster = await Cluster.start();
+}, 120_000);
+afterEach(async () => {
+  for (const one of open.splice(0)) await one.close();
+  await cluster.stop();
+});
+
+function closedLater<One extends { close(): unknown }>(one: One): One {
+  open.push(one);
+  return one;
+}
+
+testWith(
+  ['irssi', 'weechat-headless'],
+  'WeeChat, irssi and irc-framework notice nothing when the leader, the balancer and the worker die',
+  async () => {
+    const port = await cluster.startDoor();
+    const people = [
+      closedLater(await weechat(port, cluster.folder, 'wee')),
+      closedLater(await irssi(port, cluster.folder, 'irs')),
+      closedLater(await ircFramework(port, 'fra')),
+    ];
+    const conversation = new Conversation(people);
+    const { leader } = await cluster.status();
+    await conversation.talk(20, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
+    await conversation.talk(30, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
+    await conversation.expectComplete(() => cluster.history());
+    await conversation.talk(30, () => cluster.replaceWorker('killed'));
+    await conversation.talk(30, () => cluster.replaceWorker('updated'));
+    await conversation.expectComplete(() => cluster.history());
+    for (const { shown } of people) {
+      expect(shown().slice(shown().indexOf('line-fra-1.'))).not.toMatch(
+        /has joined|has quit|has left|now known|disconnected/,
+      );
+    }
+  },
+);
+
+testWith(
+  ['irssi', 'chromium', 'a checkout of gamja in $GAMJA'],
+  'gamja talks to irssi and to the window while the leader and the worker die',
+  async () => {
+    const webPort = await freePorts(2);
+    const port = await cluster.startDoor('--websocket-port', String(webPort));
+    const files = closedLater(
+      createServer(({ url = '' }, response) => {
+        if (url === '/config.json')
+          return void response.end(
+            JSON.stringify({
+              server: { url: `ws://127.0.0.1:${webPort}`, nick: 'gam', autojoin: '#lobby', autoconnect: true },
+            }),
+          );
+        const type = { '.js': 'javascript', '.css': 'css' }[path.extname(url)] ?? 'html';
+        readFile(path.join(process.env.GAMJA ?? '', path.normalize(url)), (error, content) =>
+          response.writeHead(error ? 404 : 200, { 'content-type': `text/${type}` }).end(content),
+        );
+      }),
+    );
+    await once(files.listen(webPort + 1, '127.0.0.1'), 'listening');
+    const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
+    closedLater({ close: () => window.dispose() });
+    await window.until(/up to date/);
+    const page = await closedLater(await launchBrowser()).newPage();
+    await page.goto(`http://127.0.0.1:${webPort + 1}/index.html`);
+    await page.locator('#member-list').getByText('win').waitFor();
+    const input = page.locator('#composer input');
+    const conversation = new Conversation([
+      closedLater(await irssi(port, cluster.folder, 'irs')),
+      { nick: 'win', say: (text) => window.say(text), shown: () => window.text },
+      {
+        nick: 'gam',
+        say: (text) => input.fill(text).then(() => input.press('Enter')),
+        shown: () => page.innerText('#buffer'),
+      },
+    ]);
+    const { leader } = await cluster.status();
+    await conversation.talk(12, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
+    await conversation.talk(12, () => cluster.replaceWorker('killed'));
+    await conversation.expectComplete(() => cluster.history());
+  },
+);
