@@ -38,8 +38,10 @@ function build() {
   const last = `${next}-last`;
   try {
     const compiler = [require.resolve('typescript/bin/tsc'), '-p', root, '--noCheck', '--outDir', next];
-    process.exitCode = spawnSync(process.execPath, compiler, { stdio: 'inherit' }).status ?? 1;
-    if (process.exitCode !== 0) return;
+    for (const step of [compiler, [path.join(__dirname, 'build-page.js'), path.join(next, 'page')]]) {
+      process.exitCode = spawnSync(process.execPath, step, { stdio: 'inherit' }).status ?? 1;
+      if (process.exitCode !== 0) return;
+    }
     utimesSync(path.join(next, MAIN), began, began);
     if (existsSync(dist)) renameSync(dist, last);
     renameSync(next, dist);

@@ -5,8 +5,10 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { launchBrowser } from '../bench/browser';
+import { freePorts } from '../bench/ports';
 import { ChatWindow } from '../test/e2e/chat-window';
-import { Cluster } from '../test/e2e/cluster';
+import { Cluster, synod } from '../test/e2e/cluster';
 import { screenSvg } from './screen-svg';
 
 const FOLDER = path.join(__dirname, '..', 'docs', 'screens');
@@ -32,6 +34,7 @@ async function run(): Promise<void> {
       await window.until(new RegExp(`^.*│.*${nick} has joined`, 'm'));
     }
     await shoot(cluster, windows);
+    await shootPage(cluster);
   } finally {
     await Promise.all([...windows.values()].map((window) => window.dispose()));
     await cluster.stop();
@@ -43,7 +46,7 @@ const KEY_F2 = '\u001bOQ';
 async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>): Promise<void> {
   const [alice, bob] = [windows.get('alice'), windows.get('bob')];
   if (!alice || !bob) return;
-  bob.say('/topic what a majority agreed on');
+  alice.say('/topic what a majority agreed on');
   await alice.until(/set the topic/);
   for (const [nick, line] of TALK) {
     windows.get(nick)?.say(line);
@@ -63,6 +66,27 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   alice.say('there it is');
   await alice.until(/✓ alice: there it is/);
   save('seam', alice);
+}
+
+async function shootPage(cluster: Cluster): Promise<void> {
+  const port = await freePorts(1);
+  await cluster.startDoor('--web-port', String(port));
+  const { stdout: link } = await synod([
+    'invite',
+    'dave',
+    '--config',
+    cluster.config,
+    '--url',
+    `http://127.0.0.1:${port}`,
+  ]);
+  const browser = await launchBrowser();
+  const page = await browser.newPage({ viewport: { width: 390, height: 620 }, colorScheme: 'dark' });
+  await page.goto(link);
+  await page.fill('textarea', 'I only opened a link');
+  await page.keyboard.press('Enter');
+  await page.locator('.message .mark').waitFor();
+  await page.screenshot({ path: path.join(FOLDER, 'page.png') });
+  await browser.close();
 }
 
 function save(name: string, window: ChatWindow): void {

@@ -125,7 +125,7 @@ function commandLine(onEnd: (status: number) => void): Command {
   );
   program
     .command('irc')
-    .description('let IRC clients take part in the chat')
+    .description('let IRC clients and browsers take part in the chat')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
@@ -134,7 +134,7 @@ function commandLine(onEnd: (status: number) => void): Command {
     .option('--keygen', KEYGEN)
     .option('--host <address>', 'where to listen', '127.0.0.1')
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
-    .option('--websocket-port <port>', 'another port, for IRC clients in browsers', wholeNumber(0, 65_535))
+    .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'what the door calls itself (default: the name of the cluster and .synod)')
     .option('--shared', 'for everybody, with a password or as a guest, and not only for you')
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
@@ -145,6 +145,20 @@ function commandLine(onEnd: (status: number) => void): Command {
     .option('--join <code>', 'with --register: for the person whose device gave this code with /devices add')
     .addOption(new Option('--worker').hideHelp())
     .action(async (flags) => onEnd(await (await import('./cli/irc')).irc(flags)));
+  program
+    .command('invite')
+    .description('print a link with which somebody chats in a browser')
+    .argument('<nick>', 'what they are called; your own nick for a browser of yours')
+    .addOption(config())
+    .option('--connect <endpoint>', CONNECT)
+    .option('--key <file>', KEY)
+    .option('--identity <file>', IDENTITY)
+    .addOption(insecure())
+    .option('--url <address>', 'where browsers reach the --web-port of synod irc', 'http://localhost:6680')
+    .option('-r, --room <room>', 'the room that they join', 'lobby')
+    .option('--day', 'the link works on any number of devices for a day, instead of once')
+    .option('--revoke', 'take the link back')
+    .action(async (nick, flags) => onEnd(await (await import('./cli/invite')).invite(nick, flags)));
   program
     .command('init')
     .description('create the configuration and keys of a new cluster, on one host or on several')

@@ -8,7 +8,7 @@ const SRC = path.join(__dirname, '..', 'src');
 function sources(): readonly SourceFile[] {
   const names = readdirSync(SRC, { recursive: true, encoding: 'utf8' }).map((name) => name.split(path.sep).join('/'));
   return names
-    .filter((name) => name.endsWith('.ts') && !name.endsWith('.d.ts'))
+    .filter((name) => /\.tsx?$/.test(name) && !name.endsWith('.d.ts'))
     .map((name) => ({ path: name, text: readFileSync(path.join(SRC, name), 'utf8') }));
 }
 

@@ -60,9 +60,11 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
       'text/dates',
       'text/events',
     ],
-    wire: ['client'],
+    wire: ['client', 'frames'],
+    transport: 'types',
     chat: NAMES_AND_SAID,
   },
+  page: { lib: 'all', client: 'all', chat: ['names'], config: ['preferences'], transport: 'types', irc: 'types' },
   cli: {
     lib: 'all',
     irc: 'all',
@@ -98,6 +100,8 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   zod: ['config/', 'keys/'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/'],
+  preact: ['page/'],
+  '@noble/hashes/sha2.js': ['page/'],
   ws: ['irc/'],
   commander: ['cli/', 'main.ts'],
 };

@@ -3,10 +3,11 @@ import { unreachable } from '../lib/assert';
 import type { Application, Author } from './apply';
 import type { CommandOf, GroupCommand, Lines, PersonKey } from './commands';
 import type { Refusal } from './events';
+import { invitePerson, uninvite } from './invitations';
 import { moderate, record, refuseMuted } from './moderation';
 import { badRoom, fold, isConversation, nickName, roomName } from './names';
 import { claimNick, give, refuseNick, release } from './nicks';
-import { type Device, type EditablePerson, keepDraft, type Person } from './people';
+import { type Device, type EditablePerson, keepDraft, MAX_DEVICES, type Person } from './people';
 import { dueFloor, keepsLess, type Retention, retentionText } from './retention';
 import { appoint, askIn, dismiss, letSpeak, mayEnter, refuseOthers, refuseQuiet, setRule, silence } from './room-rules';
 import { type EditableRoom, newRoom } from './rooms';
@@ -18,8 +19,6 @@ import { excerpt, refuseNote, refuseText } from './text';
 const MAX_RECENT_POSTS = 10_000;
 /** How much of its key names a device, at least. */
 const LEAST_KEY = 4;
-/** How many devices a person may have. */
-const MAX_DEVICES = 64;
 /** How long a code lets a new device in. */
 const CODE_MS = 10 * 60 * 1000;
 
@@ -80,6 +79,10 @@ export function applyCommand(
       return askIn(application, request, command);
     case 'tags':
       return tags(application, request, command);
+    case 'invite-person':
+      return invitePerson(application, request, command);
+    case 'uninvite':
+      return uninvite(application, request, command);
     case 'depart':
       return depart(application, request, command);
     case 'kick': {

@@ -140,6 +140,10 @@ export const GroupCommand = union(
   typed('tags', { room: text, text, next: flag }),
   /** A guest leaves for good, and their nick is free. For everybody else this is `close`. */
   typed('depart', { text }),
+  /** Makes a person for whoever knows the code, of which this is the hash. It lets one device in, or any number for a day. */
+  typed('invite-person', { nick: text, code: Name, forDay: flag }),
+  /** Takes that back. If the code was never used, the nick is free again. */
+  typed('uninvite', { nick: text }),
 );
 export type GroupCommand = Of<typeof GroupCommand>;
 

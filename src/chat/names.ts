@@ -216,10 +216,10 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 }
 
 /** The character that stands for all that look alike in upper or lower case; without an entry: the character itself. */
-const PROTOTYPES = parseLooks(LOOKS);
+const PROTOTYPES = /* @__PURE__ */ parseLooks(LOOKS);
 
 /** What a character looks like as written, if that differs from PROTOTYPES. */
-const PROTOTYPES_AS_SHOWN = parseLooks(LOOKS_AS_SHOWN);
+const PROTOTYPES_AS_SHOWN = /* @__PURE__ */ parseLooks(LOOKS_AS_SHOWN);
 
 /** NFKC, except that one vowel of Thai and one of Lao stay a single character, as people write them. */
 function compose(text: string): string {

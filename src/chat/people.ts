@@ -43,6 +43,10 @@ const facts = {
   /** The hash of the code with which one more device may join; '' for none. It is valid until this time on the steady clock. */
   code: text,
   codeUntil: count,
+  /** Whether the code stays valid when a device has used it. */
+  isCodeReusable: flag,
+  /** The key of whoever invited the person by a link (invitations.ts); '' for nobody. */
+  inviter: text,
 };
 
 /** The fields of a person that are not lists. */
@@ -75,6 +79,8 @@ export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
 
 /** `to` of a membership that has not ended. */
 export const ONGOING = Number.MAX_SAFE_INTEGER;
+/** How many devices a person may have. */
+export const MAX_DEVICES = 64;
 /** How many ended memberships are kept for a person. */
 const MAX_PAST = 256;
 /** How many drafts are kept for a person. Beyond that, the one that changed least recently is dropped. */
@@ -82,13 +88,39 @@ export const MAX_DRAFTS_OF_ONE = 64;
 
 export function newPerson(device: Device, nick: string, guest = false): Person {
   const lists = { devices: [device], removed: [], rooms: new Map(), past: [], drafts: [] };
-  return { key: device.key, nick, guest, away: '', code: '', codeUntil: 0, ...lists };
+  return {
+    key: device.key,
+    nick,
+    guest,
+    away: '',
+    code: '',
+    codeUntil: 0,
+    isCodeReusable: false,
+    inviter: '',
+    ...lists,
+  };
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster than spreading. */
 export function editablePerson(person: Person, edition: number): EditablePerson {
-  const { key, nick, guest, away, code, codeUntil, devices, removed, rooms, past, drafts } = person;
-  return { key, nick, guest, away, code, codeUntil, devices, removed, rooms: new Map(rooms), past, drafts, edition };
+  const { key, nick, guest, away, code, codeUntil, isCodeReusable, inviter, devices, removed, rooms, past, drafts } =
+    person;
+  return {
+    key,
+    nick,
+    guest,
+    away,
+    code,
+    codeUntil,
+    isCodeReusable,
+    inviter,
+    devices,
+    removed,
+    rooms: new Map(rooms),
+    past,
+    drafts,
+    edition,
+  };
 }
 
 /** Whether the person was in the room at this position. */

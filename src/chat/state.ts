@@ -17,6 +17,7 @@ import {
   type Device,
   type EditablePerson,
   editablePerson,
+  MAX_DEVICES,
   type Membership,
   ONGOING,
   type Person,
@@ -221,8 +222,7 @@ export class ChatState {
     for (const device of devices) this.deviceTable.delete(device);
     this.codeTable.delete(person.code);
     this.personTable.delete(key);
-    // A single device has the key of its person anyway.
-    if (devices.length > 1) this.permissions.onDevices();
+    if (devices.some((device) => device !== key)) this.permissions.onDevices();
   }
 
   /** Adds a device to a person, and uses up the code with which it joined. */
@@ -230,7 +230,8 @@ export class ChatState {
     person.devices = [...person.devices, device];
     person.removed = person.removed.filter((key) => key !== device.key);
     this.deviceTable.set(device.key, person.key);
-    this.onDevices(person, device.key);
+    if (!person.isCodeReusable || person.devices.length >= MAX_DEVICES) this.invite(person, '', 0);
+    this.onDevices(device.key);
   }
 
   /** Removes a device from a person. A code that it may have made is no longer valid. */
@@ -239,20 +240,21 @@ export class ChatState {
     const removed = [...person.removed, key];
     for (const dropped of removed.slice(0, -MAX_REMOVED)) this.deviceTable.delete(dropped);
     person.removed = removed.slice(-MAX_REMOVED);
-    this.onDevices(person, key);
+    this.invite(person, '', 0);
+    this.onDevices(key);
   }
 
-  private onDevices(person: EditablePerson, changed: PersonKey): void {
-    this.invite(person, '', 0);
+  private onDevices(changed: PersonKey): void {
     this.permissions.onDevices();
     this.edited.notes.push(changed);
   }
 
   /** Lets one more device join a person. @param code the hash of its code; '' for none @param until on the steady clock */
-  invite(person: EditablePerson, code: string, until: number): void {
+  invite(person: EditablePerson, code: string, until: number, isReusable = false): void {
     this.codeTable.delete(person.code);
     person.code = code;
     person.codeUntil = until;
+    person.isCodeReusable = isReusable;
     if (code !== '') this.codeTable.set(code, person.key);
   }
 

@@ -9,16 +9,18 @@ import { Writable } from 'node:stream';
 import { badNick, nickName } from '../chat/names';
 import { Client } from '../client/session/client';
 import { ConfigError } from '../config/problems';
-import { seedOfPassword, signerOfSeed } from '../irc/accounts';
+import { keyOfPassword, signerOfKey } from '../irc/accounts';
 import { ChatSession, type Connect } from '../irc/chat-session';
 import { PERSONAL_DOOR, sharedDoor } from '../irc/doorkeeper';
 import type { FrontEvent } from '../irc/front';
+import { Strangers } from '../irc/page-link';
 import { Worker } from '../irc/worker';
 import { OWNER_ONLY, refuseOthers, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { logOf } from '../lib/log';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import { sharingConnections } from '../transport/channels';
+import type { ClientTransport } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
 import { configOf, tell } from './context';
@@ -42,7 +44,18 @@ export async function work(flags: IrcFlags): Promise<number> {
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
-  const { cluster, limits } = target;
+  const { endpoint, cluster, limits } = target;
+  const transport = transportTo(target);
+  const { frameBytes } = limits.clientIntake;
+  const pages = {
+    transport,
+    endpoint,
+    cluster,
+    limits: limits.client,
+    frameBytes,
+    clock: thisMachine.clock,
+    strangers: new Strangers(),
+  };
   const options = {
     name: flags.name ?? `${cluster || 'chat'}.synod`,
     network: cluster || 'Synod',
@@ -50,11 +63,11 @@ export async function work(flags: IrcFlags): Promise<number> {
     textBytes: limits.client.textBytes,
     password: passwordOf(flags),
     keeper: flags.shared ? sharedDoor(secretOf(flags), thisMachine) : PERSONAL_DOOR,
-    connect: connectingTo(target, flags),
+    connect: connectingTo(target, flags, transport),
     machine: thisMachine,
     log: logOf('irc'),
   };
-  const worker = new Worker(options, (steps, onSent) => process.send?.(steps, onSent));
+  const worker = new Worker(options, pages, (steps, onSent) => process.send?.(steps, onSent));
   process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
   // The first message says that it is ready.
   process.send?.([], () => {});
@@ -69,12 +82,15 @@ export async function work(flags: IrcFlags): Promise<number> {
   return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
 }
 
-function connectingTo({ endpoint, cluster, limits, security }: Target, flags: IrcFlags): Connect {
+function transportTo({ limits, security }: Target): ClientTransport {
   const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
-  const transport = sharingConnections(sockets, CHANNELS);
+  return sharingConnections(sockets, CHANNELS);
+}
+
+function connectingTo({ endpoint, cluster, limits }: Target, flags: IrcFlags, transport: ClientTransport): Connect {
   const shared = { endpoint, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
-  return ({ nick, seed, guest }, hooks) => {
-    const keys = seed === '' ? signersFor(flags, nick) : { signer: signerOfSeed(seed) };
+  return ({ nick, key, guest }, hooks) => {
+    const keys = key === '' ? signersFor(flags, nick) : { signer: signerOfKey(key) };
     const named = nick !== '' && !guest;
     return new Client({ ...shared, ...keys, ...hooks, nick, guest, named, transport, machine: thisMachine });
   };
@@ -92,8 +108,8 @@ export async function register(flags: IrcFlags, wanted: string): Promise<number>
   const secret = secretOf(flags);
   const password = await readPassword(nick);
   if (password === '') throw new ExitError(EXIT.usage, '--register: the password is empty');
-  const credentials = { nick, seed: await seedOfPassword(secret, nick, password), guest: false };
-  const session = new ChatSession(connectingTo(target, flags), credentials, {
+  const credentials = { nick, key: await keyOfPassword(secret, nick, password), guest: false };
+  const session = new ChatSession(connectingTo(target, flags, transportTo(target)), credentials, {
     code: flags.join ?? '',
     onEvent: () => {},
   });

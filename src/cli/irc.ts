@@ -24,7 +24,7 @@ export interface IrcFlags extends TargetFlags, IdentityFlags {
   readonly shared?: boolean;
   readonly tlsCert?: string;
   readonly tlsKey?: string;
-  readonly websocketPort?: number;
+  readonly webPort?: number;
   readonly passwordFile?: string;
   readonly secret?: string;
   /** The name of an account that gets a password, instead of opening the door. */
@@ -123,18 +123,18 @@ class Workers {
 }
 
 async function listen(flags: IrcFlags, onClient: OnClient, log: Logger): Promise<readonly Listener[]> {
-  const { host, port, shared, tlsCert, tlsKey, websocketPort, passwordFile } = flags;
+  const { host, port, shared, tlsCert, tlsKey, webPort, passwordFile } = flags;
   const tls = tlsCert !== undefined && tlsKey !== undefined && { tls: { cert: tlsCert, key: tlsKey } };
   const warn = (text: string) => log.warn(text);
   // Where nobody has to say who they are, every web page could talk as the owner of the door.
   const isOpenToSites = shared === true || passwordFile !== undefined;
   const lines = await whenFree({ host, port, ...tls }, log, (place) => listenForLines(place, onClient, warn));
   const web =
-    websocketPort !== undefined &&
-    (await whenFree({ host, port: websocketPort, ...tls }, log, (place) =>
+    webPort !== undefined &&
+    (await whenFree({ host, port: webPort, ...tls }, log, (place) =>
       listenForWebSockets(place, onClient, warn, isOpenToSites),
     ));
-  const more = web ? `, and for WebSockets at port ${web.port}` : '';
+  const more = web ? `, and for browsers at port ${web.port}` : '';
   log.info(`open for IRC clients at ${host} port ${lines.port}${tls ? ' with TLS' : ''}${more}`);
   return web ? [lines, web] : [lines];
 }

@@ -2,32 +2,36 @@
  * Passwords. A password is one more device of a person: its key follows from the name, the password and a secret that all doors of a
  * cluster share (scrypt). So no password, and nothing that one could try passwords on without the secret, is ever in the log.
  */
-import { createPrivateKey, createPublicKey, scrypt } from 'node:crypto';
+import { createPrivateKey, createPublicKey, scrypt, sign } from 'node:crypto';
 import { fold } from '../chat/names';
 import type { Machine } from '../lib/machine';
-import { KEY_BYTES, type Signer, signerOf } from '../lib/signer';
+import { KEY_BYTES, keyText, type Signer, signerOf } from '../lib/signer';
 
 /** 16 MB and some tens of milliseconds for each attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
 /** An Ed25519 private key in PKCS#8 is its seed behind these bytes (RFC 8410). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-/** The secret key of whoever has this name and password, hexadecimal. */
-export async function seedOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
+/** The secret key of whoever has this name and password. */
+export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
   const salt = Buffer.concat([secret, Buffer.from(fold(name))]);
   const seed = await new Promise<Buffer>((resolve, reject) => {
     scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
   });
-  return seed.toString('hex');
+  return keyOfSeed(seed);
 }
 
-export function signerOfSeed(seed: string): Signer {
-  const key = createPrivateKey({
-    key: Buffer.concat([PKCS8_HEAD, Buffer.from(seed, 'hex')]),
-    format: 'der',
-    type: 'pkcs8',
-  });
-  return signerOf(key, createPublicKey(key));
+/** A secret key as text: its seed and its public key in base64url, with a dot between them. */
+export function keyOfSeed(seed: Uint8Array): string {
+  const secret = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' });
+  return `${keyText(seed)}.${keyText(signerOf(secret, createPublicKey(secret)).key)}`;
+}
+
+/** Ten times as fast as from the seed alone. A new worker needs thousands at once. */
+export function signerOfKey(key: string): Signer {
+  const [d = '', x = ''] = key.split('.');
+  const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
+  return { key: Buffer.from(x, 'base64url'), sign: (bytes) => sign(null, bytes, secret) };
 }
 
 /** So many wrong passwords are free for one account from one address … */

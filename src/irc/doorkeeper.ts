@@ -3,14 +3,14 @@ import { fold } from '../chat/names';
 import type { Machine } from '../lib/machine';
 import { flag, type Of, record, text } from '../lib/schema';
 import { KEY_BYTES } from '../lib/signer';
-import { Guesses, seedOfPassword } from './accounts';
+import { Guesses, keyOfPassword, keyOfSeed } from './accounts';
 
 /** What opens a session of the chat. */
 export const Credentials = record({
   /** '': only somebody whom the chat knows gets in. */
   nick: text,
-  /** The secret key, hexadecimal; '': that of this machine for this nick, as with `synod chat --nick`. */
-  seed: text,
+  /** The secret key (accounts.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
+  key: text,
   guest: flag,
 });
 export type Credentials = Of<typeof Credentials>;
@@ -30,7 +30,7 @@ export interface Doorkeeper {
 
 /** For the people of this machine: whoever connects is its owner. */
 export const PERSONAL_DOOR: Doorkeeper = {
-  credentialsFor: (nick) => ({ nick, seed: '', guest: false }),
+  credentialsFor: (nick) => ({ nick, key: '', guest: false }),
   onLost: () => false,
 };
 
@@ -48,7 +48,7 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
     credentialsFor: (nick, address) => {
       const back = lost.get(keyOf(nick, address));
       lost.delete(keyOf(nick, address));
-      return back ?? { nick, seed: Buffer.from(machine.randomBytes(KEY_BYTES)).toString('hex'), guest: true };
+      return back ?? { nick, key: keyOfSeed(machine.randomBytes(KEY_BYTES)), guest: true };
     },
     onLost: (guest, address) => {
       if (LOOPBACK.test(address)) return false;
@@ -61,7 +61,7 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
       const account = fold(name);
       await guesses.wait(account, address);
       return {
-        credentials: { nick: '', seed: await seedOfPassword(secret, name, password), guest: false },
+        credentials: { nick: '', key: await keyOfPassword(secret, name, password), guest: false },
         onOutcome: (isRight) => {
           if (isRight) guesses.onRight(account, address);
           else guesses.onWrong(account, address);

@@ -14,6 +14,8 @@ import type { Timers } from '../lib/machine';
 export interface ClientSocket {
   /** Where the client connects from. Only for limits: nobody is told. */
   readonly address: string;
+  /** Whether it is our own page, whose lines are not those of IRC. */
+  readonly isPage?: boolean;
   /** @param lines without their ends @param onWritten the system has taken them; never called if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;
   /** Stops reading from the client, and reads on. */
@@ -35,7 +37,7 @@ export interface SocketHandlers {
 
 /** What the front tells the worker about the connection with this id. */
 export type FrontEvent = { readonly id: number } & (
-  | { readonly type: 'open'; readonly address: string; readonly state: string }
+  | { readonly type: 'open'; readonly address: string; readonly isPage: boolean; readonly state: string }
   /** A character for each byte; '': the line was too long. */
   | { readonly type: 'line'; readonly line: string }
   /** The system has taken the lines of one more step. */
@@ -54,8 +56,9 @@ export interface Step {
   readonly stage: 'new' | 'in' | 'gone';
 }
 
-/** With so many lines that are not done, nothing more is read from a client … */
+/** With so many lines that are not done, or after one so long, nothing more is read from a client … */
 const MANY_LINES = 64;
+const LONG_LINE = 8192;
 /** … until this long after half of them are done. So a flood takes little time from others. */
 const FLOOD_PAUSE_MS = 20;
 /** The most connections, those included that have closed while their last lines wait. */
@@ -88,12 +91,12 @@ export class Front {
     const held: Held = { socket, lines: [], state: '', isPaused: false, lostWorkers: 0, closed: undefined };
     if (this.held.size < MAX_CONNECTIONS) this.held.set(id, held);
     else dismiss(socket, 'this door is full');
-    this.tell({ type: 'open', id, address: socket.address, state: '' });
+    this.tell({ type: 'open', id, address: socket.address, isPage: socket.isPage === true, state: '' });
     return {
       onLine: (bytes) => {
         const line = Buffer.from(bytes ?? []).toString('latin1');
         this.tell({ type: 'line', id, line });
-        if (held.lines.push(line) < MANY_LINES) return;
+        if (held.lines.push(line) < MANY_LINES && line.length < LONG_LINE) return;
         held.isPaused = true;
         socket.pause();
       },
@@ -108,7 +111,7 @@ export class Front {
   onWorker(worker: ToWorker): void {
     this.worker = worker;
     for (const [id, { socket, state, lines, closed }] of this.held) {
-      this.tell({ type: 'open', id, address: socket.address, state });
+      this.tell({ type: 'open', id, address: socket.address, isPage: socket.isPage === true, state });
       for (const line of lines) this.tell({ type: 'line', id, line });
       if (closed) this.tell(closed);
     }
@@ -170,6 +173,6 @@ export class Front {
 }
 
 function dismiss(socket: ClientSocket, reason: string): void {
-  socket.send([`ERROR :Closing link: ${reason}`]);
+  if (!socket.isPage) socket.send([`ERROR :Closing link: ${reason}`]);
   socket.close();
 }

@@ -158,7 +158,8 @@ function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   map.set(to, value);
 }
 
-function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
+/** Sets a value, and forgets the oldest one if there are too many. */
+export function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
   map.delete(key);
   map.set(key, value);
   const [oldest] = map.keys();

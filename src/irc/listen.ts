@@ -1,8 +1,12 @@
-/** Listens for IRC clients: on TCP or TLS, and for WebSockets (IRCv3 WebSocket, with and without a subprotocol). */
+/** Listens for IRC clients: on TCP or TLS, and for WebSockets (IRCv3 WebSocket, with and without a subprotocol). Serves the page. */
+
+import { createHash } from 'node:crypto';
 import { readFileSync, unwatchFile, watchFile } from 'node:fs';
-import { createServer as createHttpServer } from 'node:http';
+import { readFile } from 'node:fs/promises';
+import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import path from 'node:path';
 import { createSecureContext, createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './front';
@@ -27,9 +31,10 @@ export type OnClient = (socket: ClientSocket) => SocketHandlers;
 /** The longest line with its tags, and some space for clients that end lines with more than CR LF. */
 const MAX_BYTES = TAG_BYTES + LINE_BYTES + 16;
 /** A longer message closes a WebSocket. */
-const MAX_MESSAGE_BYTES = 64 * 1024;
+const MAX_MESSAGE_BYTES = 96 * 1024;
 /** The most connections that have not logged in. */
 const MAX_NEWCOMERS = 4096;
+const OF_PAGE = 'synod';
 const SUBPROTOCOLS = ['binary.ircv3.net', 'text.ircv3.net'];
 /** How often the files of a certificate are looked at. */
 const LOOK_MS = 5000;
@@ -68,20 +73,30 @@ export async function listenForWebSockets(
     clientTracking: false,
     allowSynchronousEvents: false,
     maxPayload: MAX_MESSAGE_BYTES,
-    verifyClient: ({ origin }: { origin?: string }) => isOpenToSites || isOfThisMachine(origin),
-    handleProtocols: (offered) => [...offered].find((name) => SUBPROTOCOLS.includes(name)) ?? false,
+    // The page proves who it is with a key, which pages of other sites cannot use.
+    verifyClient: ({ req }: { req: IncomingMessage }) => isOfPage(req) || isOpenToSites || isOfThisMachine(req),
+    handleProtocols: (offered, request) =>
+      isOfPage(request) ? OF_PAGE : ([...offered].find((name) => SUBPROTOCOLS.includes(name)) ?? false),
   });
   const newcomers = new Newcomers();
-  server.on('request', (_, response) => response.writeHead(426).end('This port is for IRC over WebSocket.\n'));
+  server.on('request', servePage);
   server.on('upgrade', (request, tcp, head) => {
     sockets.handleUpgrade(request, tcp, head, (socket) => serveWebSocket(socket, request.socket, onClient, newcomers));
   });
   return listening(server, place, warn, newcomers);
 }
 
-/** @param origin undefined: this is no web page */
-function isOfThisMachine(origin: string | undefined): boolean {
-  return origin === undefined || /^https?:\/\/(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/.test(origin);
+function isOfPage({ headers }: IncomingMessage): boolean {
+  return headers['sec-websocket-protocol'] === OF_PAGE;
+}
+
+/** Whether it comes from no page of another site, and through no proxy that says so. */
+function isOfThisMachine({ headers }: IncomingMessage): boolean {
+  const { host = '', origin = host } = headers;
+  const isLocal = (name: string) => /^(?:https?:\/\/)?(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/.test(name);
+  return (
+    isLocal(host) && isLocal(origin) && !Object.keys(headers).some((name) => /forwarded|^x-real-ip$|^via$/.test(name))
+  );
 }
 
 /** Connections that have not logged in. If there are too many, the oldest one is closed: so silent ones keep nobody out. */
@@ -255,9 +270,11 @@ function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers): void {
 // ---- WebSockets: a line each --------------------------------------------------------------------------------------
 
 function serveWebSocket(socket: WebSocket, tcp: Socket, onClient: OnClient, newcomers: Newcomers): void {
+  const isPage = socket.protocol === OF_PAGE;
   const isBinary = socket.protocol === 'binary.ircv3.net';
   const handlers = onClient({
     address: tcp.remoteAddress ?? '',
+    isPage,
     send: (lines, onWritten) => {
       const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();
       tcp.cork();
@@ -277,8 +294,46 @@ function serveWebSocket(socket: WebSocket, tcp: Socket, onClient: OnClient, newc
     // Some clients end the line all the same.
     const end = data.indexOf(LF) < 0 ? data.length : data.indexOf(LF);
     const line = data.subarray(0, data[end - 1] === CR ? end - 1 : end);
-    if (line.length > 0) handlers.onLine(line.length > MAX_BYTES ? undefined : line);
+    if (line.length > 0) handlers.onLine(line.length > MAX_BYTES && !isPage ? undefined : line);
   });
   socket.on('error', () => {});
   socket.on('close', (code) => handlers.onClose(code === 1000 || code === 1001));
+}
+
+// ---- The files of the page ----------------------------------------------------------------------------------------
+
+const PAGE = path.resolve(__dirname, '../../dist/page');
+const TYPES = {
+  html: 'text/html',
+  js: 'text/javascript',
+  css: 'text/css',
+  svg: 'image/svg+xml',
+  json: 'application/manifest+json',
+};
+const HEADERS = {
+  'content-security-policy': [
+    ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((name) => `${name} 'none'`),
+    ...['script', 'style', 'img', 'connect', 'manifest'].map((name) => `${name}-src 'self'`),
+  ].join('; '),
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'no-referrer',
+  'cache-control': 'no-cache',
+  vary: 'accept-encoding',
+};
+
+/** Reads the file each time, so that an update needs no new front. */
+async function servePage({ method, url = '', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
+  const [asked, name = 'index', type = 'html'] = /^\/(?:([a-z-]+)\.(html|js|css|svg|json))?(?:\?.*)?$/.exec(url) ?? [];
+  const encoding = ['br', 'gzip'].find((one) => headers['accept-encoding']?.includes(one));
+  const file = path.join(PAGE, `${name}.${type}${encoding ? `.${encoding}` : ''}`);
+  const content = asked && (method === 'GET' || method === 'HEAD') && (await readFile(file).catch(() => undefined));
+  if (!content)
+    return void response.writeHead(404, { ...HEADERS, 'content-type': 'text/plain' }).end('There is no such page.\n');
+  const etag = `"${createHash('sha256').update(content).digest('base64url')}"`;
+  const own = {
+    etag,
+    'content-type': `${TYPES[type as keyof typeof TYPES]}; charset=utf-8`,
+    ...(encoding && { 'content-encoding': encoding }),
+  };
+  response.writeHead(headers['if-none-match'] === etag ? 304 : 200, { ...HEADERS, ...own }).end(content);
 }

@@ -1,8 +1,9 @@
-/** The worker of a door: a `Connection` for each client that the front holds, and their steps (front.ts). */
+/** The worker of a door: a `Connection` or a `PageLink` for each client that the front holds, and their steps (front.ts). */
 import { Connection, type Door } from './connection';
 import type { FrontEvent, Step } from './front';
 import { Here } from './here';
 import { Output } from './output';
+import { type PageDoor, PageLink } from './page-link';
 
 export type WorkerOptions = Omit<Door, 'since' | 'here' | 'connections'>;
 
@@ -13,18 +14,19 @@ const TICK_MS = 1000;
 
 export class Worker {
   private readonly door: Door;
-  private readonly connections = new Map<number, Connection>();
+  private readonly connections = new Map<number, Connection | PageLink>();
   /** The connections that have a step to send. */
-  private readonly changed = new Map<number, Connection>();
+  private readonly changed = new Map<number, Connection | PageLink>();
 
   constructor(
     options: WorkerOptions,
+    private readonly pages: PageDoor,
     private readonly toFront: ToFront,
   ) {
     const { clock, timers } = options.machine;
     this.door = { ...options, since: clock.wallMs(), here: new Here(), connections: new Set() };
     timers.every(TICK_MS, () => {
-      for (const connection of this.door.connections) connection.tick();
+      for (const connection of this.connections.values()) if (!connection.isGone) connection.tick();
     });
   }
 
@@ -35,7 +37,7 @@ export class Worker {
   onEvents(events: readonly FrontEvent[]): void {
     for (const event of events) {
       const connection = this.connections.get(event.id);
-      if (event.type === 'open') this.open(event.id, event.address, event.state);
+      if (event.type === 'open') this.open(event);
       else if (event.type === 'line') connection?.onLine(event.line);
       else if (event.type === 'written') connection?.output.onWritten();
       else connection?.onClose(event.isClean);
@@ -47,12 +49,12 @@ export class Worker {
     await Promise.all([...this.door.connections].map((connection) => connection.onFrontGone()));
   }
 
-  private open(id: number, address: string, state: string): void {
+  private open({ id, address, isPage, state }: Extract<FrontEvent, { type: 'open' }>): void {
     const output = new Output(() => {
       if (this.changed.size === 0) this.door.machine.timers.soon(() => this.sendSteps());
       this.changed.set(id, connection);
     });
-    const connection = new Connection(this.door, address, output);
+    const connection = isPage ? new PageLink(this.pages, address, output) : new Connection(this.door, address, output);
     this.connections.set(id, connection);
     if (state !== '') connection.resume(state);
   }

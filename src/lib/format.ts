@@ -14,3 +14,8 @@ export function formatDuration(ms: number): string {
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
+
+/** Two hexadecimal digits for each byte. */
+export function hexOf(bytes: Uint8Array): string {
+  return bytes.reduce((digits, byte) => digits + byte.toString(16).padStart(2, '0'), '');
+}

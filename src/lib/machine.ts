@@ -2,7 +2,7 @@
  * The machine that a process runs on: clocks, timers and randomness. Code that needs them gets a `Machine` as an
  * argument, so that the simulator can run the same code on a virtual one, where a seed decides everything.
  */
-import { randomBytes } from 'node:crypto';
+import { randomBytes } from './crypto';
 import { type Random, seededRandom } from './prng';
 
 export interface Clock {
@@ -37,7 +37,7 @@ export const systemClock: Clock = {
   wallMs: () => Date.now(),
 };
 
-const systemTimers: Timers = {
+export const systemTimers: Timers = {
   after(ms, act) {
     const timer = setTimeout(act, ms);
     return () => clearTimeout(timer);
@@ -52,11 +52,18 @@ const systemTimers: Timers = {
 };
 
 /** The real machine. */
-export const thisMachine: Machine = { clock: systemClock, timers: systemTimers, pid: process.pid, randomBytes };
+export const thisMachine: Machine = {
+  clock: systemClock,
+  timers: systemTimers,
+  randomBytes,
+  get pid() {
+    return process.pid;
+  },
+};
 
 /** A random source with a seed that no other process has. */
 export function freshRandom(machine = thisMachine): Random {
-  return seededRandom(Buffer.from(machine.randomBytes(4)).readUInt32LE());
+  return seededRandom(machine.randomBytes(4).reduceRight((seed, byte) => 256 * seed + byte));
 }
 
 /** Resolves when the promise has settled, or after `timeoutMs`, whichever comes first. */

@@ -1,5 +1,7 @@
 import { isAscii, isUtf8 } from 'node:buffer';
 
+export { isUtf8 };
+
 /** Whether each of several texts is valid UTF-8. Their bytes follow each other. @param ends where each text ends, ascending */
 export function areUtf8(bytes: Uint8Array, ends: readonly number[]): boolean {
   if (isAscii(bytes)) return true;

@@ -35,10 +35,28 @@ import { Ballot, MAX_SERVERS, ServerId } from '../paxos/ballot';
 import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './events';
 import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
-import { BirthId, SERVER_STATES } from './peer';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 
 export type { Ballot, WireEvent, WireRun };
+
+/** The birth id of a log: empty where there is none yet. */
+export const BirthId = textLike(/^([0-9a-f]{16})?$/, 'a birth id');
+
+/**
+ * What a server is doing. Messages hold the index of a state. A new one shifts those that `cluster` adds behind it, so it
+ * needs a new version of the protocol.
+ */
+export const SERVER_STATES = [
+  'new',
+  'recovering',
+  'restoring',
+  'catching-up',
+  'follower',
+  'candidate',
+  'leader',
+  'starting',
+  'outdated',
+] as const;
 
 // ---- From a client ------------------------------------------------------------------------------------------------
 

@@ -20,28 +20,10 @@ import {
 } from '../lib/schema';
 import { MAX_SERVERS, ServerId } from '../paxos/ballot';
 import { PaxosMessage } from '../paxos/messages';
+import { BirthId, SERVER_STATES } from './client';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
 
-/** The birth id of a log: empty where there is none yet. */
-export const BirthId = textLike(/^([0-9a-f]{16})?$/, 'a birth id');
-
 // ---- The status of a server ---------------------------------------------------------------------------------------
-
-/**
- * What a server is doing. Messages hold the index of a state. A new one shifts those that wire/client.ts adds behind it, so it
- * needs a new version of the protocol.
- */
-export const SERVER_STATES = [
-  'new',
-  'recovering',
-  'restoring',
-  'catching-up',
-  'follower',
-  'candidate',
-  'leader',
-  'starting',
-  'outdated',
-] as const;
 
 /** A whole number that may be negative. */
 const difference = converted(

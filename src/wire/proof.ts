@@ -4,27 +4,30 @@
  * signature is useless on another attachment, for another session or in another cluster. A false cluster gains nothing by
  * taking the real one's name and passing on its nonce.
  */
-import { createHash } from 'node:crypto';
+
 import type { SessionId } from '../chat/commands';
-import { isSignature, type Signer } from '../lib/signer';
+import { sha256 } from '../lib/crypto';
+import { isSignature } from '../lib/signer';
 
 export const SALT_BYTES = 16;
 export const NONCE_BYTES = 32;
 
 /** All signed bytes begin with this text. Whatever else the key signs does not, so those signatures are never valid here. */
-const CONTEXT = Buffer.from('synod open 1\0', 'latin1');
+const CONTEXT = 'synod open 1\0';
+const ENCODER = new TextEncoder();
+
 /**
  * A session's id: the first 64 bits, in hexadecimal, of the SHA-256 of the device's key and a salt that the client chose. The
  * id is no secret: only the owner of the key can open the session, and nobody else can create a session with the same id.
  */
 export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
-  return createHash('sha256').update(key).update(salt).digest('hex').slice(0, 16);
+  return sha256(Uint8Array.of(...key, ...salt)).slice(0, 16);
 }
 
 /** What the log has of the code with which a device joins a person. Upper and lower case are the same, as are signs between them. */
 export function hashOfCode(code: string): string {
   const plain = code.toUpperCase().replace(/[^0-9A-Z]/g, '');
-  return plain && createHash('sha256').update(`synod device ${plain}`).digest('hex').slice(0, 32);
+  return plain && sha256(ENCODER.encode(`synod device ${plain}`)).slice(0, 32);
 }
 
 /** What the key's owner signs to open a session on an attachment. */
@@ -37,7 +40,7 @@ export interface Proven {
 }
 
 /** The device's signature of these values. */
-export function proofOf(signer: Signer, proven: Proven): Uint8Array {
+export function proofOf<Signature>(signer: { sign(bytes: Uint8Array): Signature }, proven: Proven): Signature {
   return signer.sign(signedBytes(proven));
 }
 
@@ -47,12 +50,12 @@ export function isProof(key: Uint8Array, signature: Uint8Array, proven: Proven):
 }
 
 /** Each part has a fixed length or is preceded by its length, so different values never give the same bytes. */
-function signedBytes({ nonce, balancer, cluster, session }: Proven): Buffer {
-  return Buffer.concat([CONTEXT, nonce, ...[balancer, cluster, session].flatMap(withLength)]);
+function signedBytes({ nonce, balancer, cluster, session }: Proven): Uint8Array {
+  return Uint8Array.of(...ENCODER.encode(CONTEXT), ...nonce, ...[balancer, cluster, session].flatMap(withLength));
 }
 
 /** The text in UTF-8, at most 255 bytes, preceded by its length in one byte. */
-function withLength(text: string): readonly Buffer[] {
-  const bytes = Buffer.from(text);
-  return [Buffer.from([bytes.length]), bytes];
+function withLength(text: string): readonly number[] {
+  const bytes = ENCODER.encode(text);
+  return [bytes.length, ...bytes];
 }

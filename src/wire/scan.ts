@@ -3,8 +3,9 @@
  * binaries and arrays; no maps, no extension types; limited depth and number of values; no length beyond the end; strings in
  * UTF-8; and nothing after the end.
  */
-import { isUtf8 } from 'node:buffer';
+
 import { MAX_STRING_BYTES } from '../chat/limits';
+import { isUtf8 } from '../lib/utf8';
 import { MAX_DEPTH } from './limits';
 
 /** What follows each first byte: a fixed number of bytes to skip, or one of the kinds below. */

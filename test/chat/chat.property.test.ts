@@ -242,8 +242,9 @@ test('each device belongs to one person, and each session to a device of its per
   fc.assert(
     fc.property(steps, (all) => {
       play(all, ({ state }) => {
-        for (const { key, devices, removed } of state.people.values()) {
-          expect(devices.length).toBeGreaterThan(0);
+        for (const { key, devices, removed, inviter } of state.people.values()) {
+          // Whoever is invited by a link has no device until they use it.
+          if (inviter === '' || removed.length > 0) expect(devices.length).toBeGreaterThan(0);
           for (const device of [...devices.map((one) => one.key), ...removed]) expect(state.personOf(device)).toBe(key);
         }
         for (const { person, device } of state.sessions.values()) {

@@ -44,10 +44,21 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
 
 /** @param key those that people have at first */
 export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Command> {
+  const nick = fc.constantFrom('eve', 'bob');
   const device = fc.oneof(fc.constantFrom(...NAMES, ...SPARE_KEYS), key);
   return fc.oneof(
     { weight: 3, arbitrary: fc.record({ type: fc.constant('invite' as const), code: fc.constantFrom('', ...CODES) }) },
     { weight: 1, arbitrary: fc.record({ type: fc.constant('remove' as const), device }) },
+    {
+      weight: 1,
+      arbitrary: fc.record({
+        type: fc.constant('invite-person' as const),
+        nick,
+        code: fc.constantFrom(...CODES),
+        forDay: fc.boolean(),
+      }),
+    },
+    { weight: 1, arbitrary: fc.record({ type: fc.constant('uninvite' as const), nick }) },
   );
 }
 

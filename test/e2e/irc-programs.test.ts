@@ -7,23 +7,17 @@ import { launchBrowser } from '../../bench/browser';
 import { freePorts } from '../../bench/ports';
 import { ChatWindow } from './chat-window';
 import { Cluster } from './cluster';
-import { Conversation, ircFramework, irssi, testWith, weechat } from './programs';
+import { Conversation, closeAll, closedLater, ircFramework, irssi, testWith, weechat } from './programs';
 
 let cluster: Cluster;
-const open: { close(): unknown }[] = [];
 
 beforeEach(async () => {
   cluster = await Cluster.start();
 }, 120_000);
 afterEach(async () => {
-  for (const one of open.splice(0)) await one.close();
+  await closeAll();
   await cluster.stop();
 });
-
-function closedLater<One extends { close(): unknown }>(one: One): One {
-  open.push(one);
-  return one;
-}
 
 testWith(
   ['irssi', 'weechat-headless'],
@@ -56,7 +50,7 @@ testWith(
   'gamja talks to irssi and to the window while the leader and the worker die',
   async () => {
     const webPort = await freePorts(2);
-    const port = await cluster.startDoor('--websocket-port', String(webPort));
+    const port = await cluster.startDoor('--web-port', String(webPort));
     const files = closedLater(
       createServer(({ url = '' }, response) => {
         if (url === '/config.json')

@@ -23,6 +23,12 @@ test('it is the version that was packed', () => {
   expect(synod(['--version'])).toBe(`${version}\n`);
 });
 
+test('it has the page', () => {
+  expect(readdirSync(path.join(installed, 'synod/dist/page'))).toEqual(
+    expect.arrayContaining(['index.html', 'main.js.br']),
+  );
+});
+
 test('a cluster of it confirms a line', () => {
   // This ends with status 0 only when the line is confirmed.
   expect(synod(['demo', '--nick', 'alice'], 'hello\n')).toContain('#lobby <alice> hello\n');

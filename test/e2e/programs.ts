@@ -20,6 +20,17 @@ export function testWith(needed: readonly (keyof typeof INSTALLED)[], name: stri
   (missing.length > 0 ? test.skip : test)(name, run, 240_000);
 }
 
+const open: { close(): unknown }[] = [];
+
+export function closedLater<One extends { close(): unknown }>(one: One): One {
+  open.push(one);
+  return one;
+}
+
+export async function closeAll(): Promise<void> {
+  for (const one of open.splice(0).reverse()) await one.close();
+}
+
 /** Somebody in #lobby. */
 export interface Talker {
   readonly nick: string;

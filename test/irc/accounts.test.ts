@@ -1,12 +1,12 @@
 /** Passwords: the same key from every door, and no quick way to try many. */
-import { Guesses, seedOfPassword, signerOfSeed } from '../../src/irc/accounts';
+import { Guesses, keyOfPassword, signerOfKey } from '../../src/irc/accounts';
 import { keyText } from '../../src/lib/signer';
 
 const SECRET = Buffer.alloc(32, 1);
 
 test('a key follows from name, password and secret alone', async () => {
   const keyOf = async (secret: Uint8Array, name: string, password: string) =>
-    keyText(signerOfSeed(await seedOfPassword(secret, name, password)).key);
+    keyText(signerOfKey(await keyOfPassword(secret, name, password)).key);
   const key = await keyOf(SECRET, 'alice', 'sesame');
   expect(await keyOf(SECRET, 'Alice', 'sesame')).toBe(key);
   const others = [

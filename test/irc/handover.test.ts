@@ -1,9 +1,10 @@
 /** A front whose workers die right before or after any of their messages, on a real cluster. Its clients must not notice. */
 import fc from 'fast-check';
 import { Client } from '../../src/client/session/client';
-import { signerOfSeed } from '../../src/irc/accounts';
+import { signerOfKey } from '../../src/irc/accounts';
 import { sharedDoor } from '../../src/irc/doorkeeper';
 import { Front } from '../../src/irc/front';
+import { Strangers } from '../../src/irc/page-link';
 import { Worker, type WorkerOptions } from '../../src/irc/worker';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
@@ -93,15 +94,16 @@ class TestDoor {
       textBytes: limits.client.textBytes,
       password: '',
       keeper: sharedDoor(Buffer.alloc(32), machine),
-      connect: ({ nick, seed }, hooks) => {
-        const client = new Client({ ...fixed, ...hooks, nick, signer: signerOfSeed(seed), transport, machine });
+      connect: ({ nick, key }, hooks) => {
+        const client = new Client({ ...fixed, ...hooks, nick, signer: signerOfKey(key), transport, machine });
         ending(() => client.dispose());
         return client;
       },
       machine,
       log: cluster.log,
     };
-    const worker = new Worker(options, (steps, onSent) => {
+    const pages = { ...fixed, transport, frameBytes: 0, clock: machine.clock, strangers: new Strangers() };
+    const worker = new Worker(options, pages, (steps, onSent) => {
       messages += 1;
       const dies = messages === death?.message;
       if (!dies || death.arrives) this.front.onSteps(steps);

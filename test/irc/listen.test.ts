@@ -17,8 +17,8 @@ afterEach(async () => {
 });
 
 /** @returns the status of the answer if the door refuses */
-async function visit(port: number, origin?: string): Promise<'let in' | number | undefined> {
-  const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', origin === undefined ? {} : { origin });
+async function visit(port: number, origin?: string, headers = {}): Promise<'let in' | number | undefined> {
+  const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', { headers, ...(origin && { origin }) });
   const result = await new Promise<'let in' | number | undefined>((resolve) => {
     socket.on('error', () => {});
     socket.on('open', () => resolve('let in'));
@@ -42,6 +42,8 @@ test('pages of other web sites are only let in where people have to log in', asy
   ]) {
     expect([origin, await visit(port, origin)]).toEqual([origin, 401]);
   }
+  for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
+    expect(await visit(port, undefined, headers)).toBe(401);
   await listener.close();
   listener = await listenForWebSockets(PLACE, () => SILENT, warn, true);
   expect(await visit(listener.port, 'https://example.org')).toBe('let in');

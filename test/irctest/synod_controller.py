@@ -32,7 +32,7 @@ DOOR = ["irc", "--shared", "--secret", "{secret}", "--config", "{config}", "--ho
 DOOR += ["--name", "My.Little.Server"]
 DOOR_PASSWORD = ["--password-file", "{password}"]
 DOOR_TLS = ["--tls-cert", "{cert}", "--tls-key", "{key}"]
-DOOR_WEBSOCKET = ["--websocket-port", "{port}"]
+DOOR_WEBSOCKET = ["--web-port", "{port}"]
 REGISTER = "irc --config {config} --secret {secret} --register {name}"
 # The tests log in as this operator. Its key follows from its password and the secret of the door.
 SECRET = "ab" * 32

@@ -2,8 +2,8 @@
 import type { Command } from '../../chat/commands';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
-import { type ClientCodec, createClientCodec } from '../../wire/client';
-import { decodeToClient, encodeClient } from '../../wire/frames';
+import { type ClientCodec, type ClientRequest, createClientCodec } from '../../wire/client';
+import { type ClientFrame, decodeToClient, encodeClient } from '../../wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../wire/proof';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, NO_ORIGIN } from './events';
@@ -184,11 +184,12 @@ export class Client {
     for (const effect of effects) {
       if (effect.type === 'event') this.options.onEvent(this.asInvited(effect.event));
       else if (effect.type === 'save') this.save(effect.saved);
-      else this.send(effect);
+      else if (effect.type === 'send') this.send(effect.frame, effect.request);
+      else void effect.request.then((request) => this.send(effect.frame, request));
     }
   }
 
-  private send({ frame, request }: Extract<SessionEffect, { readonly type: 'send' }>): void {
+  private send(frame: ClientFrame, request: ClientRequest | undefined): void {
     const { afterSaved } = this.options;
     const frames = [encodeClient(frame), request ? this.codec.encodeRequest(request) : NO_PAYLOAD];
     if (afterSaved && (request?.type === 'submit' || request?.type === 'open'))

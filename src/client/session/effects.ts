@@ -8,6 +8,8 @@ import type { SavedSession } from './saved-session';
 export type SessionEffect =
   /** A routing frame, with the request that is its payload. */
   | { readonly type: 'send'; readonly frame: ClientFrame; readonly request?: ClientRequest }
+  /** The same, once the request is signed. */
+  | { readonly type: 'send-signed'; readonly frame: ClientFrame; readonly request: Promise<ClientRequest> }
   | { readonly type: 'event'; readonly event: ClientEvent }
   /** Saves the session before the effects after it are carried out. undefined: there is nothing left to resume. */
   | { readonly type: 'save'; readonly saved: SavedSession | undefined };
@@ -17,8 +19,9 @@ export class EffectQueue {
   private effects: SessionEffect[] = [];
   private lastStatus: { readonly state: LinkState; readonly server: number; readonly reason: string } | undefined;
 
-  send(frame: ClientFrame, request?: ClientRequest): void {
-    this.effects.push(request ? { type: 'send', frame, request } : { type: 'send', frame });
+  send(frame: ClientFrame, request?: ClientRequest | Promise<ClientRequest>): void {
+    if (request && 'then' in request) this.effects.push({ type: 'send-signed', frame, request });
+    else this.effects.push(request ? { type: 'send', frame, request } : { type: 'send', frame });
   }
 
   /** Saves the session before all other effects of this step, because they may depend on it. */

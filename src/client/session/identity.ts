@@ -7,9 +7,14 @@ import type { SavedSession } from './saved-session';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
+/** A `Signer`, or the key of a browser, which signs a moment later. */
+export interface DeviceKey extends Pick<Signer, 'key'> {
+  sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+
 export interface IdentityOptions {
   /** Signs with the device's key. */
-  readonly signer: Signer;
+  readonly signer: DeviceKey;
   /** Signs with another key, if the device belongs to somebody with another nick than the one that was asked for. */
   readonly otherSigner?: () => Signer;
   /** The person with that other key has another nick from now on. */
@@ -33,7 +38,7 @@ export class Identity {
   private sessionId: SessionId;
   private birthId: string;
   private isOpen: boolean;
-  private signer: Signer;
+  private signer: DeviceKey;
   /** The nick at the place that the client has read up to. Own events have it. */
   private nickThen: string;
   /** The nick at the end of the log, as far as the client was told. */
@@ -87,12 +92,16 @@ export class Identity {
   }
 
   /** The request to open or resume the session. @param nonce the server's nonce, which is signed */
-  open(nonce: Uint8Array, cluster: string, seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>): ClientRequest {
+  open(
+    nonce: Uint8Array,
+    cluster: string,
+    seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
+  ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, birth, isOpen: resume } = this;
     const { device, code = '', named = false, guest = false, balancerKey } = this.options;
-    const signature = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
+    const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = birth === '';
-    return {
+    const signed = (signature: Uint8Array): OpenRequest => ({
       type: 'open',
       key: signer.key,
       salt,
@@ -105,7 +114,8 @@ export class Identity {
       ...seen,
       birth,
       resume,
-    };
+    });
+    return 'then' in proof ? proof.then(signed) : signed(proof);
   }
 
   /** @returns whether the client has to read on from where it was */

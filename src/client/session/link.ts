@@ -255,7 +255,7 @@ export class Link {
   }
 
   /** Sends a request to the server. Without a server the request is dropped: the caller repeats it when there is one. */
-  request(request: ClientRequest, nowMs: number): void {
+  request(request: ClientRequest | Promise<ClientRequest>, nowMs: number): void {
     if (this.phase !== 'attached') return;
     this.unansweredMs ??= nowMs;
     this.out.send({ type: 'data', attachment: this.attachment }, request);

@@ -4,6 +4,7 @@
  */
 import { type Command, GroupCommand, LineKind, Name, PersonKey, SessionId } from '../../chat/commands';
 import { MAX_STRING_BYTES } from '../../chat/limits';
+import { hexOf } from '../../lib/format';
 import { checked, converted, count, listOf, type Of, record, text, textLike, typed, union } from '../../lib/schema';
 import { SALT_BYTES } from '../../wire/proof';
 import type { EffectQueue } from './effects';
@@ -32,8 +33,8 @@ export const SavedSession = checked(
     /** The session's id follows from these bytes and that key. */
     salt: converted(
       hex,
-      (digits): Uint8Array => new Uint8Array(Buffer.from(digits, 'hex')),
-      (bytes) => Buffer.from(bytes).toString('hex'),
+      (digits): Uint8Array => Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)),
+      hexOf,
     ),
     /** The id of the log that has the session; '' before the first welcome, when nothing has been sent yet. */
     birth: textLike(/^([0-9a-f]{16})?$/, 'the id of a log'),

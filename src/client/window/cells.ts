@@ -12,10 +12,12 @@ const FLAG_LETTERS = 0x1f1e6;
 /** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
 const PIECE_UNITS = 64;
 
-const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+/** Made when it is first needed, as that takes a while. */
+let segmenter: Intl.Segmenter | undefined;
 
 /** The characters as a person counts them: a letter with its accents is one, and so is a flag. */
 export function graphemes(text: string): readonly string[] {
+  segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
   const all: string[] = [];
   let length = PIECE_UNITS;
   for (let at = 0; at < text.length; ) {

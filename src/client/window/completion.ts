@@ -101,14 +101,20 @@ export function onAllRooms(model: WindowModel, { rows, id }: AnswerEvent): Windo
 
 /** Opens the menu. A single candidate is accepted at once. */
 function openMenu(model: WindowModel): WindowModel {
-  const draft = editorOf(model);
-  const candidates = candidatesFor(draft, wordsOf(model));
-  if (candidates.length === 0) return model;
-  const next = choose(model, { candidates, at: 0, draft });
-  return candidates.length === 1 ? { ...next, menu: undefined } : next;
+  const menu = menuFor(model);
+  if (!menu) return model;
+  const next = choose(model, menu);
+  return menu.candidates.length === 1 ? { ...next, menu: undefined } : next;
 }
 
-function choose(model: WindowModel, menu: Menu): WindowModel {
+/** What the word before the cursor may become; undefined: nothing. */
+export function menuFor(model: WindowModel): Menu | undefined {
+  const draft = editorOf(model);
+  const candidates = candidatesFor(draft, wordsOf(model));
+  return candidates.length === 0 ? undefined : { candidates, at: 0, draft };
+}
+
+export function choose(model: WindowModel, menu: Menu): WindowModel {
   const candidate = menu.candidates[menu.at] as Candidate;
   return { ...withEditor(model, changeDraft(editorOf(model), complete(menu.draft, candidate))), menu };
 }

@@ -92,7 +92,7 @@ const forward: Target = ({ before }) => before.length + 1;
 const toLineStart: Target = (draft) => (lineStart(draft) < draft.before.length ? lineStart(draft) : back(draft));
 const toLineEnd: Target = (draft) => (lineEnd(draft) > draft.before.length ? lineEnd(draft) : forward(draft));
 
-const MOVES: ReadonlyMap<string, Target> = keyTable([
+const MOVES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
   [['left', 'C-b'], back],
   [['right', 'C-f'], forward],
   [['home', 'C-a'], lineStart],
@@ -102,17 +102,17 @@ const MOVES: ReadonlyMap<string, Target> = keyTable([
   [['C-home', 'M-<'], () => 0],
   [['C-end', 'M->'], () => Number.POSITIVE_INFINITY],
 ]);
-const ERASURES: ReadonlyMap<string, Target> = keyTable([
+const ERASURES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
   [['backspace', 'C-h'], back],
   [['delete', 'C-d'], forward],
 ]);
-const KILLS: ReadonlyMap<string, Target> = keyTable([
+const KILLS: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
   [['C-w', 'M-backspace'], wordStart],
   [['M-d', 'M-delete', 'C-delete'], wordEnd],
   [['C-u'], toLineStart],
   [['C-k'], toLineEnd],
 ]);
-const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
+const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = /* @__PURE__ */ keyTable([
   [['M-return', 'M-enter'], (draft) => insertText(draft, '\n')],
   [['C-t'], transpose],
   [['M-u'], (draft) => changeWord(draft, (word) => word.toUpperCase())],

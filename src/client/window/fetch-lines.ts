@@ -20,7 +20,7 @@ import {
   type Updated,
   type WindowModel,
 } from './model';
-import { earlierId, earlierLines, type RoomModel, roomAfter } from './room';
+import { earlierId, earlierLines, type RoomModel, roomAfter, type Scrolled } from './room';
 import { scrollBy } from './room-view';
 
 /** How many lines are fetched at once. */
@@ -34,12 +34,16 @@ const GAP = 'gap ';
 /** Scrolls the room that is shown. @param rows positive: up */
 export function scroll(model: WindowModel, rows: number): Updated {
   const pane = paneOf(model);
+  return scrollTo(model, scrollBy(currentRoom(model), rows, pane), rows > 0 ? 3 * pane.height : -1);
+}
+
+/** @param scrolled undefined: to the end @param reserve with no more lines than this above the last visible one, fetches earlier ones */
+export function scrollTo(model: WindowModel, scrolled: Scrolled | undefined, reserve: number): Updated {
   const room = currentRoom(model);
-  const scrolled = scrollBy(room, rows, pane);
   const moved = changeRoom(model, room.name, (same) => (scrolled ? { ...same, scrolled } : scrollToEnd(same)));
   // Earlier lines are fetched long before they are visible, so that nobody waits for them.
   const above = room.lines.length - (scrolled?.below ?? 0);
-  return rows > 0 && above <= 3 * pane.height ? fetchEarlier(moved, HISTORY_LINES) : noEffects(moved);
+  return above <= reserve ? fetchEarlier(moved, HISTORY_LINES) : noEffects(moved);
 }
 
 /**
@@ -92,12 +96,15 @@ export function fetchNewGap(model: WindowModel, name: string): Updated {
   return room && gap > 0 && gap <= MAX_UNASKED_GAP ? fetchGap(model, room, at) : noEffects(model);
 }
 
-function fetchGap(model: WindowModel, room: RoomModel, at: number): Updated {
+/** Fetches the last lines of the gap before a line; or its first ones, for somebody who reads down to it. */
+export function fetchGap(model: WindowModel, room: RoomModel, at: number, part: 'first' | 'last' = 'last'): Updated {
   const line = room.lines.at(at);
   if (!isLogLine(line) || room.gapAsked !== undefined || linesBefore(line) <= room.deletedThrough)
     return noEffects(model);
-  const before = linesBefore(line) + 1;
-  const limit = Math.min(gapBefore(room, at), GAP_LINES);
+  const gap = gapBefore(room, at);
+  const limit = Math.min(gap, GAP_LINES);
+  const firstEnd = Math.max(linesBefore(line) - gap, room.deletedThrough) + limit;
+  const before = (part === 'first' ? Math.min(firstEnd, linesBefore(line)) : linesBefore(line)) + 1;
   const asked = changeRoom(model, room.name, (same) => ({ ...same, gapAsked: before }));
   return { model: asked, effects: [ask({ type: 'history', room: room.name, before, limit }, GAP + room.name)] };
 }

@@ -6,7 +6,6 @@ import { isConversation } from '../../chat/names';
 import { type Place, parsePlace, placeProblem } from '../commands/place';
 import type { DigestEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import { roomLabel } from '../text/events';
-import { paneOf } from './layout';
 import { findAfter, lastLogLine, scrollToEnd } from './lines';
 import {
   ask,
@@ -23,8 +22,8 @@ import {
 } from './model';
 import { markVisibleRead } from './read-markers';
 import type { RoomModel } from './room';
-import { scrolledTo } from './room-view';
 import { firstUnreadAfter, recountUnread } from './unread';
+import { scrollToShow } from './viewport';
 
 /** How many lines are fetched around a message, and how many of them come before it. */
 const LINES_AROUND = 100;
@@ -191,7 +190,7 @@ function countHidden(model: WindowModel, name: string): WindowModel {
 function scrollTo(model: WindowModel, room: RoomModel, at: number): WindowModel {
   const line = room.lines.at(at);
   const highlighted = line?.type === 'message' ? line.index : undefined;
-  const scrolled = scrolledTo(room, at, paneOf(model));
+  const scrolled = scrollToShow(model, room, at);
   const moved = changeRoom(model, room.name, (same) => ({ ...same, highlighted, scrolled }));
   if (moved.current === room.name) return sayRemark(moved);
   // The person has switched to another room meanwhile. What they type there must not go elsewhere.

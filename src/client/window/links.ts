@@ -42,9 +42,16 @@ function lengthOf(found: string): number {
   return length;
 }
 
+/** Text of others in parts: every second one is a link. */
+export function splitAtLinks(text: string): readonly string[] {
+  return markLinks(inert(text)).split(MARKED);
+}
+
 /** The addresses in a text, in order. */
 export function linksIn(text: string): readonly string[] {
-  return [...markLinks(inert(text)).matchAll(MARKED)].map(([, link = '']) => addressOf(link));
+  return splitAtLinks(text)
+    .filter((_, at) => at % 2 === 1)
+    .map(addressOf);
 }
 
 /** @param rows wrapped rows of a text from `markLinks` */

@@ -266,6 +266,12 @@ export function showRoom(model: WindowModel, name: string): WindowModel {
   return { ...left, current: room.name, previous: model.current };
 }
 
+export function showNeighbour(model: WindowModel, by: -1 | 1): WindowModel {
+  const at = model.rooms.findIndex(({ name }) => name === model.current);
+  const next = model.rooms[(at + by + model.rooms.length) % Math.max(1, model.rooms.length)];
+  return next ? showRoom(model, next.name) : model;
+}
+
 export function editorOf(model: WindowModel): Editor {
   return currentRoom(model).editor;
 }

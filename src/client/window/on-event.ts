@@ -14,15 +14,14 @@ import { isOtherLog, UNCONFIRMED } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, digestLine, foundLines, invitation, outageText, roomLabel } from '../text/events';
+import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
-import { printableLine } from './cells';
 import { onAllRooms } from './completion';
 import { leaveRoom, takeDraftAlong, takeSharedDrafts } from './drafts';
 import { addEcho, failEcho, roomOfPost } from './echoes';
 import { hasDraft } from './editor';
 import { fetchLastLines, fetchNewGap, onFetchError, onHistory } from './fetch-lines';
 import { onGotoError, onPlace } from './goto';
-import { paneOf } from './layout';
 import { appendNotice } from './lines';
 import {
   andThen,
@@ -46,10 +45,10 @@ import {
 import { onCluster, onClusterError } from './overlay';
 import { askMarkers, onMarkers, onMarkersError } from './read-markers';
 import { afterAttendance, forgetLog, type RoomEvent, type RoomModel, roomAfter } from './room';
-import { noticeWidth } from './room-view';
 import { notIn } from './run-command';
 import { onFoundInOne } from './search-all';
 import { onAlarm } from './status';
+import { noticeColumns } from './viewport';
 
 /** Anybody can start a conversation, so the number of open ones is limited. */
 const MAX_CONVERSATIONS = 100;
@@ -89,7 +88,7 @@ export function onEvent(model: WindowModel, event: ClientEvent): Updated {
     case 'place':
       return onPlace(model, event) ?? noEffects(model);
     case 'cluster': {
-      const lines = () => clusterLines(event, noticeWidth(paneOf(model)));
+      const lines = () => clusterLines(event, noticeColumns(model));
       return noEffects(onCluster(model, event) ?? notice(model, lines().join('\n')));
     }
     case 'digest-differs':
@@ -166,7 +165,7 @@ function notificationOf(model: WindowModel, event: MessageEvent): WindowEffect |
   if (!isOfOthers(reader, event) || !concerns(event, reader)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < CALL_PAUSE_MS) return undefined;
-  const short = (words: string) => [...printableLine(words)].slice(0, MAX_NOTIFICATION_CHARS).join('');
+  const short = (words: string) => [...inertLine(words)].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }

@@ -28,6 +28,7 @@ import {
   findRoom,
   noEffects,
   notice,
+  showNeighbour,
   showRoom,
   type Updated,
   type WindowModel,
@@ -199,12 +200,6 @@ function onEnter(model: WindowModel): Updated {
 /** How many rows PgUp and PgDn scroll. One row of the old page stays visible, so that the eye finds its place again. */
 function pageOf(model: WindowModel): number {
   return Math.max(1, layoutOf(model).height - 2);
-}
-
-function showNeighbour(model: WindowModel, by: -1 | 1): WindowModel {
-  const at = model.rooms.findIndex(({ name }) => name === model.current);
-  const next = model.rooms[(at + by + model.rooms.length) % Math.max(1, model.rooms.length)];
-  return next ? showRoom(model, next.name) : model;
 }
 
 /** Shows the next room with a mention, or else with unread lines. The present room comes last. */

@@ -4,7 +4,6 @@
  */
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
-import { paneOf } from './layout';
 import { logLineBefore } from './lines';
 import {
   ask,
@@ -17,8 +16,8 @@ import {
   type WindowEffect,
   type WindowModel,
 } from './model';
-import { firstVisible, lastVisible } from './room-view';
 import { applyReadMarker, firstUnreadAfter, markAllRead, markReadTo } from './unread';
+import { visibleMessages } from './viewport';
 
 /** How often the servers are asked while something is unread, milliseconds. */
 const MARKERS_MS = 60_000;
@@ -71,13 +70,11 @@ export function markVisibleRead(model: WindowModel): WindowModel {
   const most = logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index ?? 0;
   if (most <= readThrough && (scrolled || room.unread === 0)) return model;
   if (!scrolled) return changeRoom(model, room.name, markAllRead);
-  const pane = paneOf(model);
-  const through = lastVisible(room, scrolled, pane);
-  // Each line has at least one row, so a line that is further away cannot be visible.
-  if (through <= readThrough || through - readThrough > pane.height) return model;
+  const [first, through] = visibleMessages(model, room, scrolled) ?? [0, 0];
+  if (through <= readThrough) return model;
   // If the person jumped ahead, they have not read the lines in between.
   const reader = readerOf(model);
-  const follows = firstVisible(room, scrolled, pane) <= firstUnreadAfter(room, readThrough, reader);
+  const follows = first <= firstUnreadAfter(room, readThrough, reader);
   return follows ? changeRoom(model, room.name, (same) => markReadTo(same, through, reader)) : model;
 }
 

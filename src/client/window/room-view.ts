@@ -248,7 +248,7 @@ function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pa
   return [...separators(room, index, pane), ...rows];
 }
 
-function isHidden(line: Line, { ignored, joins }: Pane): boolean {
+export function isHidden(line: Line, { ignored, joins }: Pick<Pane, 'ignored' | 'joins'>): boolean {
   if (line.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
   return (isLogLine(line) || line.type === 'past') && isIgnored(ignored, line.nick);
 }
@@ -306,7 +306,7 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
 }
 
 /** Whether a message mentions this person. In a conversation of two every message is for them, so none is highlighted. */
-function isMention(line: MessageEvent, pane: Pane): boolean {
+export function isMention(line: MessageEvent, pane: Viewer): boolean {
   return !isConversation(line.room) && isOfOthers(pane, line) && concerns(line, pane);
 }
 

@@ -88,7 +88,11 @@ function indexed(...colours: readonly number[]): readonly string[] {
 /** A nick has the same colour on every screen with the same theme. */
 export function colourOf(nick: string, theme: ThemeName): string {
   const colours = NICK_COLOURS[theme];
+  return colours[hashOfNick(nick) % colours.length] ?? '';
+}
+
+export function hashOfNick(nick: string): number {
   let hash = 0;
   for (const character of nick.toLowerCase()) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) >>> 0;
-  return colours[hash % colours.length] ?? '';
+  return hash;
 }

@@ -146,12 +146,18 @@ function emptyModel(how: Opening, size: Size, time: number): WindowModel {
 }
 
 export function update(before: WindowModel, event: WindowEvent): Updated {
-  const done = handle('time' in event ? { ...before, time: event.time } : before, event);
+  const now = 'time' in event ? { ...before, time: event.time } : before;
+  return updateBy(now, (model) => handle(model, event), event.type === 'client' ? event.event : undefined);
+}
+
+/** Makes a change, then does what follows any: fetches lines, and marks them as read. @param cause what the session has reported */
+export function updateBy(before: WindowModel, change: (model: WindowModel) => Updated, cause?: ClientEvent): Updated {
+  const done = change(before);
   const { current, link } = done.model;
   const mayLackLines = link.state === 'online' && (current !== before.current || before.link.state !== 'online');
   const fetched = mayLackLines ? andThen(done, fetchFirstLines) : done;
   // Lines from before a join come one by one. They are marked as read only when the join itself has come.
-  const isComing = event.type === 'client' && event.event.type === 'message' && event.event.earlier === true;
+  const isComing = cause?.type === 'message' && cause.earlier === true;
   return andThen(fetched, (model) => tellRead(before, isComing ? model : markVisibleRead(model)));
 }
 
@@ -180,13 +186,13 @@ function handle(model: WindowModel, event: WindowEvent): Updated {
   }
 }
 
-function onTick(model: WindowModel, nextTryMs: number | undefined): Updated {
+export function onTick(model: WindowModel, nextTryMs: number | undefined): Updated {
   const nextTry = nextTryMs === undefined ? undefined : model.time + nextTryMs;
   return andThen(andThen(askCluster({ ...model, nextTry }), askMarkersAgain), shareDrafts);
 }
 
 /** Asks for read markers when the terminal gets the focus: the person may have read on in another window. */
-function onFocus(model: WindowModel, focused: boolean): Updated {
+export function onFocus(model: WindowModel, focused: boolean): Updated {
   const next = { ...model, focused };
   if (!focused) return shareDrafts(next, true);
   const isBack = !model.focused && findRoom(model, model.current) !== undefined;

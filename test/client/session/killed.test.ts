@@ -95,7 +95,7 @@ class Reopened {
     for (const effect of effects.slice(0, most)) {
       if (effect.type === 'event') this.events.push(effect.event);
       else if (effect.type === 'send') this.cluster.send(this.process, effect);
-      else this.save(effect.saved);
+      else if (effect.type === 'save') this.save(effect.saved);
     }
   }
 

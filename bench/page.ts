@@ -1,0 +1,123 @@
+/** `npm run bench:page`: how large the page is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Browser } from 'playwright-core';
+import { spawnBound, synod } from '../src/cli/supervise';
+import { launchBrowser } from './browser';
+import { BenchCluster } from './cluster';
+import { endWith } from './command';
+import { quantile } from './figures';
+import { freePorts } from './ports';
+
+const PAGE = path.join(__dirname, '../dist/page');
+const SLOWER = 6;
+const STARTS = 5;
+const HISTORY_LINES = 20_000;
+const LINES_A_MINUTE = 5000;
+/** Notes when the input and the lines are first there, and how long keys wait. */
+const WATCH = `window.seen = { waits: [] };
+  new MutationObserver(() => {
+    if (!seen.input && document.querySelector('textarea')) seen.input = performance.now();
+    if (!seen.lines && document.querySelector('.message')) seen.lines = performance.now();
+  }).observe(document, { childList: true, subtree: true });
+  addEventListener('keydown', ({ timeStamp }) => seen.waits.push(performance.now() - timeStamp));`;
+
+const print = (text: string) => process.stdout.write(`${text}\n`);
+const rounded = (all: readonly number[], share: number) =>
+  quantile(
+    all.toSorted((a, b) => a - b),
+    share,
+  ).toFixed(0);
+
+endWith(run());
+
+async function run(): Promise<void> {
+  const bytes = (ending: string) =>
+    readdirSync(PAGE).reduce(
+      (sum, name) => sum + (name.endsWith(ending) ? statSync(path.join(PAGE, name)).size : 0),
+      0,
+    );
+  print(`all files: ${bytes('.br')} bytes with Brotli, ${bytes('.gzip')} with gzip`);
+  const browser = await launchBrowser();
+  const cluster = await BenchCluster.start({ servers: 3, storage: 'disk' });
+  const { file } = cluster.config;
+  const port = await freePorts(1);
+  const flags = ['--config', file, '--identity', `${file}.pem`];
+  process.env.SYNOD_LOG = 'error';
+  const door = spawnBound(synod(['irc', ...flags, '--port', '0', '--web-port', String(port)]), 'inherit');
+  try {
+    const writer = cluster.client('writer', () => {});
+    let lines = 0;
+    const post = () =>
+      writer.post({ type: 'say', room: 'lobby', kind: 'message', text: `line ${++lines}.`.padEnd(100, ' and so on') });
+    writer.post({ type: 'join', room: 'lobby' });
+    while (lines < HISTORY_LINES) post();
+    while (writer.unconfirmed > 0) await sleep(1000);
+    const [program, ...args] = synod(['invite', 'reader', '--day', '--url', `http://127.0.0.1:${port}`, ...flags]);
+    const link = execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+    for (const slower of [1, SLOWER]) await measureStart(browser, link, slower);
+    await measureHistory(browser, link);
+    await measureFlood(browser, link, post);
+  } finally {
+    door.kill();
+    await browser.close();
+    await cluster.stop();
+  }
+}
+
+/** A browser that has never seen the page. */
+async function open(browser: Browser, link: string, slower: number, viewport = { width: 390, height: 844 }) {
+  const page = await browser.newPage({ viewport });
+  const devTools = await page.context().newCDPSession(page);
+  await page.addInitScript(WATCH);
+  // Until the browser's own processes have started.
+  await sleep(2000);
+  await devTools.send('Emulation.setCPUThrottlingRate', { rate: slower });
+  await page.goto(link, { waitUntil: 'commit' });
+  do await sleep(2000);
+  while (!(await page.evaluate('seen.lines')));
+  return { page, devTools };
+}
+
+async function measureStart(browser: Browser, link: string, slower: number): Promise<void> {
+  const starts: { input: number; lines: number }[] = [];
+  while (starts.length < STARTS) {
+    const { page } = await open(browser, link, slower);
+    starts.push(await page.evaluate('seen'));
+    await page.close();
+  }
+  const [input, lines] = (['input', 'lines'] as const).map((what) =>
+    rounded(
+      starts.map((start) => start[what]),
+      0.5,
+    ),
+  );
+  print(`first visit, CPU slowed ${slower} times: one can write after ${input} ms, and read after ${lines} ms`);
+}
+
+async function measureHistory(browser: Browser, link: string): Promise<void> {
+  const { page, devTools } = await open(browser, link, 1, { width: 1440, height: 900 });
+  const scrollUp = `{ const pane = document.querySelector('.lines'); pane.scrollTop = 0; pane.textContent.includes('line 1.') }`;
+  while (!(await page.evaluate(scrollUp))) await sleep(20);
+  await devTools.send('HeapProfiler.collectGarbage');
+  const { usedSize, embedderHeapUsedSize } = await devTools.send('Runtime.getHeapUsage');
+  print(
+    `scrolled back ${HISTORY_LINES} lines: ${((usedSize + embedderHeapUsedSize) / 1e6).toFixed(0)} MB for scripts and the document`,
+  );
+  await page.close();
+}
+
+async function measureFlood(browser: Browser, link: string, post: () => void): Promise<void> {
+  const { page } = await open(browser, link, SLOWER);
+  const flood = setInterval(post, 60_000 / LINES_A_MINUTE);
+  const typed = 'the quick brown fox '.repeat(10);
+  await page.keyboard.type(typed, { delay: 80 });
+  clearInterval(flood);
+  const result = (await page.inputValue('textarea')) === typed ? 'none was dropped' : 'SOME WERE DROPPED';
+  const waits = await page.evaluate<number[]>('seen.waits');
+  print(
+    `${LINES_A_MINUTE} lines a minute, CPU slowed ${SLOWER} times: of ${typed.length} keys ${result}; they wait p50 ${rounded(waits, 0.5)} ms, p99 ${rounded(waits, 0.99)} ms`,
+  );
+}

@@ -1,0 +1,89 @@
+/** `synod invite`: prints a link with which somebody takes part in a browser, or takes one back. */
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import type { Command } from '../chat/commands';
+import { badRoom, fold, roomName } from '../chat/names';
+import { Client } from '../client/session/client';
+import { ChatSession } from '../irc/chat-session';
+import { EXIT, ExitError } from '../lib/exit';
+import { freshRandom, thisMachine } from '../lib/machine';
+import { keyText } from '../lib/signer';
+import { createZeroMqTransport } from '../transport/zeromq';
+import { hashOfCode } from '../wire/proof';
+import { tell } from './context';
+import { defaultNicks, type IdentityFlags, signerFor } from './identity';
+import { type TargetFlags, targetOf } from './target';
+
+export interface InviteFlags extends TargetFlags, IdentityFlags {
+  readonly url: string;
+  readonly room: string;
+  readonly day?: boolean;
+  readonly revoke?: boolean;
+}
+
+const CODE_BYTES = 16;
+const ANSWER_S = 10;
+/** Elsewhere browsers make no keys without TLS. */
+const SECURE = /^(?:https:\/\/[^#]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#]*)?)$/;
+
+/** @returns the exit status */
+export async function invite(nick: string, flags: InviteFlags): Promise<number> {
+  const { endpoint, cluster, limits, security } = targetOf(flags);
+  const room = roomName(flags.room, limits.chat);
+  if (room === undefined)
+    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, limits.chat).message}`);
+  if (!SECURE.test(flags.url) || !URL.canParse(flags.url)) {
+    throw new ExitError(
+      EXIT.usage,
+      `--url ${flags.url}: write it like https://chat.example.org, or http://localhost:6680`,
+    );
+  }
+  const signer = signerFor(flags);
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+  const who = { ...defaultNicks(limits.chat, keyText(signer.key)), signer, device: hostname() };
+  const options = { ...who, endpoint, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
+  const session = new ChatSession(
+    (_, hooks) => new Client({ ...options, ...hooks }),
+    { nick: who.nick, key: '', guest: false },
+    { onEvent: () => {} },
+  );
+  const late = new Promise<never>((_, reject) => {
+    const error = new ExitError(
+      EXIT.unreachable,
+      `${endpoint}: no answer within ${ANSWER_S} s; is the cluster running?`,
+    );
+    setTimeout(reject, 1000 * ANSWER_S, error);
+  });
+  await Promise.race([carryOut(session, nick, { ...flags, room }).finally(() => session.close()), late]);
+  return EXIT.ok;
+}
+
+async function carryOut(
+  session: ChatSession,
+  nick: string,
+  { url, room, day = false, revoke }: InviteFlags,
+): Promise<void> {
+  const post = async (command: Command) => {
+    const outcome = await session.post(command);
+    if (outcome.type === 'error') throw new ExitError(EXIT.failure, outcome.message);
+  };
+  await session.opened;
+  const isSelf = fold(nick) === fold(session.nick);
+  if (revoke) {
+    await post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
+    return tell(`the link for ${nick} no longer works`);
+  }
+  const secret = randomBytes(CODE_BYTES).toString('hex');
+  const code = hashOfCode(secret);
+  await post(isSelf ? { type: 'invite', code } : { type: 'invite-person', nick, code, forDay: day });
+  const rules = await session.ask({ type: 'query', what: 'rules', name: room });
+  if (!isSelf && rules.type === 'answer' && rules.rows.some(({ name }) => name === 'invite-only'))
+    await post({ type: 'ask-in', room, nick });
+  const works = isSelf
+    ? 'once, within ten minutes'
+    : day
+      ? 'on any number of devices for a day'
+      : 'once, within a week';
+  tell(`whoever opens this link is ${isSelf ? 'you' : nick}; it works ${works}`);
+  process.stdout.write(`${new URL(url)}#${new URLSearchParams({ join: secret, room })}\n`);
+}

@@ -1,0 +1,272 @@
+/** The loop of the page: events go through the window's logic, whose effects are carried out here. `view/` draws the result. */
+import { helpLines } from '../client/commands/input';
+import { Client } from '../client/session/client';
+import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
+import type { DeviceKey } from '../client/session/identity';
+import type { Outbox } from '../client/session/saved-session';
+import { isOfOthers } from '../client/text/relevance';
+import { draftsOf } from '../client/window/drafts';
+import { goToPlace } from '../client/window/goto';
+import {
+  currentRoom,
+  noEffects,
+  notice,
+  readerOf,
+  type Updated,
+  type WindowEffect,
+  type WindowModel,
+} from '../client/window/model';
+import { onEvent } from '../client/window/on-event';
+import { onPreferenceSet } from '../client/window/run-command';
+import { onFoundInOne } from '../client/window/search-all';
+import { onFocus, onTick, opening, updateBy } from '../client/window/update';
+import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
+import type { Greeting } from '../irc/page-link';
+import { systemClock } from '../lib/machine';
+import { DoorSocket } from './socket';
+import { load, save } from './storage';
+
+export interface ChatParts {
+  readonly greeting: Greeting;
+  readonly socket: DoorSocket;
+  readonly signer: DeviceKey;
+  /** The last one is new. */
+  readonly outboxes: readonly Outbox[];
+  readonly onChange: () => void;
+}
+
+/** What to say if the chat does not let this browser in. */
+const REFUSALS: Readonly<Record<string, string>> = {
+  'bad-nick': 'You need an invitation. Ask somebody in the chat for a link.',
+  'bad-code': 'This link was used already, was taken back, or is too old. Ask for a new one.',
+  'other-person':
+    'This link is for somebody else than the person who uses this browser. It still works in another one.',
+  'device-removed':
+    'This browser was removed from your devices. /devices add on another device gives a new link or code.',
+};
+/** How many lines a screen reader may be behind. */
+const MAX_SPOKEN = 20;
+const HISTORY_LINES = 50;
+
+export class Chat {
+  model: WindowModel;
+  /** Why the session has ended; '' while it has not. */
+  ending = '';
+  /** The latest lines for a screen reader, each with a number. */
+  spoken: readonly (readonly [number, string])[] = [];
+  /** The draft that is shown has changed. */
+  onDraft = () => {};
+  private readonly client: Client;
+  /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
+  private readonly others: readonly Outbox[];
+  private lastError = '';
+  private savedDrafts = '';
+
+  constructor(private readonly parts: ChatParts) {
+    const link = new URLSearchParams(location.hash.slice(1));
+    const [code, room] = [link.get('join') ?? '', link.get('room')];
+    const how = {
+      nick: '',
+      room: room ?? load<string>('room') ?? 'lobby',
+      isDefaultRoom: room === null,
+      greeting: [],
+      preferences: { ...DEFAULT_PREFERENCES, notify: 'off', ...load<object>('preferences') } as const,
+      drafts: load<[]>('drafts') ?? [],
+      textBytes: parts.greeting.limits.textBytes,
+    };
+    const { model, effects } = opening(how, { columns: 60, rows: 1 }, systemClock.wallMs());
+    this.model = model;
+    // Only a new session can use a code.
+    const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
+    this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
+    this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
+    for (const effect of effects) this.carryOut(effect);
+    this.listen();
+  }
+
+  /** Changes the model. */
+  act(change: (model: WindowModel) => Updated | WindowModel, cause?: ClientEvent): void {
+    const before = currentRoom(this.model);
+    const { model, effects } = updateBy(
+      { ...this.model, time: systemClock.wallMs() },
+      (now) => {
+        const changed = change(now);
+        return 'effects' in changed ? changed : noEffects(changed);
+      },
+      cause,
+    );
+    const { overlay } = model;
+    this.model =
+      overlay?.type === 'help'
+        ? notice({ ...model, overlay: undefined }, helpLines(overlay.operators ? 'operators' : '', 'window').join('\n'))
+        : model;
+    const { name, lines, editor } = currentRoom(this.model);
+    if (editor !== before.editor) this.onDraft();
+    const last = name === before.name && lines.at(-1) !== before.lines.at(-1) && lines.at(-1);
+    if (last && (last.type === 'notice' || last.type === 'failed'))
+      this.speak(last.type === 'notice' ? last.text : last.reason);
+    for (const effect of effects) this.carryOut(effect);
+    this.parts.onChange();
+  }
+
+  /** Changes a preference. The others are about terminals. */
+  async prefer(key: string, text: string): Promise<void> {
+    let result: Preferences | { problem: string } = {
+      problem: 'a browser has only highlights, ignored, joins (on, off) and notify (desktop, off)',
+    };
+    const { preferences } = this.model;
+    if (key === 'ignored' || key === 'highlights') result = { ...preferences, [key]: text.match(/[^\s,]+/g) ?? [] };
+    if (/^(joins (on|off)|notify (desktop|off))$/.test(`${key} ${text}`)) result = { ...preferences, [key]: text };
+    if (key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted') {
+      result = {
+        problem:
+          'allow notifications in the settings of this browser; on a phone, add this page to the home screen first',
+      };
+    }
+    if (!('problem' in result)) save('preferences', result);
+    this.act((model) => onPreferenceSet(model, key, result));
+  }
+
+  private connect(transport: DoorSocket, outbox: Outbox, code: string, onEvent: (event: ClientEvent) => void): Client {
+    const {
+      greeting: { cluster, limits },
+      signer,
+    } = this.parts;
+    const device = `${/Android|iPhone|iPad|Mac|Windows/.exec(navigator.userAgent) ?? 'web'}-browser`;
+    const { machine } = transport;
+    return new Client({
+      endpoint: location.host,
+      cluster,
+      nick: '',
+      signer,
+      device,
+      code,
+      history: HISTORY_LINES,
+      limits,
+      transport,
+      machine,
+      outbox,
+      onEvent,
+    });
+  }
+
+  private listen(): void {
+    const onLook = () => {
+      this.act((model) => onFocus(model, !document.hidden && document.hasFocus()));
+      this.saveDrafts();
+    };
+    for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, onLook);
+    addEventListener(
+      'beforeunload',
+      (event) => this.client.unconfirmedLines > 0 && this.client.savedIn === '' && event.preventDefault(),
+    );
+    addEventListener('hashchange', () => this.followLink());
+    setInterval(() => {
+      if (!this.ending) this.act((model) => onTick(model, this.client.nextTryMs));
+      this.saveDrafts();
+    }, 1000);
+    onLook();
+  }
+
+  private followLink(): void {
+    const link = location.hash.slice(1);
+    if (!link.startsWith('synod://')) return;
+    forgetLink();
+    this.act((model) => goToPlace(model, link));
+  }
+
+  /** Only what has changed here, so that a tab in the background overwrites nothing. */
+  private saveDrafts(): void {
+    const drafts = draftsOf(this.model);
+    const text = JSON.stringify([drafts, this.model.current]);
+    if (text === this.savedDrafts) return;
+    this.savedDrafts = text;
+    save('drafts', drafts);
+    if (/^[^@]/.test(this.model.current)) save('room', this.model.current);
+  }
+
+  private onEvent(event: ClientEvent): void {
+    const { model: before } = this;
+    // A failover that lost nothing is not worth a line.
+    if (event.type === 'seam' && event.lost + event.doubled === 0) return;
+    this.act((model) => {
+      if (event.type === 'invited')
+        return notice(
+          model,
+          `open ${new URL(`#join=${event.code}`, location.href)} or run synod chat --join ${event.code} on the new device, within ten minutes`,
+        );
+      // What a search finds has a pane of its own.
+      const searched = event.type === 'found' && onFoundInOne(model, event);
+      if (searched) return { ...model, search: searched.search };
+      return onEvent(event.type === 'welcome' && model.nick === '' ? { ...model, nick: event.nick } : model, event);
+    }, event);
+    if (before.connecting && !this.model.connecting) this.onFirstOnline();
+    if (
+      event.type === 'message' &&
+      !event.earlier &&
+      event.room === before.current &&
+      isOfOthers(readerOf(before), event)
+    ) {
+      this.speak(`${event.nick}: ${event.text}`);
+    }
+    if (event.type === 'error' && event.code !== UNCONFIRMED)
+      this.lastError = REFUSALS[event.code === 'not-listed' ? 'bad-nick' : event.code] ?? event.message;
+    if (event.type !== 'ended') return;
+    this.ending = event.status === 0 ? 'You have closed the chat. You stay in your rooms.' : this.lastError;
+    this.client.dispose();
+  }
+
+  private onFirstOnline(): void {
+    if (location.hash.startsWith('#join=')) {
+      forgetLink();
+      void navigator.storage.persist?.();
+    }
+    this.followLink();
+    void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
+    for (const outbox of this.others) {
+      const client = this.connect(new DoorSocket(), outbox, '', (event) => {
+        if (event.type === 'ended') client.dispose();
+        if (event.type === 'error')
+          this.act((model) => notice(model, `error of a post from a closed tab: ${event.message}`));
+      });
+      client.close();
+    }
+  }
+
+  private speak(text: string): void {
+    this.spoken = [...this.spoken.slice(1 - MAX_SPOKEN), [(this.spoken.at(-1)?.[0] ?? 0) + 1, text]];
+  }
+
+  private carryOut(effect: WindowEffect): void {
+    const { client } = this;
+    switch (effect.type) {
+      case 'post':
+        return client.post(effect.command, effect.id);
+      case 'cancel':
+        return client.cancel(effect.id);
+      case 'read':
+        return client.markRead(effect.room, effect.index);
+      case 'ask':
+        return client.ask(effect.question, { id: effect.id, line: 0 });
+      case 'invite':
+        return client.invite();
+      case 'close':
+        return client.close();
+      case 'set-preference':
+        return void this.prefer(effect.key, effect.text);
+      case 'notify':
+        // With one tag, several tabs show one notification.
+        return void navigator.serviceWorker?.ready.then((worker) =>
+          worker.showNotification(effect.title, { body: effect.text, tag: effect.text, icon: 'icon.svg' }),
+        );
+      case 'open-link':
+        return void open(effect.address, '_blank', 'noreferrer');
+      case 'show-log-file':
+        return this.act((model) => notice(model, 'a browser writes no files'));
+    }
+  }
+}
+
+function forgetLink(): void {
+  history.replaceState(null, '', location.pathname);
+}

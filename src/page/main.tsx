@@ -1,0 +1,54 @@
+/** The page: the chat in a browser. It has the session and the logic of the terminal's window, and draws with Preact. */
+import { render } from 'preact';
+import type { Greeting } from '../irc/page-link';
+import { Chat } from './chat';
+import { DoorSocket } from './socket';
+import { deviceKey, load, save, takeOutboxes } from './storage';
+import { App, Ending } from './view/app';
+
+/** After drawing, the page waits this many times as long as it took. So keys get their turn while lines pour in. */
+const REST_SHARE = 2;
+
+async function start(): Promise<void> {
+  let onGreeting = (_: Greeting) => {};
+  const greeted = new Promise<Greeting>((resolve) => {
+    onGreeting = resolve;
+  });
+  const socket = new DoorSocket((told) => {
+    save('greeting', told);
+    onGreeting(told);
+  });
+  try {
+    const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
+    // With the last greeting, one can write before there is a connection.
+    const greeting = load<Greeting>('greeting') ?? (await greeted);
+    const chat: Chat = new Chat({
+      greeting,
+      socket,
+      signer,
+      outboxes,
+      onChange: drawing(() => render(<App chat={chat} />, document.body)),
+    });
+  } catch (error) {
+    socket.close();
+    render(<Ending text={(error as Error).message} />, document.body);
+  }
+}
+
+/** @returns what asks for a draw: one for all changes until then */
+function drawing(draw: () => void): () => void {
+  let [isDue, restedMs] = [false, 0];
+  return () => {
+    if (isDue) return;
+    isDue = true;
+    setTimeout(() => {
+      isDue = false;
+      const startMs = performance.now();
+      draw();
+      restedMs = performance.now() + Math.min(100, REST_SHARE * (performance.now() - startMs));
+    }, restedMs - performance.now());
+  };
+}
+
+addEventListener('hashchange', () => location.hash.startsWith('#join=') && location.reload());
+void start();

@@ -1,0 +1,118 @@
+/** The page's connection to its door (irc/page-link.ts), as the transport and the machine of a client. It connects again by itself. */
+import type { Greeting } from '../irc/page-link';
+import { randomBytes } from '../lib/crypto';
+import { type Machine, systemClock, systemTimers } from '../lib/machine';
+import type { ClientTransport, Dealer, Frames, OnLink } from '../transport/transport';
+
+/** The door sends something every second. After this silence the network has changed, or the machine has slept. */
+const SILENCE_MS = 5000;
+const FIRST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 4000;
+
+export class DoorSocket implements ClientTransport {
+  /** Its timers also run whenever the door sends a sign of life, as browsers slow down those of hidden pages. */
+  readonly machine: Machine = {
+    clock: systemClock,
+    pid: 0,
+    randomBytes,
+    timers: {
+      after: systemTimers.after,
+      soon: (act) => queueMicrotask(act),
+      every: (ms, act) => {
+        this.onBeat = act;
+        return systemTimers.every(ms, act);
+      },
+    },
+  };
+  private socket: WebSocket | undefined;
+  private greeting: Greeting | undefined;
+  private pauseMs = FIRST_PAUSE_MS;
+  /** It grows while connections fall silent: on a slow network a long message takes a while. */
+  private silenceMs = SILENCE_MS;
+  private stopTimer = () => {};
+  private onBeat = () => {};
+  private onMessage: (frames: Frames) => unknown = () => {};
+  private onLink: OnLink = () => {};
+
+  constructor(private readonly onGreeting: (greeting: Greeting) => void = () => {}) {
+    this.connect();
+    addEventListener('online', this.connect);
+  }
+
+  keyAt(): string {
+    return this.greeting?.balancerKey ?? '';
+  }
+
+  /** For one client. */
+  connectDealer(_: string, onMessage: (frames: Frames) => unknown, onLink: OnLink): Dealer {
+    this.onMessage = onMessage;
+    this.onLink = onLink;
+    queueMicrotask(() => onLink(this.greeting ? 'up' : 'down'));
+    return {
+      send: (frames) => this.greeting && this.socket?.send(frames.map(toBase64).join(' ')),
+      close: () => this.close(),
+    };
+  }
+
+  close(): void {
+    removeEventListener('online', this.connect);
+    this.onLink = () => {};
+    this.disconnect();
+  }
+
+  private readonly connect = () => {
+    this.disconnect();
+    const socket = new WebSocket(new URL('.', location.href).href.replace('http', 'ws'), 'synod');
+    this.socket = socket;
+    socket.onmessage = ({ data }) => this.onLine(data);
+    socket.onclose = () => {
+      this.disconnect();
+      this.after(this.pauseMs * (0.5 + Math.random()), this.connect);
+      this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
+    };
+    this.expectSign();
+  };
+
+  private disconnect(): void {
+    const { socket, greeting } = this;
+    this.stopTimer();
+    if (socket) socket.onmessage = socket.onclose = null;
+    socket?.close();
+    this.greeting = undefined;
+    if (greeting) this.onLink('down');
+  }
+
+  private onLine(line: string): void {
+    this.expectSign();
+    if (line === '') return this.onBeat();
+    if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
+    const greeting: Greeting = JSON.parse(line);
+    this.greeting = greeting;
+    this.pauseMs = FIRST_PAUSE_MS;
+    this.onLink('up');
+    this.onGreeting(greeting);
+  }
+
+  private expectSign(): void {
+    this.after(this.silenceMs, () => {
+      this.silenceMs = Math.min(this.silenceMs + SILENCE_MS, 4 * SILENCE_MS);
+      this.connect();
+    });
+  }
+
+  private after(ms: number, act: () => void): void {
+    this.stopTimer();
+    this.stopTimer = systemTimers.after(ms, act);
+  }
+}
+
+function toBase64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
+function fromBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}

@@ -1,0 +1,91 @@
+/** What the browser keeps: the key of this device, posts without an outcome, drafts and preferences. */
+import type { DeviceKey } from '../client/session/identity';
+import { type Outbox, SavedSession } from '../client/session/saved-session';
+import { fromRow, toRow } from '../lib/schema';
+
+const OUTBOX = 'outbox ';
+const NOT_SAVED = 'the storage of this browser is full or turned off: keep this page open until your lines have a ✓';
+
+/** The key of this browser, made now if it has none. Scripts can sign with it, but not read it. @throws Error with what to do */
+export async function deviceKey(): Promise<DeviceKey> {
+  if (!isSecureContext) throw new Error('This page needs an address that begins with https.');
+  // With the lock, two tabs make one key.
+  const pair = await navigator.locks.request('key', keptPair).catch(({ name }: Error) => {
+    throw new Error(
+      name === 'NotSupportedError'
+        ? 'This browser is too old: it has no Ed25519. Update it, or open the link in another one.'
+        : 'This browser cannot keep your key: its storage is full or turned off. Change that, and open the link again.',
+    );
+  });
+  return {
+    key: new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)),
+    sign: async (bytes) => new Uint8Array(await crypto.subtle.sign('Ed25519', pair.privateKey, bytes as BufferSource)),
+  };
+}
+
+async function keptPair(): Promise<CryptoKeyPair> {
+  const opening = indexedDB.open('synod');
+  opening.onupgradeneeded = () => opening.result.createObjectStore('keys');
+  const database = await resultOf(opening);
+  const kept = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
+  if (kept) return kept;
+  const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign']);
+  // The key must be on disk before it uses up an invitation.
+  const writing = database.transaction('keys', 'readwrite', { durability: 'strict' });
+  writing.objectStore('keys').put(pair, 'device');
+  await new Promise((resolve, reject) => {
+    writing.oncomplete = resolve;
+    writing.onabort = () => reject(writing.error);
+  });
+  return pair;
+}
+
+function resultOf<Result>(request: IDBRequest<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+}
+
+/** @returns undefined if there is nothing that can be read */
+export function load<Value>(name: string, read = (value: unknown) => value as Value): Value | undefined {
+  try {
+    return read(JSON.parse(localStorage[name]));
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param value undefined: deletes it @returns what went wrong, in one line; '' for nothing */
+export function save(name: string, value: unknown): string {
+  try {
+    if (value === undefined) localStorage.removeItem(name);
+    else localStorage.setItem(name, JSON.stringify(value));
+    return '';
+  } catch {
+    return NOT_SAVED;
+  }
+}
+
+/** The outboxes that closed tabs have left, then a new one. Each is locked for as long as this tab lives. */
+export async function takeOutboxes(): Promise<Outbox[]> {
+  const files = [...Object.keys(localStorage).filter((name) => name.startsWith(OUTBOX)), OUTBOX + crypto.randomUUID()];
+  const isTaken = await Promise.all(files.map(lock));
+  return files
+    .filter((_, at) => isTaken[at])
+    .map((file) => ({
+      file,
+      saved: load(file, (row) => fromRow(SavedSession, row, file)),
+      // A new session starts faster than an old one catches up, so only one with commands is kept.
+      save: (session) => save(file, session?.commands.length ? toRow(SavedSession, session) : undefined),
+    }));
+}
+
+function lock(name: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    void navigator.locks.request(name, { ifAvailable: true }, (held) => {
+      resolve(held !== null);
+      return held && new Promise(() => {});
+    });
+  });
+}

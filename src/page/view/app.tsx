@@ -1,0 +1,256 @@
+/** The frame of the page: rooms, the heading, people, search, and the state of the connection. */
+import { Component } from 'preact';
+import { isConversation } from '../../chat/names';
+import { linkTo } from '../../client/commands/place';
+import { dateOf } from '../../client/text/dates';
+import { roomLabel } from '../../client/text/events';
+import { inert } from '../../client/text/inert';
+import { withoutIgnored } from '../../client/text/relevance';
+import { textOf } from '../../client/window/draft';
+import { currentRoom, showNeighbour, type WindowModel } from '../../client/window/model';
+import { run } from '../../client/window/run-command';
+import { searchAll } from '../../client/window/search-all';
+import type { Chat } from '../chat';
+import { Composer } from './composer';
+import { Conversation } from './conversation';
+import { Nick, Text } from './line';
+
+/** Trouble that lasts longer gets a sentence. */
+const MOMENT_MS = 5000;
+
+/** A narrow screen shows one pane at a time. */
+type Pane = 'rooms' | 'room' | 'people';
+
+export class App extends Component<{ chat: Chat }, { pane: Pane }> {
+  override state = { pane: 'room' as Pane };
+
+  override componentDidMount(): void {
+    this.show('room');
+    addEventListener('keydown', (event) => {
+      const by = event.altKey && ({ ArrowUp: -1, ArrowDown: 1 } as const)[event.key as 'ArrowUp'];
+      if (by) this.props.chat.act((model) => showNeighbour(model, by));
+      if (by || event.key === 'Escape') this.show('room');
+    });
+  }
+
+  private show(pane: Pane): void {
+    // On a phone, the focus in the input would bring up the keyboard.
+    const inRoom = matchMedia('(pointer: coarse)').matches ? '.lines' : 'textarea';
+    this.setState({ pane }, () =>
+      document.querySelector<HTMLElement>(pane === 'room' ? inRoom : `#${pane} button`)?.focus(),
+    );
+  }
+
+  private readonly open = (room: string) => {
+    const isOpen = isConversation(room) || this.props.chat.model.rooms.some(({ name }) => name === room);
+    this.props.chat.act((model) =>
+      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room } }),
+    );
+    this.show('room');
+  };
+
+  private button(pane: Pane, text: string) {
+    return (
+      <button type="button" class="narrow" onClick={() => this.show(pane)}>
+        {text}
+      </button>
+    );
+  }
+
+  render({ chat }: this['props']) {
+    const { model, ending, spoken } = chat;
+    if (ending)
+      return (
+        <Ending
+          text={ending}
+          unsent={model.rooms
+            .flatMap(({ failed, editor }) => [...failed.map(({ text }) => text), textOf(editor)])
+            .filter(Boolean)
+            .join('\n')}
+        />
+      );
+    const { name, topic } = currentRoom(model);
+    const unread = model.rooms.reduce((sum, room) => sum + room.unread, 0);
+    const count = unread > 0 ? ` (${unread})` : '';
+    const title = `${roomLabel(name)}${count} – Synod`;
+    if (document.title !== title) document.title = title;
+    const back = this.button('room', 'Back');
+    return (
+      <div class={`app shows-${this.state.pane}`}>
+        <nav id="rooms" aria-label="Rooms">
+          {back}
+          <Rooms chat={chat} open={this.open} />
+        </nav>
+        <main>
+          <header>
+            {this.button('rooms', `Rooms${count}`)}
+            <h1>
+              <RoomName name={name} />
+            </h1>
+            {this.button('people', 'People, search')}
+            {topic && (
+              <p>
+                <Text text={topic} />
+              </p>
+            )}
+          </header>
+          <Conversation key={name} chat={chat} />
+          <p role="status">{statusOf(model)}</p>
+          <Composer chat={chat} />
+          <div class="spoken" role="log" aria-label="New lines">
+            {spoken.map(([key, text]) => (
+              <p key={key}>{text}</p>
+            ))}
+          </div>
+        </main>
+        <aside id="people" aria-label="People and search">
+          {back}
+          <Field label="Search" onEnter={(text) => chat.act((now) => searchAll(now, text))} />
+          <Found chat={chat} onFollow={() => this.show('room')} />
+          <People model={model} open={this.open} />
+        </aside>
+      </div>
+    );
+  }
+}
+
+function statusOf({ link, troubleSince = 0, time }: WindowModel): string {
+  if (link.state === 'online') return '';
+  if (time - troubleSince < MOMENT_MS) return '…';
+  return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;
+}
+
+function RoomName({ name }: { name: string }) {
+  const label = roomLabel(name) || 'Synod';
+  return (
+    <span>
+      {label[0]}
+      <bdi>{inert(label.slice(1))}</bdi>
+    </span>
+  );
+}
+
+function Rooms({ chat, open }: { chat: Chat; open: (room: string) => void }) {
+  const { rooms, current, nick, preferences } = chat.model;
+  const notifies = preferences.notify !== 'off';
+  return (
+    <>
+      <h2>Rooms</h2>
+      <ul>
+        {rooms.map(({ name, unread, mentions }) => (
+          <li key={name}>
+            <button type="button" aria-current={name === current} onClick={() => open(name)}>
+              <RoomName name={name} />
+              {unread > 0 && (
+                <b class={mentions > 0 ? 'count mention' : 'count'}>
+                  {unread}
+                  <span class="spoken"> unread</span>
+                </b>
+              )}
+            </button>
+          </li>
+        ))}
+      </ul>
+      <Field label="Open #room or @nick" onEnter={(text) => open(text.replace(/^#/, ''))} />
+      <footer>
+        <p>
+          You are <Nick nick={nick} />
+        </p>
+        <button type="button" onClick={() => chat.prefer('notify', notifies ? 'off' : 'desktop')}>
+          Turn notifications {notifies ? 'off' : 'on'}
+        </button>
+      </footer>
+    </>
+  );
+}
+
+/** A room may have thousands, so they are drawn only when they change. */
+class People extends Component<{ model: WindowModel; open: (room: string) => void }> {
+  override shouldComponentUpdate({ model }: this['props']): boolean {
+    return currentRoom(model).people !== currentRoom(this.props.model).people;
+  }
+
+  render({ model, open }: this['props']) {
+    const { people } = currentRoom(model);
+    return (
+      people.length > 0 && (
+        <>
+          <h2>People</h2>
+          <ul>
+            {people.map(({ nick, away, offline, operator }) => (
+              <li key={nick}>
+                <button type="button" onClick={() => open(`@${nick}`)}>
+                  <Nick nick={nick} /> <small>{offline ? 'offline' : away ? 'away' : operator && 'operator'}</small>
+                </button>
+              </li>
+            ))}
+          </ul>
+        </>
+      )
+    );
+  }
+}
+
+function Found({ chat, onFollow }: { chat: Chat; onFollow: () => void }) {
+  const { search, preferences } = chat.model;
+  const lines = withoutIgnored(preferences.ignored, search?.lines ?? []).toReversed();
+  return (
+    <div class="found">
+      <p role="status">
+        {search &&
+          (search.waiting > 0
+            ? '…'
+            : `${lines.length} found for “${search.text}”${search.before > 0 ? '; /search in a room looks further back' : ''}`)}
+      </p>
+      {lines.map(({ room, position, time, nick, text }) => (
+        <a key={position} href={`#${linkTo(room, position)}`} onClick={onFollow}>
+          <small>
+            <RoomName name={room} /> {dateOf(time)}
+          </small>{' '}
+          <Nick nick={nick} /> <bdi>{inert(text.slice(0, 200))}</bdi>
+        </a>
+      ))}
+      {search && (
+        <button type="button" onClick={() => chat.act((model) => ({ ...model, search: undefined }))}>
+          Close the search
+        </button>
+      )}
+    </div>
+  );
+}
+
+function Field({ label, onEnter }: { label: string; onEnter: (text: string) => void }) {
+  const onSubmit = (event: Event) => {
+    event.preventDefault();
+    const form = event.target as HTMLFormElement;
+    const text = (form[0] as HTMLInputElement).value.trim();
+    form.reset();
+    if (text !== '') onEnter(text);
+  };
+  return (
+    <form onSubmit={onSubmit}>
+      <input aria-label={label} placeholder={label} autocapitalize="none" />
+    </form>
+  );
+}
+
+/** The chat cannot go on. @param unsent what the person has written and not posted */
+export function Ending({ text, unsent }: { text: string; unsent?: string }) {
+  return (
+    <main class="ending">
+      <h1>Synod</h1>
+      <p role="alert">{text}</p>
+      {unsent && (
+        <label>
+          This may not have been posted:
+          <textarea readOnly value={unsent} />
+        </label>
+      )}
+      <Field
+        label="Link, or code of /devices add"
+        onEnter={(code) => location.assign(`#join=${code.split('#join=').at(-1)}`)}
+      />
+      <a href=".">Open the chat again</a>
+    </main>
+  );
+}

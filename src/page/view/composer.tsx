@@ -1,0 +1,111 @@
+/** The input. The browser edits the text; the window's logic completes it, keeps it as a draft, and runs it. */
+import { Component, createRef } from 'preact';
+import { roomLabel } from '../../client/text/events';
+import { choose, menuFor, onCompletionKey } from '../../client/window/completion';
+import { textOf } from '../../client/window/draft';
+import { editorOf, type Updated, type WindowModel, withEditor } from '../../client/window/model';
+import { enterCommand } from '../../client/window/run-command';
+import type { Chat } from '../chat';
+
+const MAX_SHOWN = 6;
+/** A word that begins like this is completed without Tab, which phones do not have. */
+const INVITING = /^\/\w*$|(?:^|\s)[@#]\S*$/;
+
+export class Composer extends Component<{ chat: Chat }> {
+  private readonly ref = createRef<HTMLTextAreaElement>();
+
+  private get input(): HTMLTextAreaElement {
+    return this.ref.current as HTMLTextAreaElement;
+  }
+
+  override componentDidMount(): void {
+    // At once, not with the next draw: a key may come before that.
+    this.props.chat.onDraft = () => this.showDraft();
+    this.showDraft();
+  }
+
+  private showDraft(): void {
+    const editor = editorOf(this.props.chat.model);
+    const { input } = this;
+    if (!input || input.value === textOf(editor)) return;
+    input.value = textOf(editor);
+    input.selectionEnd = editor.before.join('').length;
+  }
+
+  private readonly onInput = () => {
+    const { value, selectionEnd } = this.input;
+    const draft = { before: [value.slice(0, selectionEnd)].filter(Boolean), after: [...value.slice(selectionEnd)] };
+    this.props.chat.act((model) => ({
+      ...withEditor(model, { ...editorOf(model), ...draft }),
+      menu: undefined,
+      typedAt: model.time,
+    }));
+  };
+
+  private readonly onKeyDown = (event: KeyboardEvent) => {
+    const { key, shiftKey: shift, ctrlKey, isComposing } = event;
+    const { chat } = this.props;
+    if (isComposing) return;
+    if (key === 'Enter' && !shift && !matchMedia('(pointer: coarse)').matches) this.onSubmit(event);
+    if (key === 'y' && ctrlKey && this.input.value === '' && chat.model.kills.texts.length > 0) {
+      event.preventDefault();
+      this.input.value = chat.model.kills.texts.at(-1) as string;
+      this.onInput();
+    }
+    // Shift-Tab always leaves the input, and Tab does if there is nothing to complete.
+    if ((key !== 'Tab' || shift) && key !== 'Escape') return;
+    if (!chat.model.menu) this.onInput();
+    const before = this.input.value;
+    chat.act((model) => onCompletionKey(model, { name: key.toLowerCase() }) ?? model);
+    if (this.input.value !== before) event.preventDefault();
+  };
+
+  private readonly onSubmit = (event: Event) => {
+    event.preventDefault();
+    const { value } = this.input;
+    if (value.trim() !== '') this.finish((model) => enterCommand({ ...model, menu: undefined }, value));
+  };
+
+  private finish(change: (model: WindowModel) => Updated | WindowModel): void {
+    this.props.chat.act(change);
+    this.input.focus();
+  }
+
+  render({ chat: { model } }: this['props']) {
+    const editor = editorOf(model);
+    const menu = model.menu ?? (INVITING.test(editor.before.join('')) ? menuFor(model) : undefined);
+    const first = Math.max(0, (menu?.at ?? 0) + 1 - MAX_SHOWN);
+    const label = `Message to ${roomLabel(model.current)}`;
+    return (
+      <form class="composer" onSubmit={this.onSubmit}>
+        {menu && (
+          <ul aria-label="Completions">
+            {menu.candidates.slice(first, first + MAX_SHOWN).map(({ text, note }, at) => (
+              <li key={text}>
+                <button
+                  type="button"
+                  aria-current={first + at === model.menu?.at}
+                  onClick={() =>
+                    this.finish((now) => ({ ...choose(now, { ...menu, at: first + at }), menu: undefined }))
+                  }
+                >
+                  <bdi>{text}</bdi> <small>{note}</small>
+                </button>
+              </li>
+            ))}
+          </ul>
+        )}
+        <textarea
+          ref={this.ref}
+          dir="auto"
+          rows={textOf(editor).split('\n', MAX_SHOWN).length}
+          aria-label={label}
+          placeholder={label}
+          onInput={this.onInput}
+          onKeyDown={this.onKeyDown}
+        />
+        <button type="submit">Send</button>
+      </form>
+    );
+  }
+}

@@ -1,0 +1,229 @@
+/**
+ * The lines of a room. Only those near the visible ones are in the document. When lines above come or go, the last visible one stays where
+ * it is on the screen.
+ */
+import { Component, createRef } from 'preact';
+import { dayInWords, isSameDay } from '../../client/text/dates';
+import { isOwn } from '../../client/text/relevance';
+import { fetchGap, scrollTo } from '../../client/window/fetch-lines';
+import { gapBefore, isLogLine, type Line, linesBefore } from '../../client/window/lines';
+import {
+  andThen,
+  changeRoom,
+  currentRoom,
+  noEffects,
+  readerOf,
+  type Updated,
+  type WindowModel,
+} from '../../client/window/model';
+import { earlierLines, type RoomModel } from '../../client/window/room';
+import { isHidden, isMention } from '../../client/window/room-view';
+import { isFirstUnread } from '../../client/window/unread';
+import type { Chat } from '../chat';
+import { EchoView, LineView } from './line';
+
+/** No line is lower. */
+const LINE_PX = 24;
+/** This near to the end counts as the end. */
+const END_PX = 8;
+
+const keys = new WeakMap<Line, number>();
+let lastKey = 0;
+
+function keyOf(line: Line): number {
+  if (!keys.has(line)) keys.set(line, ++lastKey);
+  return keys.get(line) as number;
+}
+
+export class Conversation extends Component<{ chat: Chat }> {
+  private readonly pane = createRef<HTMLElement>();
+  private readonly resizing = new ResizeObserver(() => this.place());
+  /** The room as it was drawn, and the index in its list of each row. */
+  private room!: RoomModel;
+  private drawn: number[] = [];
+  private hasEnd = true;
+  private anchor: readonly [row: HTMLElement, top: number] | undefined;
+  /** What `place` has set: scroll events that report it are not the person's. */
+  private placedTop = 0;
+  private shownPlace: readonly unknown[] = [];
+  private shown: readonly unknown[] = [];
+
+  override componentDidMount(): void {
+    this.resizing.observe(this.element);
+    this.place();
+  }
+
+  override componentWillUnmount(): void {
+    this.resizing.disconnect();
+  }
+
+  override shouldComponentUpdate(): boolean {
+    // The event of a scroll may not have come yet.
+    this.onScroll();
+    if (this.inputs.every((input, at) => input === this.shown[at])) return false;
+    const row = currentRoom(this.props.chat.model).scrolled && this.visibleRows().at(-1);
+    this.anchor = row && [row, row.offsetTop - this.element.scrollTop];
+    return true;
+  }
+
+  override componentDidUpdate(): void {
+    this.place();
+  }
+
+  /** All that the lines are drawn from. Typing changes none of it. */
+  private get inputs(): readonly unknown[] {
+    const { model } = this.props.chat;
+    const { editor, people, ...room } = currentRoom(model);
+    return [...Object.values(room), model.preferences, model.destination, innerHeight];
+  }
+
+  private get element(): HTMLElement {
+    return this.pane.current as HTMLElement;
+  }
+
+  private get rows(): HTMLElement[] {
+    return [...this.element.querySelectorAll<HTMLElement>('.row')];
+  }
+
+  private visibleRows(): HTMLElement[] {
+    const { scrollTop, clientHeight } = this.element;
+    return this.rows.filter(
+      ({ offsetTop, offsetHeight }) => offsetTop + offsetHeight > scrollTop && offsetTop < scrollTop + clientHeight,
+    );
+  }
+
+  private place(): void {
+    const { element, anchor } = this;
+    const { scrolled, highlighted, lines } = this.room;
+    const wanted = [highlighted, this.props.chat.model.destination];
+    const found =
+      wanted.some((part, at) => part !== this.shownPlace[at]) && element.querySelector<HTMLElement>('.highlighted');
+    if (element.clientHeight === 0) return;
+    this.shownPlace = wanted;
+    let top = element.scrollHeight;
+    if (found) top = found.offsetTop - element.clientHeight / 3;
+    else if (scrolled && anchor?.[0].isConnected) top = anchor[0].offsetTop - anchor[1];
+    else if (scrolled) {
+      const last = this.rows[this.drawn.findLastIndex((at) => at < lines.length - scrolled.below)];
+      top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
+    }
+    // Setting it stops a swipe, so only if it differs.
+    if (Math.abs(element.scrollTop - top) >= 1) element.scrollTop = top;
+    this.placedTop = element.scrollTop;
+    if (found) this.report();
+  }
+
+  private readonly onScroll = () => {
+    const { scrollTop, clientHeight } = this.element;
+    if (scrollTop === this.placedTop || clientHeight === 0) return;
+    this.placedTop = scrollTop;
+    this.report();
+  };
+
+  /** Tells the model which lines are visible. It may have more lines by now than were drawn. */
+  private report(): void {
+    const { scrollTop, clientHeight, scrollHeight } = this.element;
+    const visible = this.visibleRows();
+    const lastAt = this.drawn[this.rows.indexOf(visible.at(-1) as HTMLElement)] ?? -1;
+    const last = this.room.lines.at(lastAt);
+    const isEnd = scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
+    this.props.chat.act((model) => {
+      const { name, lines, highlighted } = currentRoom(model);
+      if (name !== this.room.name) return model;
+      let below = 0;
+      while (below < lines.length - 1 && lines.at(-1 - below) !== last) below += 1;
+      const sized = { ...model, size: { ...model.size, rows: visible.length } };
+      const moved = scrollTo(sized, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenLines());
+      return andThen(moved, (next) => fetchNearGap(changeRoom(next, name, (room) => ({ ...room, highlighted }))));
+    });
+  }
+
+  render({ chat }: this['props']) {
+    const { model } = chat;
+    const room = currentRoom(model);
+    const { lines, scrolled, echoes, unread } = room;
+    const viewer = { ...readerOf(model), ...model.preferences };
+    const { start, end, drawn } = linesToDraw(room, (line) => !isHidden(line, viewer));
+    this.room = room;
+    this.drawn = drawn;
+    this.hasEnd = end === lines.length;
+    this.shown = this.inputs;
+    const rows = drawn.map((at, row) => {
+      const line = lines.at(at) as Line;
+      const before = lines.at(drawn[row - 1] ?? lines.length);
+      const message = line.type === 'message' && line;
+      const style =
+        message && (message.index === room.highlighted ? ' highlighted' : isMention(message, viewer) && ' mentioned');
+      return (
+        <div key={keyOf(line)} class={`row${style || ''}`}>
+          {!(before && isSameDay(before.time, line.time)) && <h2 class="rule">{dayInWords(line.time)}</h2>}
+          {isFirstUnread(room, at, viewer) && <p class="rule new">new</p>}
+          <LineView line={line} isOwn={message && isOwn(viewer, message)} />
+        </div>
+      );
+    });
+    return (
+      <div class="conversation">
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus */}
+        <section class="lines" aria-label="Conversation" tabIndex={0} ref={this.pane} onScroll={this.onScroll}>
+          {!model.connecting && (start === 0 ? earlierLines(room) !== 'none' : isGapBefore(room, start)) && (
+            <button
+              type="button"
+              onClick={() =>
+                chat.act((now) =>
+                  start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, room, start),
+                )
+              }
+            >
+              Earlier lines
+            </button>
+          )}
+          {rows}
+          {this.hasEnd && echoes.map((echo) => <EchoView key={`echo ${echo.id}`} echo={echo} />)}
+        </section>
+        {scrolled && (
+          <button type="button" class="to-end" onClick={() => chat.act((now) => scrollTo(now, undefined, 0))}>
+            {unread + scrolled.notices.length > 0 ? `${unread + scrolled.notices.length} new below` : 'To the end'}
+          </button>
+        )}
+      </div>
+    );
+  }
+}
+
+/** The indexes in the list of the lines around the visible ones. They end at a gap, so that nobody scrolls past it. */
+function linesToDraw(room: RoomModel, isShown: (line: Line) => boolean) {
+  const { lines, scrolled } = room;
+  const screen = screenLines();
+  const drawn: number[] = [];
+  let end = lines.length - (scrolled?.below ?? 0);
+  // They change in steps of a screen.
+  for (let more = 2 * screen - (end % screen); more > 0 && end < lines.length && !isGapBefore(room, end); end += 1) {
+    if (isShown(lines.at(end) as Line)) more -= 1;
+  }
+  let start = end;
+  while (start > 0 && drawn.length < (scrolled ? 5 : 1.5) * screen) {
+    start -= 1;
+    if (isShown(lines.at(start) as Line)) drawn.unshift(start);
+    if (isGapBefore(room, start)) break;
+  }
+  return { start, end, drawn };
+}
+
+/** Whether lines that can be fetched are missing there. */
+function isGapBefore(room: RoomModel, at: number): boolean {
+  const line = room.lines.at(at);
+  return isLogLine(line) && gapBefore(room, at) > 0 && linesBefore(line) > room.deletedThrough;
+}
+
+function fetchNearGap(model: WindowModel): Updated {
+  const room = currentRoom(model);
+  const { start, end } = linesToDraw(room, (line) => !isHidden(line, model.preferences));
+  if (isGapBefore(room, end)) return fetchGap(model, room, end, 'first');
+  return isGapBefore(room, start) ? fetchGap(model, room, start) : noEffects(model);
+}
+
+/** The most lines that fit on the screen. */
+function screenLines(): number {
+  return Math.ceil(innerHeight / LINE_PX) || 1;
+}

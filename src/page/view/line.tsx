@@ -1,0 +1,111 @@
+/** One line of a room. Text of others only ever becomes text nodes, and links with a harmless scheme. */
+import { Component } from 'preact';
+import { linkTo } from '../../client/commands/place';
+import { clockOf } from '../../client/text/dates';
+import { outageText, presenceText } from '../../client/text/events';
+import { inert } from '../../client/text/inert';
+import type { Echo } from '../../client/window/echoes';
+import type { Line, Said } from '../../client/window/lines';
+import { splitAtLinks } from '../../client/window/links';
+import { hashOfNick } from '../../client/window/style';
+
+const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
+/** As many as the style sheet has. */
+const COLOURS = 6;
+
+export class LineView extends Component<{ line: Line; isOwn: boolean }> {
+  override shouldComponentUpdate({ line }: this['props']): boolean {
+    return line !== this.props.line;
+  }
+
+  render({ line, isOwn }: this['props']) {
+    const time = clockOf(line.time);
+    return (
+      <div class={`line ${line.type}`}>
+        {line.type === 'message' ? (
+          <a class="time" tabIndex={-1} href={`#${linkTo(line.room, line.position)}`}>
+            {time}
+          </a>
+        ) : (
+          <span class="time">{time}</span>
+        )}
+        <p>{contentOf(line)}</p>
+        {line.type === 'failed' ? <Mark state="failed" /> : isOwn && <Mark state="agreed" />}
+      </div>
+    );
+  }
+}
+
+function contentOf(line: Line) {
+  switch (line.type) {
+    case 'notice':
+      return withLinks(line.text);
+    case 'seam':
+      return outageText(line.seam);
+    case 'presence': {
+      const text = presenceText(line);
+      return text.startsWith(line.nick)
+        ? [<bdi key="nick">{line.nick}</bdi>, withLinks(text.slice(line.nick.length))]
+        : withLinks(text);
+    }
+    case 'failed':
+      return (
+        <>
+          <Post {...line} />
+          <small>{inert(line.reason)}. /retry posts it again.</small>
+        </>
+      );
+    default:
+      return <Post {...line} />;
+  }
+}
+
+export function EchoView({ echo }: { echo: Echo }) {
+  return (
+    <div class="line echo">
+      <span class="time" />
+      <p>
+        <Post {...echo} />
+      </p>
+      <Mark state={echo.state === 'committed' ? 'agreed' : echo.state} />
+    </div>
+  );
+}
+
+function Post({ nick, text, action, notice }: Said) {
+  return (
+    <>
+      {action && '* '}
+      {notice && '– '}
+      <Nick nick={nick} /> <Text text={text} />
+    </>
+  );
+}
+
+function Mark({ state }: { state: keyof typeof MARKS }) {
+  return (
+    <span class="mark" role="img" aria-label={state} title={state}>
+      {MARKS[state]}
+    </span>
+  );
+}
+
+export function Nick({ nick }: { nick: string }) {
+  return <bdi class={`nick colour-${hashOfNick(nick) % COLOURS}`}>{inert(nick)}</bdi>;
+}
+
+export function Text({ text }: { text: string }) {
+  return <bdi>{withLinks(text)}</bdi>;
+}
+
+function withLinks(text: string) {
+  return splitAtLinks(text).map((part, at) => {
+    if (at % 2 === 0) return part;
+    const isPlace = /^synod:/i.test(part);
+    return (
+      <a key={at} dir="ltr" href={isPlace ? `#${part}` : part} target={isPlace ? '_self' : '_blank'} rel="noreferrer">
+        {part}
+      </a>
+    );
+  });
+}

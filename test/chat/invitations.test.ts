@@ -1,0 +1,68 @@
+/** Invitations by link. */
+import type { Command } from '../../src/chat/commands';
+import { ALICE, BOB, id, told, verdicts, World } from './world';
+
+const DAY = 24 * 3600 * 1000;
+const [PHONE, LAPTOP, TABLET] = [id(1), id(2), id(3)];
+const invite = (nick = 'eve', code = 'link', forDay = false): Command => ({
+  type: 'invite-person',
+  nick,
+  code,
+  forDay,
+});
+const uninvite: Command = { type: 'uninvite', nick: 'eve' };
+const visit = (world: World, session: string, code = 'link') =>
+  world.open(session, '', { code }).opened[0]?.refusal?.code ?? 'in';
+
+test('a link lets one device in, and holds the nick until then', () => {
+  const world = World.withTwo();
+  expect(verdicts(world.does(ALICE, invite(), invite('bob', 'other'), invite('tom')))).toEqual([
+    'ok',
+    'nick-in-use',
+    'bad-code',
+  ]);
+  expect(verdicts(world.does(BOB, { type: 'nick', nick: 'eve' }, invite('eve', 'mine'), uninvite))).toEqual([
+    'nick-in-use',
+    'nick-in-use',
+    'no-such-person',
+  ]);
+  expect([visit(world, PHONE), visit(world, PHONE), visit(world, LAPTOP)]).toEqual(['in', 'in', 'bad-code']);
+  expect(told(world.join(PHONE, 'lobby'))).toEqual(['join lobby eve']);
+  // Whoever invited her can neither become her nor remove her.
+  expect(verdicts(world.does(ALICE, invite('eve', 'again'), uninvite))).toEqual(['nick-in-use', 'bad-code']);
+});
+
+test.each([
+  ['a day is over', (world: World) => Object.assign(world, { timeMs: DAY + 1 })],
+  ['it is taken back', (world: World) => world.does(ALICE, uninvite)],
+])('a link for a day lets devices in until %s', (_, end) => {
+  const world = World.withTwo();
+  world.does(ALICE, invite('eve', 'link', true));
+  expect([visit(world, PHONE), visit(world, LAPTOP)]).toEqual(['in', 'in']);
+  end(world);
+  expect([visit(world, TABLET), visit(world, PHONE, '')]).toEqual(['bad-code', 'in']);
+});
+
+test('a new link replaces the old one, and after one was taken back the same nick is somebody else', () => {
+  const world = World.withTwo();
+  world.does(ALICE, invite(), invite('eve', 'second'));
+  const first = world.state.claims.of('eve')?.key;
+  expect(visit(world, PHONE)).toBe('bad-code');
+  world.does(ALICE, uninvite);
+  expect([visit(world, PHONE, 'second'), world.state.claims.of('eve')]).toEqual(['bad-code', undefined]);
+  world.does(ALICE, invite());
+  expect(world.state.claims.of('eve')?.key).not.toBe(first);
+});
+
+test('who came by a link cannot invite, and where there is a list only operators can', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(BOB, invite());
+  visit(world, PHONE);
+  expect(verdicts(world.does(PHONE, invite('tom', 'next')))).toEqual(['not-operator']);
+  world.does(ALICE, { type: 'rule', ruling: 'admit', who: 'bob', text: '' }, { type: 'access', mode: 'listed' });
+  expect([BOB, ALICE].flatMap((who) => verdicts(world.does(who, invite('tom', 'next'))))).toEqual([
+    'not-operator',
+    'ok',
+  ]);
+  expect(visit(world, LAPTOP, 'next')).toBe('in');
+});

@@ -1,0 +1,345 @@
+/** The page in a real browser, on a real cluster. With PICTURES=FOLDER it leaves pictures there. */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+import path from 'node:path';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { CHROMIUM, launchBrowser } from '../../bench/browser';
+import { freePorts } from '../../bench/ports';
+import { until } from '../transport/until';
+import { ChatWindow } from './chat-window';
+import { Cluster, synod } from './cluster';
+import { Conversation, closeAll, closedLater, irssi, testWith } from './programs';
+
+const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
+const LAPTOP = { viewport: { width: 1440, height: 900 } };
+const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
+
+let cluster: Cluster;
+let browser: Browser;
+let ports: { readonly irc: number; readonly web: number };
+/** What no page may do. */
+let offences: string[];
+
+beforeAll(async () => {
+  if (!CHROMIUM) return;
+  execFileSync(process.execPath, [path.join(__dirname, '../../scripts/build.js')], { env: {} });
+  browser = await launchBrowser();
+}, 120_000);
+afterAll(() => browser?.close());
+beforeEach(async () => {
+  offences = [];
+  cluster = await Cluster.create();
+  cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
+  cluster.startAll();
+  await cluster.untilServing();
+  const web = await freePorts(1);
+  ports = { web, irc: await cluster.startDoor('--web-port', String(web)) };
+}, 120_000);
+afterEach(async () => {
+  await closeAll();
+  await cluster.stop();
+  expect([...new Set(offences)]).toEqual([]);
+});
+
+async function invite(nick: string, ...flags: string[]): Promise<string> {
+  const { stdout, stderr, status } = await synod([
+    'invite',
+    nick,
+    '--config',
+    cluster.config,
+    '--url',
+    `http://127.0.0.1:${ports.web}`,
+    ...flags,
+  ]);
+  if (status !== 0) throw new Error(stderr);
+  return stdout.trim();
+}
+
+/** Opens a link in a new browser. */
+async function visit(link: string, options: BrowserContextOptions = LAPTOP): Promise<Page> {
+  const context = closedLater(await browser.newContext(options));
+  context.on('weberror', (error) => offences.push(String(error.error().stack)));
+  context.on('console', (line) => /Content Security/.test(line.text()) && offences.push(line.text()));
+  context.on('request', (request) => request.url().startsWith('http://127.0.0.1:') || offences.push(request.url()));
+  const page = await context.newPage();
+  await page.goto(link);
+  return page;
+}
+
+async function enter(link: string, options?: BrowserContextOptions): Promise<Page> {
+  const page = await visit(link, options);
+  await page.locator('#people li').first().waitFor({ state: 'attached' });
+  return page;
+}
+
+async function say(page: Page, text: string): Promise<void> {
+  await page.fill('textarea', text);
+  await page.click('[type=submit]');
+}
+
+const sees = (page: Page, text: string | RegExp, where = '.lines') =>
+  page.locator(where).getByText(text).first().waitFor();
+const shown = async (page: Page, where = '.message p') => (await page.locator(where).allTextContents()).join('\n');
+
+/** Checks the page with axe, in both themes. Nothing may be wider than the screen. */
+async function inspect(page: Page, name: string): Promise<void> {
+  await page.evaluate(AXE);
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme });
+    const { PICTURES } = process.env;
+    if (PICTURES) await page.screenshot({ path: path.join(PICTURES, `${name}-${colorScheme}.png`), caret: 'initial' });
+    const found = await page.evaluate(
+      'axe.run().then((all) => all.violations.map(({ id, nodes }) => id + nodes[0].html))',
+    );
+    expect([name, colorScheme, found]).toEqual([name, colorScheme, []]);
+  }
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(page.viewportSize()?.width);
+}
+
+/** A network between browser and door that can fall silent, as when a laptop sleeps or a phone leaves a WLAN. */
+async function network() {
+  const sockets: Socket[] = [];
+  let isUp = true;
+  const server = createServer((near) => {
+    if (!isUp) return void near.destroy();
+    const far = connect(ports.web, '127.0.0.1');
+    for (const socket of [near, far]) sockets.push(socket.on('error', () => {}));
+    near.pipe(far).pipe(near);
+  });
+  const port = await freePorts(1);
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  const reset = () => sockets.splice(0).map((socket) => socket.destroy());
+  closedLater({ close: () => server.close() && reset() });
+  const set = (up: boolean) => {
+    isUp = up;
+    if (!up) for (const socket of sockets) socket.unpipe();
+  };
+  return { url: `http://127.0.0.1:${port}`, set, reset };
+}
+
+testWith(
+  ['chromium', 'irssi'],
+  'a phone, a laptop, the window and irssi talk while the leader, the balancer and the worker die',
+  async () => {
+    const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
+    closedLater({ close: () => window.dispose() });
+    await window.until(/up to date/);
+    const pages = { bob: await enter(await invite('bob'), PHONE), eve: await enter(await invite('eve')) };
+    const conversation = new Conversation([
+      closedLater(await irssi(ports.irc, cluster.folder, 'irs')),
+      { nick: 'win', say: (text) => window.say(text), shown: () => window.text },
+      ...Object.entries(pages).map(([nick, page]) => ({
+        nick,
+        say: (text: string) => say(page, text),
+        shown: () => shown(page),
+      })),
+    ]);
+    const { leader } = await cluster.status();
+    await conversation.talk(5, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
+    await conversation.talk(4, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
+    await conversation.talk(4, () => cluster.replaceWorker('killed'));
+    await conversation.expectComplete(() => cluster.history());
+    expect(await shown(pages.bob, '.notice, .seam, .failed')).toBe('');
+    const spoken = await pages.bob.locator('[role=log] p').allTextContents();
+    expect([spoken.includes('irs: line-irs-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
+  },
+);
+
+testWith(['chromium'], 'a link works once, or for a day, until it is taken back; so does a device', async () => {
+  const refused = async (link: string, why: RegExp) => sees(await visit(link), why, 'main');
+  await refused(`http://127.0.0.1:${ports.web}`, /You need an invitation/);
+  const [single, day, unused] = [await invite('bob'), await invite('eve', '--day'), await invite('tom')];
+  const bob = await enter(single);
+  expect(bob.url()).not.toContain('join');
+  await refused(single, /used already/);
+  await Promise.all([enter(day), enter(day)]);
+  await bob.goto(unused);
+  await sees(bob, /for somebody else/, 'main');
+  await bob.click('a');
+  for (const nick of ['eve', 'tom']) await invite(nick, '--revoke');
+  for (const link of [day, unused]) await refused(link, /taken back/);
+
+  const exported = `new Promise((resolve) => { indexedDB.open('synod').onsuccess = ({ target }) => {
+    target.result.transaction('keys').objectStore('keys').get('device').onsuccess = ({ target }) =>
+      crypto.subtle.exportKey('pkcs8', target.result.privateKey).then(resolve, ({ message }) => resolve(message)) } })`;
+  expect(await bob.evaluate(exported)).toContain('not extractable');
+
+  await say(bob, '/devices add');
+  const phone = await enter(await bob.innerText('.notice a'), { ...PHONE, userAgent: 'Android' });
+  await phone.fill('textarea', 'half a thought');
+  await say(bob, '/devices remove Android-browser');
+  await sees(phone, /was removed from your devices/, 'main');
+  expect(await phone.inputValue('textarea')).toBe('half a thought');
+  await inspect(phone, 'removed');
+  await say(bob, '/devices add');
+  await phone.fill('input', (await bob.locator('.notice a').nth(1).innerText()).replace(/.*=/, ''));
+  await phone.keyboard.press('Enter');
+  await sees(phone, 'bob');
+});
+
+testWith(['chromium'], 'nothing is lost to a silent network, closed tabs or a full storage', async () => {
+  const net = await network();
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const one = await enter(await invite('bob', '--url', net.url));
+  const tab = async () => {
+    const page = await one.context().newPage();
+    await page.goto(net.url);
+    return page;
+  };
+  const two = await tab();
+  await say(one, 'both tabs');
+  await sees(two, 'both tabs');
+  await one.evaluate('navigator.serviceWorker.ready.then(() => {})');
+  net.set(false);
+  await say(one, 'into the void');
+  await one.getByLabel('sent').waitFor();
+  await sees(two, 'No connection', 'main');
+  await say(two, 'while offline');
+  await two.getByLabel('queued').waitFor();
+  await inspect(two, 'offline');
+  await Promise.all([one.close(), two.close()]);
+  ann.post('1', 'meanwhile');
+  net.reset();
+  const three = await tab();
+  await three.locator('.echo').waitFor();
+  net.set(true);
+  const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
+  for (const text of all) await sees(three, text, '.message');
+
+  await three.evaluate(
+    `for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
+  );
+  await say(three, 'with a full storage');
+  await sees(three, /storage of this browser is full/);
+  await ann.sees(['with a full storage']);
+  expect(
+    ann
+      .transcript()
+      .map(({ text }) => text)
+      .sort(),
+  ).toEqual([...all, 'with a full storage'].sort());
+});
+
+testWith(['chromium'], 'a page that slept for longer than its session lives goes on', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const net = await network();
+  const page = await enter(await invite('bob', '--url', net.url));
+  await say(page, '/devices add');
+  const [, code = ''] = (await page.innerText('.notice a')).split('=');
+  net.set(false);
+  net.reset();
+  await say(page, 'before sleep');
+  await ann.until(({ nick, event }) => nick === 'bob' && event === 'offline', 'bob is offline');
+  // With one session for each person, another device ends that of the page.
+  cluster.configure(({ limits }) => Object.assign(limits, { sessionsPerPerson: 1 }));
+  for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
+  for (const id of cluster.serverIds) cluster.startServer(id);
+  await cluster.untilServing();
+  const identity = path.join(cluster.folder, 'bob.pem');
+  const other = await synod(
+    ['chat', '--config', cluster.config, '--identity', identity, '--join', code],
+    'during sleep\n',
+  );
+  expect(other.status).toBe(0);
+  net.set(true);
+  await sees(page, 'before sleep', '.message');
+  expect(await shown(page)).toBe('bob during sleep\nbob before sleep');
+});
+
+testWith(['chromium'], 'history loads as one scrolls, and search and links lead to a line', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  for (let number = 1; number <= 600; number += 1) ann.post(`${number}`, `number ${number}.`);
+  await ann.allAcked();
+  const page = await enter(await invite('bob'));
+  const topOf = async (text: string) => (await page.locator('.lines').getByText(text).boundingBox())?.y;
+  await page.fill('[aria-label=Search]', 'number 77.');
+  await page.keyboard.press('Enter');
+  await page.click('.found a');
+  await sees(page, 'number 77.', '.highlighted');
+  await sees(page, 'number 1.');
+  const top = await topOf('number 77.');
+  expect(top).toBeGreaterThan(100);
+  expect(top).toBeLessThan(800);
+  ann.post('new', `see synod://lobby/${ann.transcript()[299]?.position}`);
+  await sees(page, '1 new below', 'main');
+  expect(await topOf('number 77.')).toBe(top);
+  await inspect(page, 'search');
+  await page.click('.to-end');
+  await page.click('.message p a');
+  await sees(page, 'number 300.', '.highlighted');
+
+  const seen = new Set<string>();
+  await page.hover('.lines');
+  for (const [by, last] of [
+    [700, 'number 600'],
+    [-700, 'number 1'],
+  ] as const) {
+    for (let turns = 0; !seen.has(last) && turns < 1000; turns += 1) {
+      await page.mouse.wheel(0, by);
+      for (const text of (await shown(page)).match(/number \d+/g) ?? []) seen.add(text);
+    }
+    expect(seen).toContain('number 450');
+  }
+  expect(seen.size).toBe(600);
+  expect(await page.locator('.row').count()).toBeLessThan(200);
+});
+
+testWith(['chromium'], 'the keyboard is enough, text stays text, and axe finds nothing at any size', async () => {
+  const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
+  await Promise.all([ann.joined(), dana.joined()]);
+  const link = await invite('bob', '--day');
+  const page = await enter(link, { ...LAPTOP, permissions: ['notifications'] });
+  const { keyboard } = page;
+  const markup = '<b>bold?</b> javascript:void(0) https://example.org/"title="x';
+  ann.post('1', markup);
+  await sees(page, 'bold?');
+  expect([await shown(page), await shown(page, '.message p a'), await page.locator('.lines b').count()]).toEqual([
+    `ann ${markup}`,
+    'https://example.org/',
+    0,
+  ]);
+  await say(page, 'x'.repeat(65_537));
+  await sees(page, /1 bytes too long/);
+  await keyboard.press('Backspace');
+  await keyboard.press('Enter');
+  await ann.sees(['x'.repeat(65_536)]);
+  await inspect(page, 'long');
+  for (const key of [...'/clear', 'Enter', ...'an', 'Tab', ...'hi', 'Shift+Enter', ...'there', 'Enter'])
+    await keyboard.press(key);
+  await ann.sees(['ann: hi\nthere']);
+  dana.post('1', '3 things for bob');
+
+  await page.getByText('Turn notifications on').press('Enter');
+  await sees(page, 'notify: desktop');
+  await sees(page, '3 things');
+  await page.evaluate(`navigator.serviceWorker.ready.then((worker) => {
+    const show = worker.showNotification.bind(worker);
+    worker.showNotification = (title, options) => show(title, options).then(() => { window.notified = options.body });
+  })`);
+  ann.post('2', 'psst', '@bob');
+  await sees(page, '1 unread', 'nav');
+  await until('there is a notification', async () => (await page.evaluate('window.notified')) === 'ann: psst');
+  await inspect(page, 'laptop');
+  await keyboard.press('Alt+ArrowDown');
+  await sees(page, 'psst');
+  await page.locator('.rule.new').waitFor();
+  await keyboard.type('yes?\n');
+  await ann.sees(['yes?'], '@bob');
+
+  const phone = await enter(link, PHONE);
+  await phone.fill('textarea', '/j');
+  await inspect(phone, 'phone');
+  await phone.fill('textarea', '');
+  await phone.evaluate(`document.documentElement.style.fontSize = '200%'`);
+  await inspect(phone, 'phone-large');
+  for (const name of ['Rooms', 'People']) {
+    await phone.getByRole('button', { name }).click();
+    await inspect(phone, `phone-${name}`);
+    await phone.getByRole('button', { name: 'Back' }).click();
+  }
+});
