@@ -113,7 +113,7 @@ function changeEchoes(
 }
 
 /** Searches from the end, because the message may have just come. */
-function hasMessage(lines: List<Line>, position: number): boolean {
+export function hasMessage(lines: List<Line>, position: number): boolean {
   for (let at = lines.length - 1; at >= 0; at -= 1) {
     const line = lines.at(at);
     if (line?.type === 'message' && line.position <= position) return line.position === position;

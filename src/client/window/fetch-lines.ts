@@ -58,9 +58,12 @@ export function fetchFirstLines(model: WindowModel): Updated {
     : noEffects(model);
 }
 
-/** Fetches the last lines of all rooms that the person was in before this window opened, so that unread lines are counted. */
+/**
+ * Fetches the last lines of all rooms that the person was in before this window opened, so that unread lines are counted, and
+ * conversations get the present nick of the other person.
+ */
 export function fetchLastLines(model: WindowModel): Updated {
-  const own = model.rooms.filter(({ readThrough }) => readThrough !== undefined);
+  const own = model.rooms.filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
   return own.reduce((done, room) => andThen(done, (next) => fetchEarlier(next, HISTORY_LINES, room)), noEffects(model));
 }
 

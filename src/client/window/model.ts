@@ -232,12 +232,13 @@ export function openRoom(model: WindowModel, name: string): WindowModel {
   return { ...model, rooms: [...model.rooms, room], drafts: model.drafts.filter((each) => each !== draft) };
 }
 
-/** Gives a conversation another name. If one with that name is open, the two become one. */
+/** Gives a conversation another name. If one with that name is open, the two become one, in the place of the first. */
 export function renameConversation(model: WindowModel, from: string, to: string): WindowModel {
   const [room, other] = [findRoom(model, from), findRoom(model, to)];
   if (!room || room === other) return model;
-  const renamed = { ...(other ? withConversation(room, other) : room), name: to };
-  const rooms = model.rooms.filter((each) => each !== other).map((each) => (each === room ? renamed : each));
+  const [first = room, second] = model.rooms.filter((each) => each === room || each === other);
+  const renamed = { ...(second ? withConversation(first, second) : first), name: to };
+  const rooms = model.rooms.filter((each) => each !== second).map((each) => (each === first ? renamed : each));
   const isShown = model.current === room.name || model.current === other?.name;
   return { ...model, rooms, current: isShown ? to : model.current };
 }

@@ -4,6 +4,7 @@ import type {
   AnswerEvent,
   ClientEvent,
   ErrorEvent,
+  HistoryEvent,
   MessageEvent,
   PresenceEvent,
   RestoredEvent,
@@ -18,7 +19,7 @@ import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
 import { onAllRooms } from './completion';
 import { leaveRoom, takeDraftAlong, takeSharedDrafts } from './drafts';
-import { addEcho, failEcho, roomOfPost } from './echoes';
+import { addEcho, failEcho, hasMessage, roomOfPost } from './echoes';
 import { hasDraft } from './editor';
 import { fetchLastLines, fetchNewGap, onFetchError, onHistory } from './fetch-lines';
 import { onGotoError, onPlace } from './goto';
@@ -61,16 +62,18 @@ const TOPIC_ID = 'topic';
 export function onEvent(model: WindowModel, event: ClientEvent): Updated {
   switch (event.type) {
     case 'message':
-      return onMessage(model, event);
+      return andThen(onMessage(model, event), (next) => followPost(next, event.position));
     case 'presence':
       return onPresence(model, event);
     case 'sent':
     case 'ack':
-    case 'cancelled':
-      return noEffects({ ...model, rooms: model.rooms.map((room) => roomAfter(room, event, readerOf(model))) });
+    case 'cancelled': {
+      const next = { ...model, rooms: model.rooms.map((room) => roomAfter(room, event, readerOf(model))) };
+      return event.type === 'ack' ? followPost(next, event.position) : noEffects(next);
+    }
     case 'history':
       if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
-      return onHistory(model, event);
+      return andThen(onHistory(model, event), (next) => followLines(next, event));
     case 'welcome':
       return orDefaultRoom(onWelcome(model, event));
     case 'status':
@@ -202,6 +205,20 @@ function onPresence(before: WindowModel, event: PresenceEvent): Updated {
 function followNick(model: WindowModel, { nick, text, room }: PresenceEvent): WindowModel {
   const isOwn = nick === model.nick || text === model.nick;
   return isOwn ? model : renameConversation(model, `@${nick}`, room);
+}
+
+/** A post to an earlier nick of somebody comes back in the conversation with their present nick. */
+function followPost(model: WindowModel, position: number): Updated {
+  const from = model.rooms.find(
+    ({ name, echoes }) => isConversation(name) && echoes.some((echo) => echo.position === position),
+  );
+  const to = from && model.rooms.find(({ name, lines }) => isConversation(name) && hasMessage(lines, position));
+  return noEffects(from && to ? renameConversation(model, from.name, to.name) : model);
+}
+
+/** Lines that were asked for by an earlier nick come with the present one. */
+function followLines(model: WindowModel, { room, lines: [line] }: HistoryEvent): Updated {
+  return noEffects(line && isConversation(line.room) ? renameConversation(model, room, line.room) : model);
 }
 
 function onEntered(model: WindowModel, event: PresenceEvent): WindowModel {

@@ -16,8 +16,9 @@ import type {
 import { kindOf, marksOf } from '../session/rooms';
 import { presenceText } from '../text/events';
 import type { Viewer } from '../text/relevance';
-import { afterPostNews, type Echo, withoutEchoOf } from './echoes';
-import { type Editor, EMPTY_EDITOR, hasDraft } from './editor';
+import { textOf } from './draft';
+import { afterPostNews, type Echo, hasMessage, withoutEchoOf } from './echoes';
+import { type Editor, EMPTY_EDITOR, replaceDraft } from './editor';
 import {
   addEarlierLine,
   addNewLine,
@@ -204,13 +205,17 @@ function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, reader
 
 /** Adds what another room has of the same conversation. */
 export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
+  const both = insertLines(room, [...other.lines].filter(isLogLine));
+  const drafts = new Set([room, other].map(({ editor }) => textOf(editor)).filter((text) => text !== ''));
+  const draft = [...drafts].join('\n');
   return {
-    ...insertLines(room, [...other.lines].filter(isLogLine)),
-    echoes: [...room.echoes, ...other.echoes],
+    ...both,
+    echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.lines, position)),
+    readThrough: room.readThrough ?? other.readThrough,
     failed: [...room.failed, ...other.failed],
     unread: room.unread + other.unread,
     mentions: room.mentions + other.mentions,
-    editor: hasDraft(room.editor) ? room.editor : other.editor,
+    editor: draft === textOf(room.editor) ? room.editor : replaceDraft(room.editor, draft),
   };
 }
 

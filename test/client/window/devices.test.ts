@@ -1,5 +1,6 @@
 /** One person at several windows: what they do on one device shows in all, and nothing is lost between two windows. */
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import { textOf } from '../../../src/client/window/draft';
 import type { RoomModel } from '../../../src/client/window/room';
 import { UNICODE_GLYPHS } from '../../../src/client/window/style';
 import { opening } from '../../../src/client/window/update';
@@ -131,6 +132,37 @@ describe('a conversation', () => {
       story.hear(presence({ event, room: '', text: event }));
       expect(title()).toBe(` @bob · ${event}`);
     }
+  });
+
+  test.each(['before', 'after'])('takes a message to an earlier nick, acknowledged %s it comes', (when) => {
+    const story = Story.online().hear(message({ room: '@rob' }), message({ room: '@carol', position: 2 }));
+    const ack: ClientEvent = { type: 'ack', id: '1', seq: 1, position: 5, round: 5 };
+    const own = message({ room: '@rob', nick: 'alice', session: OWN, text: 'hi', index: 2, position: 5 });
+    story.enter('/msg bob hi').hear(...(when === 'before' ? [ack, own] : [own, ack]));
+    expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
+    expect(roomOf(story, '@rob')).toMatchObject({ echoes: [], unread: 1 });
+  });
+
+  test('gets the present nick if it was opened by an earlier one, and keeps both drafts', () => {
+    const story = Story.online().hear(...lines('@rob', 1, 2));
+    story.press('M-2').type('one').press('M-1').enter('/query bob').type('two');
+    story.hear({ type: 'history', room: '@bob', lines: lines('@rob', 1, 2), more: false, id: 'earlier @bob' });
+    expect([story.model.current, names(story)]).toEqual(['@rob', ['lobby', '@rob']]);
+    expect(roomOf(story, '@rob').lines).toHaveLength(2);
+    expect(textOf(roomOf(story, '@rob').editor)).toBe('one\ntwo');
+  });
+
+  test('of the last window is looked up at once, because the nick may have changed since', () => {
+    const story = new Story();
+    const drafts = [{ name: '@bob', text: '', isShared: true }];
+    story.model = opening({ nick: 'alice', room: 'lobby', greeting: [], drafts }, story.model.size, 0).model;
+    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['lobby', '@rob'] });
+    story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
+    expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'earlier @bob' }));
+    for (const room of ['@rob', '@bob']) {
+      story.hear({ type: 'history', room, lines: lines('@rob', 1, 2), more: false, id: `earlier ${room}` });
+    }
+    expect([names(story), roomOf(story, '@rob').unread]).toEqual([['lobby', '@rob'], 2]);
   });
 
   test('is one again if lines with the new nick came before the change', () => {
