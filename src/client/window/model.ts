@@ -240,7 +240,10 @@ export function renameConversation(model: WindowModel, from: string, to: string)
   const renamed = { ...(second ? withConversation(first, second) : first), name: to };
   const rooms = model.rooms.filter((each) => each !== second).map((each) => (each === first ? renamed : each));
   const isShown = model.current === room.name || model.current === other?.name;
-  return { ...model, rooms, current: isShown ? to : model.current };
+  const sharedDrafts = new Map(
+    Array.from(model.sharedDrafts, ([name, text]) => [name === fold(from) ? fold(to) : name, text]),
+  );
+  return { ...model, rooms, sharedDrafts, current: isShown ? to : model.current };
 }
 
 /** Closes a room. If it was shown, the one before it is shown instead. */

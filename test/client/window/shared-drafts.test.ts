@@ -3,7 +3,7 @@ import { textOf } from '../../../src/client/window/draft';
 import { draftsOf, hasUnsharedDraft } from '../../../src/client/window/drafts';
 import { editorOf } from '../../../src/client/window/model';
 import { opening } from '../../../src/client/window/update';
-import { Story, TIME } from './window-model';
+import { presence, Story, TIME } from './window-model';
 
 /** What the servers keep. */
 let kept: Map<string, string>;
@@ -101,4 +101,11 @@ test('a draft of a room that is not open waits for it', () => {
   const story = Story.online();
   kept.set('dev', 'later');
   expect(draftsOf(answer(story).model)).toEqual([{ name: 'dev', text: 'later', isShared: true }]);
+});
+
+test('a deleted draft does not come back when the other one changes their nick', () => {
+  const story = pass(answer(Story.online()).enter('/query bob').type('never mind'));
+  story.press('C-u').hear(presence({ room: '@rob', event: 'nick', text: 'rob' }));
+  kept = new Map([['@rob', 'never mind']]);
+  expect(written(look(pass(story)))).toBe('');
 });
