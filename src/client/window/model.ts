@@ -85,6 +85,8 @@ export interface WindowModel {
   readonly search: SearchInAll | undefined;
   /** The room that was shown when the person last asked to join one. */
   readonly joinedFrom: string | undefined;
+  /** The folded names of the rooms that the window joins at its start without showing them. */
+  readonly otherRooms: readonly string[];
   /** How far this person has read each room, by folded name, as the servers know it; undefined until they have answered. */
   readonly readMarkers: ReadonlyMap<string, number> | undefined;
   readonly areMarkersAsked: boolean;

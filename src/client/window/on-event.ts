@@ -233,7 +233,8 @@ function onEntered(model: WindowModel, event: PresenceEvent): WindowModel {
 function showJoined(model: WindowModel, { room: name, session }: PresenceEvent): WindowModel | undefined {
   const { current, joinedFrom } = model;
   const isThere = current === NO_ROOM || current === findRoom(model, name)?.name;
-  const isWanted = session === model.session && joinedFrom === current && !hasDraft(currentRoom(model).editor);
+  const isAsked = session === model.session && !model.otherRooms.includes(fold(name));
+  const isWanted = isAsked && joinedFrom === current && !hasDraft(currentRoom(model).editor);
   return isThere || isWanted ? takeDraftAlong(showRoom({ ...model, joinedFrom: name }, name), name) : undefined;
 }
 

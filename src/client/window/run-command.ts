@@ -101,7 +101,10 @@ export function run(model: WindowModel, action: Action): Updated {
 }
 
 function runCommand(model: WindowModel, command: Command): Updated {
-  if (command.type === 'join') return post(showRoom({ ...model, joinedFrom: model.current }, command.room), command);
+  if (command.type === 'join') {
+    const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
+    return post(showRoom({ ...model, joinedFrom: model.current, otherRooms }, command.room), command);
+  }
   // The servers do not know a conversation as a room, so closing it here is enough.
   if (command.type === 'leave' && isConversation(command.room))
     return noEffects(closeConversation(model, command.room));

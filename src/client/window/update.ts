@@ -89,7 +89,7 @@ export function opening(how: Opening, size: Size, time: number): Updated {
   const opened = names.reduce(openRoom, emptyModel(how, size, time));
   const joining: Updated = {
     model: notice(opened, ...greeting),
-    effects: isDefaultRoom ? [] : [...otherRooms, room].map(joinRoom),
+    effects: isDefaultRoom ? [] : [room, ...otherRooms].map(joinRoom),
   };
   return link === undefined ? joining : andThen(joining, (model) => goToPlace(model, link));
 }
@@ -131,6 +131,7 @@ function emptyModel(how: Opening, size: Size, time: number): WindowModel {
     destination: undefined,
     search: undefined,
     joinedFrom: undefined,
+    otherRooms: (how.otherRooms ?? []).map(fold),
     readMarkers: undefined,
     areMarkersAsked: false,
     markersAskedAt: 0,

@@ -69,6 +69,17 @@ describe('a new window', () => {
     expect(story.model.current).toBe('@carol');
   });
 
+  test('joins several rooms in the given order, so that all windows number them alike, and shows the first', () => {
+    const story = new Story();
+    const how = { nick: 'alice', room: 'lobby', otherRooms: ['dev'], greeting: [] };
+    const { model, effects } = opening(how, story.model.size, 0);
+    expect(effects).toMatchObject([{ command: { room: 'lobby' } }, { command: { room: 'dev' } }]);
+    story.model = model;
+    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+    story.hear(...['lobby', 'dev'].map((room) => presence({ room, nick: 'alice', session: OWN })));
+    expect([story.model.current, names(story)]).toEqual(['lobby', ['lobby', 'dev']]);
+  });
+
   test('does not open conversations with ignored people', () => {
     const story = new Story();
     const preferences = { ...story.model.preferences, ignored: ['Troll'] };
