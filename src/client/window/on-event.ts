@@ -23,7 +23,7 @@ import { addEcho, failEcho, hasMessage, roomOfPost } from './echoes';
 import { hasDraft } from './editor';
 import { fetchLastLines, fetchNewGap, onFetchError, onHistory } from './fetch-lines';
 import { onGotoError, onPlace } from './goto';
-import { appendNotice } from './lines';
+import { appendNotice, lastLogLine } from './lines';
 import {
   andThen,
   ask,
@@ -62,7 +62,7 @@ const TOPIC_ID = 'topic';
 export function onEvent(model: WindowModel, event: ClientEvent): Updated {
   switch (event.type) {
     case 'message':
-      return andThen(onMessage(model, event), (next) => followPost(next, event.position));
+      return andThen(onMessage(withoutNamesake(model, event), event), (next) => followPost(next, event.position));
     case 'presence':
       return onPresence(model, event);
     case 'sent':
@@ -126,6 +126,20 @@ function onMessage(before: WindowModel, event: MessageEvent): Updated {
     model: notification ? { ...model, notifiedAt: model.time } : model,
     effects: [...effects, ...logEffects(before, model, event), ...(notification ? [notification] : [])],
   };
+}
+
+/** If a conversation begins, what is known under its name is about somebody who had the nick before, such as an earlier guest. */
+function withoutNamesake(model: WindowModel, { room: name, index, position, earlier }: MessageEvent): WindowModel {
+  if (index !== 1 || earlier || !isConversation(name)) return model;
+  const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
+  const room = findRoom(model, name);
+  if (!room) return unmarked;
+  const last = lastLogLine(room);
+  if (!last || last.index === 0 || last.position >= position) return model;
+  const text = `somebody else has the nick ${name.slice(1)} now`;
+  return changeRoom(unmarked, name, (same) =>
+    appendNotice(forgetLog(same), { type: 'notice', text, time: model.time }, text),
+  );
 }
 
 function changeRoomBy(model: WindowModel, name: string, event: RoomEvent): WindowModel {

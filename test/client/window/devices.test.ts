@@ -176,6 +176,19 @@ describe('a conversation', () => {
     expect([names(story), roomOf(story, '@rob').unread]).toEqual([['lobby', '@rob'], 2]);
   });
 
+  test.each(['/room lobby', '/close'])('begins anew when the next guest has the same nick, after %s', (typed) => {
+    const story = Story.online().hear(
+      { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
+      ...lines('@gus', 1, 2),
+    );
+    story
+      .press('M-2')
+      .enter(typed)
+      .hear(message({ room: '@gus', index: 1, position: 9 }));
+    expect(roomOf(story, '@gus')).toMatchObject({ unread: 1, mentions: 1 });
+    expect(story.press('M-2').effects()).toContainEqual({ type: 'read', room: '@gus', index: 1 });
+  });
+
   test('is one again if lines with the new nick came before the change', () => {
     const story = Story.online().hear(
       ...lines('@bob', 1, 1),
