@@ -212,7 +212,7 @@ class ChatWindow {
     const { model } = this;
     const showsTimes = isTroubled(model) || model.overlay?.type === 'cluster';
     // What is unread here may have been read elsewhere.
-    if (!showsTimes && !hasUnread(model) && !hasUnsharedDraft(model)) return;
+    if (!showsTimes && !hasUnread(model) && !hasUnsharedDraft(model) && model.markersInTicks === 0) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
   }
 

@@ -92,6 +92,8 @@ export interface WindowModel {
   readonly areMarkersAsked: boolean;
   /** When the servers were last asked for read markers, milliseconds since the epoch. */
   readonly markersAskedAt: number;
+  /** After how many ticks they are asked once more; 0 if that is not planned. */
+  readonly markersInTicks: number;
   /** The time of the last event, milliseconds since the epoch. */
   readonly time: number;
   /** The highest position of the log that was seen. */

@@ -44,7 +44,7 @@ import {
   type WindowModel,
 } from './model';
 import { onCluster, onClusterError } from './overlay';
-import { askMarkers, onMarkers, onMarkersError } from './read-markers';
+import { askMarkers, askMarkersSoon, onMarkers, onMarkersError } from './read-markers';
 import { afterAttendance, forgetLog, type RoomEvent, type RoomModel, roomAfter } from './room';
 import { notIn } from './run-command';
 import { onFoundInOne } from './search-all';
@@ -115,7 +115,12 @@ export function onEvent(model: WindowModel, event: ClientEvent): Updated {
 }
 
 function onMessage(before: WindowModel, event: MessageEvent): Updated {
-  const seen = { ...before, position: Math.max(before.position, event.position) };
+  const isFromElsewhere = event.nick === before.nick && event.session !== before.session;
+  const mayBeDraft = isFromElsewhere && Boolean(before.sharedDrafts.get(fold(event.room)));
+  const seen = {
+    ...(mayBeDraft ? askMarkersSoon(before) : before),
+    position: Math.max(before.position, event.position),
+  };
   const isNewConversation = isConversation(event.room) && !findRoom(before, event.room);
   // Somebody who is ignored cannot start a conversation.
   if (isNewConversation && isIgnored(before.preferences.ignored, event.nick)) return noEffects(seen);

@@ -21,6 +21,8 @@ import { visibleMessages } from './viewport';
 
 /** How often the servers are asked while something is unread, milliseconds. */
 const MARKERS_MS = 60_000;
+/** How many ticks another window may need until its drafts and read markers are in the log. */
+const SOON_TICKS = 3;
 
 const ID = 'markers';
 
@@ -35,11 +37,17 @@ export function askMarkers(model: WindowModel): Updated {
   return { model: { ...model, areMarkersAsked: true, markersAskedAt: model.time }, effects };
 }
 
+/** Plans a question for what another window is about to tell the servers. */
+export function askMarkersSoon(model: WindowModel): WindowModel {
+  return { ...model, markersInTicks: SOON_TICKS };
+}
+
 /** Asks again from time to time, because lines that are unread here may have been read elsewhere. */
 export function askMarkersAgain(model: WindowModel): Updated {
   // An absolute difference, because this machine's clock may have been set back.
   const isDue = Math.abs(model.time - model.markersAskedAt) >= MARKERS_MS;
-  return isDue && hasUnread(model) ? askMarkers(model) : noEffects(model);
+  const next = { ...model, markersInTicks: Math.max(0, model.markersInTicks - 1) };
+  return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? askMarkers(next) : noEffects(next);
 }
 
 /** The question failed. @returns undefined if the error is about something else */
@@ -90,4 +98,17 @@ export function tellRead(before: WindowModel, model: WindowModel): Updated {
     return index > known ? [{ type: 'read', room: name, index }] : [];
   });
   return { model, effects };
+}
+
+/** The session sends read markers only now and then. That is too late for the window at which the person looks next. */
+export function tellReadNow(model: WindowModel): Updated {
+  if (!model.readMarkers || model.link.state !== 'online' || model.quitting) return noEffects(model);
+  const readMarkers = new Map(model.readMarkers);
+  const effects: WindowEffect[] = [];
+  for (const { name: room, readThrough: index = 0 } of model.rooms) {
+    if (index <= (readMarkers.get(fold(room)) ?? 0)) continue;
+    readMarkers.set(fold(room), index);
+    effects.push({ type: 'post', command: { type: 'read', room, index }, id: '' });
+  }
+  return { model: { ...model, readMarkers }, effects };
 }

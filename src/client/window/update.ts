@@ -29,7 +29,7 @@ import { onEvent } from './on-event';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './on-input';
 import { onMouse } from './on-mouse';
 import { askCluster } from './overlay';
-import { askMarkers, askMarkersAgain, markVisibleRead, tellRead } from './read-markers';
+import { askMarkers, askMarkersAgain, askMarkersSoon, markVisibleRead, tellRead, tellReadNow } from './read-markers';
 import { withoutOldDivider } from './room';
 import { onPreferenceSet } from './run-command';
 
@@ -135,6 +135,7 @@ function emptyModel(how: Opening, size: Size, time: number): WindowModel {
     readMarkers: undefined,
     areMarkersAsked: false,
     markersAskedAt: 0,
+    markersInTicks: 0,
     time,
     position: 0,
     maxTextBytes: textBytes,
@@ -195,7 +196,7 @@ export function onTick(model: WindowModel, nextTryMs: number | undefined): Updat
 /** Asks for read markers when the terminal gets the focus: the person may have read on in another window. */
 export function onFocus(model: WindowModel, focused: boolean): Updated {
   const next = { ...model, focused };
-  if (!focused) return shareDrafts(next, true);
+  if (!focused) return andThen(shareDrafts(next, true), tellReadNow);
   const isBack = !model.focused && findRoom(model, model.current) !== undefined;
-  return askMarkers(isBack ? changeRoom(next, model.current, withoutOldDivider) : next);
+  return askMarkers(askMarkersSoon(isBack ? changeRoom(next, model.current, withoutOldDivider) : next));
 }

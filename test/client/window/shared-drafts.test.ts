@@ -3,7 +3,7 @@ import { textOf } from '../../../src/client/window/draft';
 import { draftsOf, hasUnsharedDraft } from '../../../src/client/window/drafts';
 import { editorOf } from '../../../src/client/window/model';
 import { opening } from '../../../src/client/window/update';
-import { presence, Story, TIME } from './window-model';
+import { message, presence, Story, TIME } from './window-model';
 
 /** What the servers keep. */
 let kept: Map<string, string>;
@@ -15,6 +15,7 @@ beforeEach(() => {
 function pass(story: Story, seconds = 4): Story {
   for (let second = 1; second <= seconds; second += 1) {
     story.happen({ type: 'tick', time: TIME + 1000 * second, nextTryMs: undefined });
+    if (send(story).model.areMarkersAsked) answer(story);
   }
   return send(story);
 }
@@ -108,4 +109,33 @@ test('a deleted draft does not come back when the other one changes their nick',
   story.press('C-u').hear(presence({ room: '@rob', event: 'nick', text: 'rob' }));
   kept = new Map([['@rob', 'never mind']]);
   expect(written(look(pass(story)))).toBe('');
+});
+
+describe('going from one window to another', () => {
+  const asksAt = (story: Story, seconds: number) => {
+    story.effects();
+    story.happen({ type: 'tick', time: TIME + 1000 * seconds, nextTryMs: undefined });
+    return story.effects().some(({ type }) => type === 'ask');
+  };
+
+  test('the one that is left says at once how far the person has read, once', () => {
+    const story = answer(Story.online()).hear(message({ index: 2 }));
+    story.effects();
+    const leave = () => story.happen({ type: 'focus', focused: false }).effects();
+    expect(leave()).toEqual([{ type: 'post', command: { type: 'read', room: 'lobby', index: 2 }, id: '' }]);
+    expect(leave()).toEqual([]);
+  });
+
+  test('the other one asks a second time, because its first question may overtake that', () => {
+    const story = look(answer(Story.online()));
+    expect([1, 2, 3, 4].map((second) => asksAt(answer(story), second))).toEqual([false, false, true, false]);
+  });
+
+  test('a draft that was posted elsewhere goes away, also if the terminal does not report the focus', () => {
+    const story = pass(answer(Story.online()).type('half a'));
+    story.hear(message({ nick: 'alice', text: 'half a thought', index: 2 }));
+    expect([5, 6, 7].some((second) => asksAt(story, second))).toBe(true);
+    kept.set('lobby', '');
+    expect(written(answer(story))).toBe('');
+  });
 });
