@@ -639,7 +639,7 @@ function ofRule(name: string, rule: RoomRule, help: string): CommandEntry {
 function devices(typed: string): Action {
   if (typed === '') return ask({ type: 'query', what: 'devices', name: '' });
   if (typed === 'add') return { type: 'invite' };
-  const [, device] = /^remove\s+(.+)$/.exec(typed) ?? [];
+  const [, device] = /^remove\s+(.+?)…?$/.exec(typed) ?? [];
   return device === undefined ? problem('/devices takes add, or remove NAME') : post({ type: 'remove', device });
 }
 

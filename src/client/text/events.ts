@@ -214,5 +214,5 @@ export function answerLines({ what, name, rows, device }: AnswerEvent): readonly
     const named = what === 'rooms' ? `${label} (${count})` : isPerson ? person : label;
     return `${named}${text && `: ${text}`}`;
   };
-  return [inertLine(about), ...rows.map((each) => `  ${inertLine(row(each))}`)];
+  return [inertLine(rows.length === 0 ? `${about}: none` : about), ...rows.map((each) => `  ${inertLine(row(each))}`)];
 }

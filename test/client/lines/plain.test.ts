@@ -69,7 +69,7 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
     },
     ['in #lobby', '  bob', '  zoe: tea'],
   ],
-  [{ what: 'names', name: '@bob', rows: [] }, ['in @bob']],
+  [{ what: 'names', name: '@bob', rows: [] }, ['in @bob: none']],
   [{ what: 'rooms', name: '', rows: [{ name: 'dev', text: 'tools', count: 3 }] }, ['rooms', '  dev (3): tools']],
   [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', text: 'tools', count: 3 }] }, ['the topic of #dev: tools']],
   [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', text: '', count: 3 }] }, ['#dev has no topic']],

@@ -271,3 +271,14 @@ describe('a window that was not told which room to open', () => {
     expect([story.model.current, joins(story)]).toEqual(['lobby', ['lobby']]);
   });
 });
+
+test('/devices remove takes a key as /devices shows it', () => {
+  expect(Story.online().enter('/devices remove abcdefgh…').effects()).toMatchObject([
+    { command: { device: 'abcdefgh' } },
+  ]);
+});
+
+test('an empty list says that it is empty', () => {
+  const story = Story.online().hear({ type: 'answer', what: 'rules', name: 'lobby', rows: [] });
+  expect(rows(story).at(-1)).toBe('09:10 -- rules of #lobby: none');
+});
