@@ -9,7 +9,7 @@ import { badRoom, fold, isConversation, nickName, roomName } from './names';
 import { claimNick, give, refuseNick, release } from './nicks';
 import { type Device, type EditablePerson, keepDraft, MAX_DEVICES, type Person } from './people';
 import { dueFloor, keepsLess, type Retention, retentionText } from './retention';
-import { appoint, askIn, dismiss, letSpeak, mayEnter, refuseOthers, refuseQuiet, setRule, silence } from './room-rules';
+import { askIn, changeList, dismiss, mayEnter, refuseOthers, refuseQuiet, setRule } from './room-rules';
 import { type EditableRoom, newRoom } from './rooms';
 import type { EditableSession } from './sessions';
 import type { ChatState } from './state';
@@ -68,11 +68,9 @@ export function applyCommand(
     case 'remove':
       return remove(application, person, command);
     case 'appoint':
-      return appoint(application, request, command);
     case 'silence':
-      return silence(application, request, command);
     case 'let-speak':
-      return letSpeak(application, request, command);
+      return changeList(application, request, command);
     case 'set-rule':
       return setRule(application, request, command);
     case 'ask-in':

@@ -221,19 +221,6 @@ export function runOf({ text, ...event }: ChatEvent): EventRun {
   return { ...event, texts: Texts.of([text]) };
 }
 
-/**
- * Turns the events of one room, in order, into runs of one.
- * @param digest of the room's lines before them
- */
-export function chainEvents(events: readonly ChatEvent[], digest: RoomDigest): readonly ChainedRun[] {
-  let after = digest;
-  return events.map((event) => {
-    const before = after;
-    after = digestAfterLine(before, event);
-    return { ...runOf(event), digest: before };
-  });
-}
-
 /** The single events of these runs. */
 export function eventsOf(runs: readonly EventRun[]): readonly ChatEvent[] {
   const events: ChatEvent[] = [];
@@ -242,11 +229,6 @@ export function eventsOf(runs: readonly EventRun[]): readonly ChatEvent[] {
     for (let offset = 0; offset < texts.length; offset += 1) events.push(eventOf(run, offset, texts[offset] as string));
   }
   return events;
-}
-
-/** One event of a run. */
-export function eventAt(run: EventRun, offset: number): ChatEvent {
-  return eventOf(run, offset, run.texts.at(offset));
 }
 
 /**

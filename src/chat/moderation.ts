@@ -4,7 +4,7 @@
  */
 import { unreachable } from '../lib/assert';
 import type { Application, Author } from './apply';
-import type { Request } from './apply-command';
+import { type Request, roomOfKey } from './apply-command';
 import {
   type AccessRules,
   type CommandOf,
@@ -16,7 +16,7 @@ import {
 import type { Refusal } from './events';
 import { AUDIT_ROOM, fold, roomName } from './names';
 import { keyOf, type NamedPerson, noSuchPerson, personWith, stripAllNicks, stripNick } from './nicks';
-import { type EditableRoom, newRoom } from './rooms';
+import type { EditableRoom } from './rooms';
 import type { ChatState } from './state';
 import { excerpt, refuseNote } from './text';
 
@@ -91,6 +91,8 @@ export function endRefusedSessions(application: Application): void {
 }
 
 function perform(application: Application, request: Request, command: OperatorCommand): Result {
+  const refusal = 'text' in command ? refuseNote(command.text, application.state.limits) : undefined;
+  if (refusal) return refusal;
   switch (command.type) {
     case 'kick':
       return kick(application, request, command);
@@ -115,8 +117,6 @@ function perform(application: Application, request: Request, command: OperatorCo
 
 function kick(application: Application, { author }: Request, { room: name, who, text }: CommandOf<'kick'>): Result {
   const { state } = application;
-  const refusal = refuseNote(text, state.limits);
-  if (refusal) return refusal;
   const room = roomOf(state, name);
   return room ? removeFrom(application, room, who, author, text) : noSuchRoom(name);
 }
@@ -147,8 +147,6 @@ function rule(
 ): Result {
   const { state, time } = application;
   const { permissions, limits } = state;
-  const refusal = refuseNote(text, limits);
-  if (refusal) return refusal;
   const person = ruledPerson(state, who);
   if (!person) return noSuchPerson(who);
   if ('code' in person) return person;
@@ -179,8 +177,6 @@ function pardon(
   { ruling, who, text }: CommandOf<'pardon'>,
 ): Result {
   const { state } = application;
-  const refusal = refuseNote(text, state.limits);
-  if (refusal) return refusal;
   const person = ruledPerson(state, who, ruling);
   if (!person) {
     const message = `${excerpt(who)} is not ${RULING_WORDS[ruling]}; /rulings shows who is`;
@@ -213,8 +209,6 @@ function ruledPerson(state: ChatState, who: string, kind?: RulingKind): NamedPer
 
 function shut(application: Application, { author, seq }: Request, command: CommandOf<'shut'>): Result {
   const { state } = application;
-  const refusal = refuseNote(command.text, state.limits);
-  if (refusal) return refusal;
   const room = roomOf(state, command.room);
   if (!room) return noSuchRoom(command.room);
   if (!room.shut) {
@@ -226,8 +220,6 @@ function shut(application: Application, { author, seq }: Request, command: Comma
 }
 
 function reopen(application: Application, { author, seq }: Request, command: CommandOf<'reopen'>): Result {
-  const refusal = refuseNote(command.text, application.state.limits);
-  if (refusal) return refusal;
   const room = roomOf(application.state, command.room);
   if (!room) return noSuchRoom(command.room);
   if (room.shut) {
@@ -254,8 +246,6 @@ function access(application: Application, { mode }: CommandOf<'access'>): Result
 }
 
 function strip(application: Application, { nick, text }: CommandOf<'strip'>): Result {
-  const refusal = refuseNote(text, application.state.limits);
-  if (refusal) return refusal;
   const claim = application.state.claims.of(nick);
   if (!claim) return noSuchPerson(nick);
   stripNick(application, claim);
@@ -276,12 +266,7 @@ export function recordRules(application: Application, { mode, operators, listed,
 
 /** Adds a line to the audit room. */
 export function record(application: Application, author: Author, seq: number, text: string): void {
-  application.addEvent(auditRoom(application.state), { kind: 'audit', author, seq, text });
-}
-
-function auditRoom(state: ChatState): EditableRoom {
-  if (!state.roomsByKey.has(AUDIT_ROOM)) state.addRoom(newRoom(AUDIT_ROOM, AUDIT_ROOM, state.birth));
-  return state.editRoom(AUDIT_ROOM);
+  application.addEvent(roomOfKey(application.state, AUDIT_ROOM, AUDIT_ROOM), { kind: 'audit', author, seq, text });
 }
 
 function roomOf(state: ChatState, name: string): EditableRoom | undefined {

@@ -6,7 +6,7 @@
 import type { Application } from './apply';
 import { notInRoom, type Request, refuseRoom, roomOf, roomOfKey } from './apply-command';
 import { type CommandOf, type PersonKey, ROOM_RULES } from './commands';
-import type { EventKind, Refusal } from './events';
+import type { Refusal } from './events';
 import { refuseMuted, removeFrom } from './moderation';
 import { keyOf, noSuchPerson } from './nicks';
 import { conversationKey, type EditableRoom, type Room } from './rooms';
@@ -35,58 +35,30 @@ export function refuseQuiet({ permissions }: ChatState, room: Room, key: PersonK
   return { code: 'muted', message: `#${name} is moderated: only its operators and those whom they let speak may post` };
 }
 
-/** Names an operator of a room, or takes that back. */
-export function appoint(
-  application: Application,
-  request: Request,
-  command: CommandOf<'appoint'>,
-): Refusal | undefined {
-  return changeList(application, request, command, { list: 'operators', what: 'name others', kinds: OPERATOR_KINDS });
-}
-
-/** Mutes somebody in a room, or lets them speak again. */
-export function silence(
-  application: Application,
-  request: Request,
-  command: CommandOf<'silence'>,
-): Refusal | undefined {
-  return changeList(application, request, command, { list: 'quiet', what: 'mute people', kinds: MUTE_KINDS });
-}
-
-/** Lets somebody post in a room while it is moderated, or takes that back. */
-export function letSpeak(
-  application: Application,
-  request: Request,
-  command: CommandOf<'let-speak'>,
-): Refusal | undefined {
-  return changeList(application, request, command, { list: 'speakers', what: 'do that', kinds: SPEAKER_KINDS });
-}
-
-/** The lists of a room, as refusals call them. */
-const LIST_NAMES = { operators: 'operators', quiet: 'muted people', speakers: 'speakers' } as const;
-const OPERATOR_KINDS = ['operator', 'no-operator'] as const;
-const MUTE_KINDS = ['mute', 'unmute'] as const;
-const SPEAKER_KINDS = ['speaker', 'no-speaker'] as const;
-
 /**
- * Adds somebody to a list of a room, or removes them.
- * @param what completes `only operators of #lobby may …` @param kinds the events of adding and of removing
+ * The list of a room that each command changes. `name`: as refusals call it. `what` completes `only operators of #lobby may …`.
+ * `kinds`: the events of adding and of removing.
  */
-function changeList(
+const LISTS = {
+  appoint: { list: 'operators', name: 'operators', what: 'name others', kinds: ['operator', 'no-operator'] },
+  silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
+  'let-speak': { list: 'speakers', name: 'speakers', what: 'do that', kinds: ['speaker', 'no-speaker'] },
+} as const;
+
+/** Makes somebody an operator of a room, mutes them there, or lets them post while it is moderated; or takes that back. */
+export function changeList(
   application: Application,
   { person, author }: Request,
-  command: CommandOf<'appoint' | 'silence' | 'let-speak'>,
-  { list, what, kinds }: { list: keyof typeof LIST_NAMES; what: string; kinds: readonly [EventKind, EventKind] },
+  command: CommandOf<keyof typeof LISTS>,
 ): Refusal | undefined {
+  const { list, name, what, kinds } = LISTS[command.type];
   const { state } = application;
   const found = findIn(state, person.key, command, what);
   if ('code' in found) return found;
   const { room, key } = found;
   const others = room[list].filter((one) => one !== key);
   if (command.on === others.length < room[list].length) return undefined;
-  if (command.on && others.length >= MAX_LISTED) {
-    return tooMany(room, MAX_LISTED, LIST_NAMES[list]);
-  }
+  if (command.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
   room[list] = command.on ? [...others, key] : others;
   application.addEventIn(room, state.editPerson(key), kinds[command.on ? 0 : 1], author.nick);
   return undefined;

@@ -42,8 +42,6 @@ export const MAX_SAVED_BYTES = 8 * 1024 * 1024;
 export const MAX_LISTED_COMMANDS = 2 * MAX_SAVED_COMMANDS;
 /** For how many of its latest posts the client remembers how they got into the log; up to twice as many at times. */
 export const MAX_REMEMBERED_POSTS = 4096;
-/** How many pages of a room's history are read to find the posts of a session that has ended. */
-export const MAX_LOOKUP_PAGES = 20;
 /** How often read markers are sent, milliseconds. */
 export const READ_MARKER_MS = 15_000;
 /** How many read markers are sent at a time. They count as posts, and must not delay real ones. */
