@@ -6,6 +6,8 @@
  * move to a mark. In a room without a limit, marks are close together near the end and farther apart in the past, by
  * about a quarter of their distance from the end. So whatever limit is set later, a mark is near it.
  */
+
+import { counted } from '../lib/format';
 import { count as amount, type Of, record } from '../lib/schema';
 
 /** The limits of a room: the age of events, the number of lines, the bytes of all events. 0: no such limit. */
@@ -173,8 +175,4 @@ export function retentionText({ ageMs, count, bytes }: Retention): string {
   const size = SIZES.find(([unit]) => bytes % unit === 0);
   if (bytes > 0) limits.push(size ? `${bytes / size[0]} ${size[1]}` : counted(bytes, 'byte'));
   return limits.join(', ') || 'for ever';
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
 }

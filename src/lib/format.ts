@@ -19,3 +19,8 @@ export function shellWord(text: string): string {
 export function hexOf(bytes: Uint8Array): string {
   return bytes.reduce((digits, byte) => digits + byte.toString(16).padStart(2, '0'), '');
 }
+
+/** `1 line`, `2 lines`. */
+export function counted(count: number, what: string): string {
+  return `${count} ${what}${count === 1 ? '' : 's'}`;
+}

@@ -98,6 +98,8 @@ const DEFAULT_HISTORY = 50;
 /** How many lines a search shows, unless it asks for another number. */
 export const DEFAULT_FOUND = 20;
 
+export const JOIN_FIRST = 'join a room first: /join NAME';
+
 const NOT_FOR_SCRIPTS = { missing: { in: ['json'], instead: 'leave out the lines of a nick in your script' } } as const;
 const NO_SETTINGS = onlyInWindow('lines have no colours; config.json has nick, room, history, ignored and notify');
 
@@ -594,7 +596,7 @@ function pageOf({ before = 0, limit }: FieldsOf<{ before: 'count?'; limit: 'coun
 }
 
 function inRoom(room: string, action: (room: string) => Action): Action {
-  return room === '' ? problem('join a room first: /join NAME') : action(bareRoom(room));
+  return room === '' ? problem(JOIN_FIRST) : action(bareRoom(room));
 }
 
 /** @param what the thing that a room has and a conversation has not */

@@ -7,7 +7,7 @@
 import { formatDigest, parseDigest, type RoomDigest } from '../../chat/digest';
 import { digestAfterLine } from '../../chat/events';
 import { isConversation } from '../../chat/names';
-import type { MessageEvent } from './events';
+import type { DigestDiffersEvent, MessageEvent } from './events';
 import type { Question } from './questions';
 import { kindOf } from './rooms';
 
@@ -18,13 +18,7 @@ const MAX_WAITING = 1024;
 
 export type DigestQuestion = Extract<Question, { readonly type: 'digest' }>;
 
-/** A room whose lines differ between this client and its server. Digests are 16 hexadecimal digits. */
-export interface Difference {
-  readonly room: string;
-  readonly index: number;
-  readonly ours: string;
-  readonly theirs: string;
-}
+type Difference = Omit<DigestDiffersEvent, 'type'>;
 
 interface ComparedRoom {
   /**

@@ -1,5 +1,6 @@
 /** What the servers report, in words: how a line was agreed on, how the servers are, how many may still fail. */
 import { isConversation } from '../../chat/names';
+import { counted } from '../../lib/format';
 import type { GlanceState } from '../../wire/client';
 import { linkTo } from '../commands/place';
 import type { ClusterEvent, WhyEvent, WhyStep } from '../session/events';
@@ -32,7 +33,7 @@ export function whyLines(event: WhyEvent): readonly string[] {
 
 function resendsInWords({ resends, afterMs = 0 }: WhyEvent): string {
   if (resends === undefined) return 'only the client that posted it knows whether it was sent again';
-  const again = resends === 0 ? 'sent once' : `sent again ${resends === 1 ? '1 time' : `${resends} times`}`;
+  const again = resends === 0 ? 'sent once' : `sent again ${counted(resends, 'time')}`;
   return `${again}, acknowledged ${afterMs} ms after it was posted`;
 }
 

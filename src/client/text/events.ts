@@ -2,6 +2,7 @@
 import type { RoomRule } from '../../chat/commands';
 import { IS_GUEST, IS_OPERATOR } from '../../chat/events';
 import { isConversation } from '../../chat/names';
+import { counted } from '../../lib/format';
 import type {
   AnswerEvent,
   DigestDiffersEvent,
@@ -37,7 +38,7 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
     moved: `moved away from server ${from}`,
   }[reason];
   const where = `${from === to ? 'back' : 'now'} on server ${to} after ${(afterMs / 1000).toFixed(2)} s`;
-  const losses = lost === 0 ? 'nothing lost' : `${lost} ${lost === 1 ? 'line' : 'lines'} lost`;
+  const losses = lost === 0 ? 'nothing lost' : `${counted(lost, 'line')} lost`;
   const again = [...(resent > 0 ? [`${resent} sent again`] : []), ...(doubled > 0 ? [`${doubled} posted twice`] : [])];
   return `${why}, ${where}; ${[losses, ...again].join(', ')}`;
 }
@@ -153,23 +154,22 @@ export function differsText({ room, index, ours, theirs }: DigestDiffersEvent): 
 export function missingText({ room, after, before, missing }: DiscontinuityEvent): string {
   const [are, them] = missing === 1 ? ['is', 'it'] : ['are', 'them'];
   const where = `between lines ${after} and ${before}`;
-  return `${linesInWords(missing)} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
+  return `${counted(missing, 'line')} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
 }
 
 /** What a search found, each line with its date. Lines of ignored people are only counted. */
 export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
   const { room, text, before } = found;
   const lines = withoutIgnored(ignored, found.lines);
-  const many = lines.length === 0 ? 'no line' : linesInWords(lines.length);
+  const many = lines.length === 0 ? 'no line' : counted(lines.length, 'line');
   const hidden = found.lines.length - lines.length;
-  const rest = [before > 0 && ', and maybe earlier ones', hidden > 0 && `; ${linesInWords(hidden)} of ignored nicks`];
+  const rest = [
+    before > 0 && ', and maybe earlier ones',
+    hidden > 0 && `; ${counted(hidden, 'line')} of ignored nicks`,
+  ];
   const head = `${many} in ${roomLabel(room) || 'your rooms'} with ${text}${rest.filter(Boolean).join('')}`;
   // The positions can be used with /goto and /why.
   return [inertLine(head), ...lines.map((line) => `  ${line.position}: ${datedLine(line)}`)];
-}
-
-function linesInWords(count: number): string {
-  return count === 1 ? '1 line' : `${count} lines`;
 }
 
 export function auditLines({ lines }: HistoryEvent): readonly string[] {

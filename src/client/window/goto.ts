@@ -3,6 +3,7 @@
  * time is, and for the lines around the message if they are not loaded. Pure.
  */
 import { isConversation } from '../../chat/names';
+import { JOIN_FIRST } from '../commands/commands';
 import { type Place, parsePlace, placeProblem } from '../commands/place';
 import type { DigestEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import { roomLabel } from '../text/events';
@@ -47,7 +48,7 @@ export function goToPlace(model: WindowModel, typed: string): Updated {
   const place = parsePlace(typed, model.time);
   if (!place) return noEffects(notice(model, placeProblem(typed)));
   const room = roomOfPlace(model, place);
-  if (room === NO_ROOM) return noEffects(notice(model, 'join a room first: /join NAME'));
+  if (room === NO_ROOM) return noEffects(notice(model, JOIN_FIRST));
   if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);

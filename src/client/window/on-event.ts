@@ -1,5 +1,6 @@
 /** What the session reports, and what it changes in the window: first in the room that it is about, then elsewhere. Pure. */
 import { AUDIT_ROOM, fold, isConversation } from '../../chat/names';
+import { counted } from '../../lib/format';
 import type {
   AnswerEvent,
   ClientEvent,
@@ -164,7 +165,7 @@ function closeIdleConversation(model: WindowModel): WindowModel {
   const without = closeRoom(model, oldest.name);
   const { unread, name } = oldest;
   if (unread === 0) return without;
-  const many = unread === 1 ? '1 unread line' : `${unread} unread lines`;
+  const many = counted(unread, 'unread line');
   const partner = name.slice(1);
   return notice(without, `too many conversations: closed ${name} with ${many}; /query ${partner} opens it again`);
 }
@@ -330,7 +331,7 @@ function onRestored(model: WindowModel, { posts }: RestoredEvent): WindowModel {
     const state = sent ? 'sent' : 'queued';
     return changeRoom(changed, roomOfPost(command), (room) => addEcho(room, id, model.nick, command, state));
   }, model);
-  const what = posts.length === 1 ? '1 unconfirmed post' : `${posts.length} unconfirmed posts`;
+  const what = counted(posts.length, 'unconfirmed post');
   return notice(next, `sending ${what} from last time`);
 }
 

@@ -4,6 +4,7 @@
  */
 import { isConversation } from '../../chat/names';
 import type { Preferences, ThemeName } from '../../config/preferences';
+import { counted } from '../../lib/format';
 import type { MessageEvent, OutageEvent } from '../session/events';
 import { clockOf, dayInWords, isSameDay } from '../text/dates';
 import { outageText, presenceText } from '../text/events';
@@ -106,7 +107,7 @@ function aboveInWords(room: RoomModel): string {
   if (room.name === NO_ROOM) return 'join a room: /join NAME';
   const oldest = firstLogLine(room.lines);
   const above = oldest ? linesBefore(oldest) : 0;
-  const many = above === 1 ? '1 earlier line' : `${above} earlier lines`;
+  const many = counted(above, 'earlier line');
   switch (earlierLines(room)) {
     case 'asked':
       return 'loading earlier lines';
@@ -122,7 +123,7 @@ function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number):
   const { echoes, unread } = room;
   const count = below + missingBelow(room, below) + echoes.length - notices.length;
   // If only further rows of the last visible line are below, the count is 0.
-  const lines = count > 0 ? `${count} ${count === 1 ? 'line' : 'lines'} below` : 'more below';
+  const lines = count > 0 ? `${counted(count, 'line')} below` : 'more below';
   const words = ` ${lines}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(words, width)}${SGR.reset}`;
 }
@@ -269,7 +270,7 @@ function separators(room: RoomModel, index: number, pane: Pane): readonly string
 }
 
 function gapInWords(gap: number, { gapAsked }: RoomModel, isDeleted: boolean): string {
-  const many = gap === 1 ? '1 line' : `${gap} lines`;
+  const many = counted(gap, 'line');
   if (isDeleted) return `${many} ${gap === 1 ? 'was' : 'were'} deleted`;
   if (gapAsked !== undefined) return `loading ${many}`;
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;

@@ -4,7 +4,7 @@ import { fold, isConversation } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
 import { PREFERENCE_NAMES, type Preferences } from '../../config/preferences';
 import type { Action, WindowCommand } from '../commands/commands';
-import { say } from '../commands/commands';
+import { JOIN_FIRST, say } from '../commands/commands';
 import { helpLines, parseInput } from '../commands/input';
 import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
@@ -285,7 +285,7 @@ function clear(room: RoomModel): RoomModel {
 
 function setLogging(model: WindowModel, on: boolean | undefined): Updated {
   const { name } = currentRoom(model);
-  if (name === NO_ROOM) return noEffects(notice(model, 'join a room first: /join NAME'));
+  if (name === NO_ROOM) return noEffects(notice(model, JOIN_FIRST));
   const next = on === undefined ? model : changeRoom(model, name, (room) => ({ ...room, logged: on }));
   if (!isLogged(next, currentRoom(next))) return noEffects(notice(next, 'this room is not written to a file'));
   return { model: next, effects: [{ type: 'show-log-file', room: name }] };

@@ -1,5 +1,5 @@
 /** `/search -all`: asks about each room, and lists what was found together. Pure. */
-import { DEFAULT_FOUND } from '../commands/commands';
+import { DEFAULT_FOUND, JOIN_FIRST } from '../commands/commands';
 import type { FoundEvent } from '../session/events';
 import { foundLines } from '../text/events';
 import { ask, NO_ROOM, noEffects, notice, type Updated, type WindowModel } from './model';
@@ -17,7 +17,7 @@ const ID = 'search all ';
 export function searchAll(model: WindowModel, text: string): Updated {
   const names = model.rooms.map(({ name }) => name).filter((name) => name !== NO_ROOM);
   const asked = names.slice(0, MAX_ROOMS);
-  if (asked.length === 0) return noEffects(notice(model, 'join a room first: /join NAME'));
+  if (asked.length === 0) return noEffects(notice(model, JOIN_FIRST));
   const question = { type: 'search', text, before: 0, limit: DEFAULT_FOUND, once: true } as const;
   return {
     model: { ...model, search: { text, lines: [], before: 0, waiting: asked.length } },

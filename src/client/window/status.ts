@@ -2,7 +2,7 @@
  * What the banner and the status line say: what is wrong with the connection or the history, or else that the window is up to
  * date. Pure.
  */
-import { formatDuration } from '../../lib/format';
+import { counted, formatDuration } from '../../lib/format';
 import { differsText, missingText } from '../text/events';
 import { cellsOf, padTo, printableLine } from './cells';
 import { isLogLine, type Line, type List, linesBefore } from './lines';
@@ -102,15 +102,15 @@ function completenessOf({ link, alarm, rooms }: WindowModel): string {
   if (alarm?.type === 'digest-differs') return 'history differs';
   const missing = rooms.reduce((sum, room) => sum + missingIn(room), 0);
   if (missing === 0) return 'up to date';
-  return missing === 1 ? '1 line not loaded' : `${missing} lines not loaded`;
+  return `${counted(missing, 'line')} not loaded`;
 }
 
 /** Counts by list, so that rooms without changes are not counted again each time the window is drawn. */
-const counted = new WeakMap<List<Line>, { readonly deletedThrough: number; readonly missing: number }>();
+const counts = new WeakMap<List<Line>, { readonly deletedThrough: number; readonly missing: number }>();
 
 /** How many messages are missing between loaded ones. Deleted messages do not count. */
 function missingIn({ lines, deletedThrough }: RoomModel): number {
-  const known = counted.get(lines);
+  const known = counts.get(lines);
   if (known?.deletedThrough === deletedThrough) return known.missing;
   let missing = 0;
   let last: number | undefined;
@@ -119,6 +119,6 @@ function missingIn({ lines, deletedThrough }: RoomModel): number {
     if (last !== undefined) missing += Math.max(0, linesBefore(line) - Math.max(last, deletedThrough));
     last = Math.max(line.index, last ?? 0);
   }
-  counted.set(lines, { deletedThrough, missing });
+  counts.set(lines, { deletedThrough, missing });
   return missing;
 }
