@@ -45,6 +45,8 @@ export class Identity {
   private nickNow: string;
   /** The position up to which `nickNow` is known. */
   private toldAt = 0;
+  /** A saved session needs the code only if its device was removed. After a welcome the code is used up. */
+  private codeState: 'spare' | 'needed' | 'used' = 'spare';
 
   /**
    * @param nick the nick to ask for; the welcome replaces it with that of the person
@@ -107,7 +109,7 @@ export class Identity {
       salt,
       signature,
       device,
-      code: isNew ? code : '',
+      code: isNew || this.codeState === 'needed' ? code : '',
       nick,
       named: isNew && named,
       guest,
@@ -123,6 +125,7 @@ export class Identity {
     const readsOn = this.birthId !== '';
     this.birthId = birth;
     this.isOpen = true;
+    this.codeState = 'used';
     this.nickNow = nick;
     this.toldAt = position;
     if (!readsOn) this.nickThen = nick;
@@ -155,6 +158,13 @@ export class Identity {
     this.sessionId = sessionOf(this.signer.key, this.saltBytes);
     this.isOpen = false;
     if (!sameLog) this.birthId = '';
+  }
+
+  /** This device was removed. @returns whether there is a code to come back with */
+  useCode(): boolean {
+    if (!this.options.code || this.codeState === 'used') return false;
+    this.codeState = 'needed';
+    return true;
   }
 
   /** This device belongs to somebody with another nick. @returns whether there is another key to try */

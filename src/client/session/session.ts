@@ -397,6 +397,7 @@ export class ClientSession {
     if (isGone && this.posts.hasClosed) return this.end(EXIT.ok);
     if (code === 'nick-in-use') return this.onNickInUse(code, message);
     if (code === 'other-person' && this.identity.useOtherKey()) return this.open();
+    if (code === 'device-removed' && this.identity.useCode()) return this.open();
     // The server, or this client, does not know the balancer's new key yet. The session is opened again later.
     if (code === 'bad-proof') return this.link.emitRefused(message);
     if (!isGone) return this.fail(code, message);

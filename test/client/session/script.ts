@@ -69,6 +69,7 @@ export class Script {
   constructor(
     options: {
       history?: number;
+      code?: string;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
       trusting?: true;
@@ -91,6 +92,7 @@ export class Script {
       balancerKey: () => '',
       random: seededRandom(1),
       limits: { ...LIMITS, ...options.limits },
+      code: options.code ?? '',
       history: options.history ?? 0,
       spareNicks: options.spareNicks ?? [],
       ...(options.outbox && { outbox: options.outbox }),
