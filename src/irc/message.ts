@@ -86,7 +86,8 @@ export function formatMessage({ tags, source, command, params }: Answer): string
     const needsColon = last === '' || last.startsWith(':') || last.includes(' ') || WITH_TEXT.has(command);
     head.push(needsColon ? `:${last}` : last);
   }
-  const line = shorten(head.join(' '), LINE_BYTES - 2);
+  // Topics and reasons from other clients of the chat may have line breaks.
+  const line = shorten(head.join(' ').replace(/[\0\r\n]/g, ' '), LINE_BYTES - 2);
   return tags === undefined || tags.size === 0 ? line : `@${formatTags(tags)} ${line}`;
 }
 

@@ -206,9 +206,9 @@ function tagsOf(event: PresenceEvent): Tags {
   return new Map([['msgid', idOfLine(event)], ['time', timeText(event.time)], ...clientTags(parseTags(event.text))]);
 }
 
-/** The tags that clients may add: their names begin with `+`. */
+/** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */
 export function clientTags(tags: Tags): Tags {
-  return new Map([...tags].filter(([name]) => name.startsWith('+')));
+  return new Map([...tags].filter(([name]) => /^\+[\w./-]+$/.test(name)));
 }
 
 /**

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { LineReader } from '../../src/irc/listen';
 import { formatMessage, LINE_BYTES, parseMessage, parseTags, shorten } from '../../src/irc/message';
+import { clientTags } from '../../src/irc/relay';
 
 test.each([
   ['PING', { command: 'PING', params: [] }],
@@ -82,4 +83,18 @@ test('lines are the same however their bytes arrive', () => {
 test('a line that never ends takes no memory, and is reported once it does', () => {
   const long = Buffer.alloc(100_000, 'x');
   expect(linesOf([Buffer.from('a\r\n'), long, long, Buffer.from('\r\nb\r\n')])).toEqual(['a', undefined, 'b']);
+});
+
+test('neither a text nor the name of a tag can forge a line', () => {
+  const forged = ':boss PRIVMSG #a :pay';
+  const tags = clientTags(
+    new Map([
+      [`+a ${forged}`, ''],
+      ['+b\nc', ''],
+      ['+example.org/re-act', 'x'],
+    ]),
+  );
+  expect(formatMessage({ tags, source: 'eve', command: 'TOPIC', params: ['#a', `hi\n${forged}`] })).toBe(
+    `@+example.org/re-act=x :eve TOPIC #a :hi ${forged}`,
+  );
 });
