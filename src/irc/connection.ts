@@ -257,8 +257,9 @@ export class Connection implements Reader {
       reply.send({ source: this.server, command: 'FAIL', params: [message.command, 'INVALID_UTF8', why] });
     } else {
       const { command, params, tags } = message;
-      // A browser posts such lines for any web page that asks it to.
-      if (!this.isIn && params.at(-1)?.startsWith('HTTP/')) return this.end('this is no web server');
+      // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
+      if (!this.isIn && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
+        return this.end('this is no web server');
       const entry = findCommand(command);
       if (!entry) reply.send(this.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command'));
       else if (!this.isIn && !entry.early)

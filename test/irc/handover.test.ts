@@ -216,3 +216,11 @@ test('a client has to connect again if its state is of another version, or if it
     other.send('PING x');
     await Promise.all([old.gets('connect again'), suspect.gets('not carried out'), other.gets('PONG')]);
   }));
+
+test('a web page does not get in with an address that is too long for a line', () =>
+  withDoor([], async (door, enter) => {
+    const page = door.client();
+    page.send(`POST /${'x'.repeat(600)} HTTP/1.1`, 'Host: 127.0.0.1', ...enter('page'), 'QUIT');
+    await page.gets('*closed');
+    expect(page.lines.join()).not.toContain(' 001 ');
+  }));
