@@ -224,3 +224,18 @@ test('a web page does not get in with an address that is too long for a line', (
     await page.gets('*closed');
     expect(page.lines.join()).not.toContain(' 001 ');
   }));
+
+test('colours are left out of every text, so that the chat does not refuse it', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    ann.send(...enter('ann'));
+    await ann.gets(' 366 ');
+    bob.send(...enter('bob'));
+    await bob.gets(' 366 ');
+    const red = (command: string) => `${command} :\x034red`;
+    ann.send(`BATCH +x draft/multiline ${room}`, red(`@batch=x PRIVMSG ${room}`), 'BATCH -x');
+    ann.send(...[`TOPIC ${room}`, 'AWAY', `KICK ${room} bob${runs}`, `PART ${room}`, 'QUIT'].map(red));
+    await ann.gets('*closed');
+    expect(ann.lines.filter((line) => line.includes(' 412 ') || line.includes('\x03'))).toEqual([]);
+    await bob.gets(`PRIVMSG ${room} :red`);
+  }));

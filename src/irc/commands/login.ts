@@ -6,7 +6,9 @@ import type { ChatSession } from '../chat-session';
 import type { Connection } from '../connection';
 import type { Doorkeeper } from '../doorkeeper';
 import { userName } from '../here';
+import { shorten } from '../message';
 import { ERR, RPL } from '../numerics';
+import { plain } from '../text';
 import { type Call, type Commands, refused } from './entry';
 
 /** SASL sends long answers in parts of this many characters; a shorter one is the last. */
@@ -36,7 +38,8 @@ export const LOGIN_COMMANDS: Commands = {
   QUIT: {
     help: 'QUIT [:why]: leave; only guests leave their rooms with it',
     early: true,
-    run: (connection, { params: [text = ''] }) => connection.quit(text),
+    run: (connection, { params: [text = ''] }) =>
+      connection.quit(shorten(plain(text), connection.door.names.topicBytes)),
   },
 };
 

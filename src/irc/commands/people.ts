@@ -5,6 +5,7 @@ import type { QueryRow } from '../../wire/client';
 import type { Connection } from '../connection';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
+import { plain } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn } from './entry';
 import { prefixOf } from './rooms';
 
@@ -124,7 +125,8 @@ function describeFully(connection: Connection, rows: readonly QueryRow[]): reado
   return answers;
 }
 
-async function away(connection: Connection, { params: [text = ''], reply }: Call): Promise<void> {
+async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {
+  const text = plain(styled);
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return reply.send(refused(connection, outcome));
   connection.here.setAway(connection.nick, text);

@@ -7,6 +7,7 @@ import type { Connection } from '../connection';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
 import { MODES } from '../relay';
+import { plain } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 import { tellReadMarker } from './history';
 
@@ -122,7 +123,10 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
 
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
   for (const target of targetsIn(connection, reply, targets, MAX_ROOMS)) {
-    const outcome = await connection.postExpecting({ type: 'leave', room: roomIn(target) ?? target, text }, reply);
+    const outcome = await connection.postExpecting(
+      { type: 'leave', room: roomIn(target) ?? target, text: plain(text) },
+      reply,
+    );
     if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
   }
 }
@@ -147,7 +151,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
   const [target = '', text] = params;
   const room = roomIn(target) ?? target;
   if (text !== undefined) {
-    const outcome = await connection.postExpecting({ type: 'topic', room, text }, reply);
+    const outcome = await connection.postExpecting({ type: 'topic', room, text: plain(text) }, reply);
     if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
     return;
   }
@@ -182,7 +186,7 @@ async function kick(
   const targets = listOf(rooms);
   for (const [at, who] of targetsIn(connection, reply, people, MAX_ROOMS).entries()) {
     const target = targets[at] ?? targets.at(-1) ?? '';
-    const command = { type: 'kick', room: roomIn(target) ?? target, who, text } as const;
+    const command = { type: 'kick', room: roomIn(target) ?? target, who, text: plain(text) } as const;
     const own = await connection.session.post(command);
     const outcome = own.type === 'error' && connection.powers ? await connection.powers.post(command) : own;
     if (outcome.type === 'error') reply.send(await refusedIn(connection, target, who, outcome));

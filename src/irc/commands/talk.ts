@@ -7,7 +7,7 @@ import type { Connection } from '../connection';
 import { formatTags, LINE_BYTES, parseTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { clientTags, JOINTS } from '../relay';
-import { readText } from '../text';
+import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 
 /** How many people and rooms one line can go to. */
@@ -148,9 +148,10 @@ function addToBatch(
   id: string,
 ): void {
   const { openBatch, door } = connection;
-  const [target = '', line = ''] = params;
+  const [target = '', styled = ''] = params;
+  const line = plain(styled);
   const isConcat = tags.has(CONCAT);
-  const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && line === '');
+  const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && styled === '');
   if (!openBatch || !isValid)
     return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
   const joints = isConcat ? [...openBatch.joints, openBatch.text.length] : openBatch.joints;
