@@ -340,10 +340,17 @@ export class Connection implements Reader {
     this.onLineDone();
     this.setProfile();
     showWelcome(this);
-    for (const room of opened.rooms) {
-      if (!this.capabilities.has('draft/chathistory')) this.held.set(room, []);
+    await this.showOwnRooms(opened);
+  }
+
+  /** Puts the client into the rooms and conversations of its person. */
+  private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
+    for (const room of [...this.session.snapshot.rooms, ...opened.rooms.filter(isConversation)]) {
+      if (this.rooms.has(fold(room))) continue;
+      this.held.set(room, []);
       if (!isConversation(room)) this.enterRoom(room);
     }
+    if (this.capabilities.has('draft/chathistory')) this.held.clear();
     await this.showRooms([...this.unshown]);
   }
 
@@ -382,28 +389,38 @@ export class Connection implements Reader {
     return opened;
   }
 
-  /** The person has logged in. Whoever is in as somebody else keeps nick and rooms, if they may have them. */
-  async logIn(session: ChatSession, account: string): Promise<void> {
+  /**
+   * The person has logged in. Whoever is in as somebody else keeps nick and rooms, if they may have them.
+   * @param confirm tells the client, before it hears of rooms
+   */
+  async logIn(session: ChatSession, account: string, confirm: () => void): Promise<void> {
     const { chat: before, isIn } = this;
     const rooms = [...this.rooms.values()];
     this.wantedNick = this.nick;
     this.chat = session;
     this.account = account;
-    if (!before || !isIn) return void before?.close();
+    if (!before || !isIn) {
+      void before?.close();
+      return confirm();
+    }
     // The nick of a guest is free once they have left.
     this.stage = 'entering';
     this.canResume = false;
     await settledWithin(GOODBYE_MS, before.close(`is now ${account}`), this.door.machine);
     await this.takeNick();
+    const opened = await session.opened;
     if (this.isGone) return;
     this.stage = 'in';
     this.setProfile();
+    confirm();
+    const shown = opened.type === 'welcome' && this.showOwnRooms(opened);
     for (const room of rooms) {
       const outcome = await session.post({ type: 'join', room });
       if (outcome.type === 'ack') continue;
       this.rooms.delete(fold(room));
       this.write({ source: this.here.sourceOf(this.nick), command: 'PART', params: [`#${room}`, outcome.message] });
     }
+    await shown;
     this.canResume = true;
   }
 
@@ -467,6 +484,8 @@ export class Connection implements Reader {
   private onEvent(event: ClientEvent): void {
     if (event.type === 'ended') return this.onSessionEnded();
     if (event.type === 'presence' && event.event === 'nick' && event.text === this.nick) this.onCalled();
+    // A conversation may begin after the session was opened and before the client is in.
+    if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
     // Whoever leaves gets later lines when they return.
     if (!this.isIn || (this.isLeaving && event.type === 'message')) return;
     if (event.type === 'message' || event.type === 'presence') {

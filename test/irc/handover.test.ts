@@ -1,7 +1,7 @@
 /** A front whose workers die right before or after any of their messages, on a real cluster. Its clients must not notice. */
 import fc from 'fast-check';
 import { Client } from '../../src/client/session/client';
-import { signerOfKey } from '../../src/irc/accounts';
+import { keyOfPassword, signerOfKey } from '../../src/irc/accounts';
 import { sharedDoor } from '../../src/irc/doorkeeper';
 import { Front } from '../../src/irc/front';
 import { Strangers } from '../../src/irc/page-link';
@@ -32,6 +32,8 @@ interface Death {
 class TestDoor {
   readonly front = new Front(thisMachine.timers);
   private readonly transport = createTestTransport();
+  /** The keys with which people come in for the first time, by nick. */
+  readonly keys = new Map<string, string>();
   private kill = () => {};
 
   constructor(private readonly deaths: Death[] = []) {
@@ -95,7 +97,14 @@ class TestDoor {
       password: '',
       keeper: sharedDoor(Buffer.alloc(32), machine),
       connect: ({ nick, key }, hooks) => {
-        const client = new Client({ ...fixed, ...hooks, nick, signer: signerOfKey(key), transport, machine });
+        const client = new Client({
+          ...fixed,
+          ...hooks,
+          nick,
+          signer: signerOfKey(this.keys.get(nick) ?? key),
+          transport,
+          machine,
+        });
         ending(() => client.dispose());
         return client;
       },
@@ -238,4 +247,37 @@ test('colours are left out of every text, so that the chat does not refuse it', 
     await ann.gets('*closed');
     expect(ann.lines.filter((line) => line.includes(' 412 ') || line.includes('\x03'))).toEqual([]);
     await bob.gets(`PRIVMSG ${room} :red`);
+  }));
+
+/** Gives Bob a password, and lets him come and go. @returns the lines with which he logs in */
+async function register(door: TestDoor, entering: readonly string[]): Promise<readonly string[]> {
+  const [bob, nick] = [door.client(), `bob${runs}`];
+  door.keys.set(nick, await keyOfPassword(Buffer.alloc(32), nick, 'sesame'));
+  bob.send(...entering, 'QUIT');
+  await bob.gets('*closed');
+  return ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${nick}\0sesame`)}`];
+}
+
+test('a conversation that begins while somebody logs in is not lost', () =>
+  withDoor([], async (door, enter) => {
+    const [ann, bob] = [door.client(), door.client()];
+    bob.send(...(await register(door, enter('bob'))));
+    await bob.gets(' 903 ');
+    ann.send(...enter('ann'), `PRIVMSG bob${runs} :there you are`, 'LIST', 'PING done');
+    await ann.gets('PONG');
+    bob.send('CAP END', ...enter('bob'), 'PING done');
+    await bob.gets('PONG');
+    expect(bob.texts()).toEqual(['there you are']);
+  }));
+
+test('whoever logs in later gets their rooms, and what they missed', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    const login = await register(door, enter('bob'));
+    ann.send(...enter('ann'), `PRIVMSG ${room},bob${runs} :missed`, 'PING done');
+    await ann.gets('PONG');
+    bob.send(`NICK guest${runs}`, 'USER bob 0 * :bob', ...login, 'PING done');
+    await bob.gets('PONG');
+    expect(bob.texts()).toEqual(['missed', 'missed']);
+    expect(bob.lines.join()).toMatch(/ 903 .* NICK .* JOIN .*missed/);
   }));

@@ -155,12 +155,13 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   if (connection.isGone) return void session?.close();
   if (!session) return answer(ERR.SASLFAIL, 'The name or the password is wrong');
   const { nick: before, isIn, here } = connection;
-  await connection.logIn(session, name);
-  const source = `${connection.nick || '*'}!${connection.user || '*'}@synod`;
-  reply.send(connection.numeric(RPL.LOGGEDIN, source, name, `You are now logged in as ${name}`));
-  reply.send(connection.numeric(RPL.SASLSUCCESS, 'Login successful'));
-  const { nick: called } = connection;
-  if (isIn && called !== before) reply.send({ source: here.sourceOf(before), command: 'NICK', params: [called] });
+  await connection.logIn(session, name, () => {
+    const source = `${connection.nick || '*'}!${connection.user || '*'}@synod`;
+    reply.send(connection.numeric(RPL.LOGGEDIN, source, name, `You are now logged in as ${name}`));
+    reply.send(connection.numeric(RPL.SASLSUCCESS, 'Login successful'));
+    const { nick: called } = connection;
+    if (isIn && called !== before) reply.send({ source: here.sourceOf(before), command: 'NICK', params: [called] });
+  });
 }
 
 /** @returns undefined: the name or the password is wrong */
