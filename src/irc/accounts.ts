@@ -53,16 +53,27 @@ export class Guesses {
   private readonly wrong = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** Accounts that have logged in, with the address. */
   private readonly known = new Set<string>();
+  /** Addresses with an attempt that waits. A known account has its own place there. */
+  private readonly waiting = new Set<string>();
 
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}
 
-  /** Resolves when the next attempt may be made. Here it counts as wrong until `onRight`, so that nobody tries many at once. */
-  async wait(account: string, address: string): Promise<void> {
+  /**
+   * Resolves when the next attempt may be made. Here it counts as wrong until `onRight`, so that nobody tries many at once.
+   * @returns false: it may not be made, because another one waits. Otherwise thousands could wait side by side
+   */
+  async wait(account: string, address: string): Promise<boolean> {
     const here = `${account} ${address}`;
     const others = this.known.has(here) ? [] : [account, `@${address}`];
     const ms = Math.max(this.waitMs(here, FREE_HERE), ...others.map((one) => this.waitMs(one, FREE_IN_ALL)));
+    const place = this.known.has(here) ? here : address;
+    if (ms > 0 && this.waiting.has(place)) return false;
     this.add(here);
-    if (ms > 0) await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
+    if (ms === 0) return true;
+    this.waiting.add(place);
+    await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
+    this.waiting.delete(place);
+    return true;
   }
 
   onWrong(account: string, address: string): void {

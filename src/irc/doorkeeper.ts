@@ -25,7 +25,7 @@ export interface Doorkeeper {
     name: string,
     password: string,
     address: string,
-  ) => Promise<{ readonly credentials: Credentials; onOutcome(isRight: boolean): void }>;
+  ) => Promise<{ readonly credentials: Credentials; onOutcome(isRight: boolean): void } | 'too-many'>;
 }
 
 /** For the people of this machine: whoever connects is its owner. */
@@ -59,7 +59,7 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
     },
     login: async (name, password, address) => {
       const account = fold(name);
-      await guesses.wait(account, address);
+      if (!(await guesses.wait(account, address))) return 'too-many';
       return {
         credentials: { nick: '', key: await keyOfPassword(secret, name, password), guest: false },
         onOutcome: (isRight) => {

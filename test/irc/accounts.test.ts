@@ -33,9 +33,12 @@ function guessing() {
 
 test('after a few wrong passwords each further one waits longer', async () => {
   const { guesses, machine, taken } = guessing();
-  // All at the same time: none gets ahead of the count.
-  await Promise.all(Array.from({ length: 8 }, () => guesses.wait('alice', 'here')));
-  expect(taken()).toEqual([1000, 2000, 4000]);
+  // All at the same time: none gets ahead of the count, and only one waits.
+  const allowed = await Promise.all(Array.from({ length: 100 }, () => guesses.wait('alice', 'here')));
+  expect(taken()).toEqual([1000]);
+  expect(allowed.filter(Boolean)).toHaveLength(6);
+  for (let times = 0; times < 2; times += 1) await guesses.wait('alice', 'here');
+  expect(taken()).toEqual([2000, 4000]);
   await guesses.wait('alice', 'there');
   await guesses.wait('bob', 'here');
   expect(taken()).toEqual([]);

@@ -15,6 +15,7 @@ import { type Call, type Commands, refused } from './entry';
 const SASL_PART = 400;
 /** The most parts of one answer. */
 const MAX_PARTS = 8;
+const WRONG = 'The name or the password is wrong';
 
 export const LOGIN_COMMANDS: Commands = {
   CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, least: 1, run: capabilities },
@@ -148,12 +149,11 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
     return;
   }
   const { name = '', password = '' } = readPlain(parts.join('')) ?? {};
-  const session = name === '' ? undefined : await openAccount(connection, login, name, password);
+  const session = name === '' ? 'That is no name and password' : await openAccount(connection, login, name, password);
   // Not before: the next worker would carry out this line again.
   connection.saslParts = undefined;
-  if (name === '') return answer(ERR.SASLFAIL, 'That is no name and password');
-  if (connection.isGone) return void session?.close();
-  if (!session) return answer(ERR.SASLFAIL, 'The name or the password is wrong');
+  if (typeof session === 'string') return answer(ERR.SASLFAIL, session);
+  if (connection.isGone) return void session.close();
   const { nick: before, isIn, here } = connection;
   await connection.logIn(session, name, () => {
     const source = `${connection.nick || '*'}!${connection.user || '*'}@synod`;
@@ -164,29 +164,32 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   });
 }
 
-/** @returns undefined: the name or the password is wrong */
+/** @returns the session, or why there is none */
 async function openAccount(
   connection: Connection,
   login: NonNullable<Doorkeeper['login']>,
   name: string,
   password: string,
-): Promise<ChatSession | undefined> {
+): Promise<ChatSession | string> {
+  // Wrong passwords are counted by name, so it must not be any text.
+  if (nickName(name, connection.door.names) === undefined) return WRONG;
   const attempt = await login(name, password, connection.address);
-  if (connection.isGone) return undefined;
+  if (attempt === 'too-many') return 'Too many tries from your address; try again in a minute';
+  if (connection.isGone) return 'The connection is closed';
   const session = connection.openSession(attempt.credentials);
   const opened = await connection.opening(session);
   const isRight = opened.type === 'welcome';
   attempt.onOutcome(isRight);
-  return isRight ? session : undefined;
+  return isRight ? session : WRONG;
 }
 
 /** Whoever knows the password of an operator of the cluster has their powers in this client. */
 async function operator(connection: Connection, { params: [name = '', password = ''], reply }: Call): Promise<void> {
   const { here, nick, door } = connection;
   const { login } = door.keeper;
-  const session = login && (await openAccount(connection, login, name, password));
-  if (connection.isGone) return void session?.close();
-  if (!session) return reply.send(connection.numeric(ERR.PASSWDMISMATCH, 'The name or the password is wrong'));
+  const session = login ? await openAccount(connection, login, name, password) : WRONG;
+  if (typeof session === 'string') return reply.send(connection.numeric(ERR.PASSWDMISMATCH, session));
+  if (connection.isGone) return void session.close();
   const self = await session.ask({ type: 'query', what: 'whois', name: session.nick });
   const isOperator = self.type === 'answer' && self.rows.some((row) => row.name === 'operator' && row.text === 'yes');
   if (!isOperator) {
