@@ -61,6 +61,12 @@ export class Here {
     remember(this.profiles, fold(nick), { ...this.profileOf(nick), ...change });
   }
 
+  /** Replaces what is left of whoever had the new nick: no event tells when a guest without rooms goes. */
+  moveProfile(profile: Profile, before: string, after: string): void {
+    if (this.profiles.get(fold(before)) === profile) this.profiles.delete(fold(before));
+    this.setProfile(after, profile);
+  }
+
   /** The away text of somebody, as far as is known; '' if they are here. */
   awayOf(nick: string): string {
     return this.awayTexts.get(fold(nick)) ?? '';

@@ -172,6 +172,12 @@ test('at a shared door people log in with a password, and guests leave nothing b
   expect(await dora.until(/ QUIT /)).toMatch(/^:emil!emil@synod QUIT :so long$/);
   expect((await client('emil').enter(port)).lines.at(-1)).toContain(' 376 ');
 
+  const jo = await client('jo').enter(port);
+  jo.send('QUIT');
+  await jo.until(/^\*closed/);
+  const kim = await client('kim').enter(port);
+  expect((await kim.does('NICK jo', 'WHOIS jo')).join('\n')).toContain(' 311 jo jo kim synod * kim');
+
   // Whoever has an account stays in their rooms.
   dora.send('QUIT');
   await dora.until(/^\*closed/);

@@ -89,8 +89,11 @@ async function nick(connection: Connection, { params: [wanted = ''], reply }: Ca
     return connection.enterIfReady();
   }
   if (name === connection.nick) return;
+  const { here, nick: before } = connection;
+  const profile = here.profileOf(before);
   const outcome = await connection.postExpecting({ type: 'nick', nick: name }, reply);
   if (outcome.type === 'error') reply.send(refused(connection, outcome, name));
+  else here.moveProfile(profile, before, name);
 }
 
 async function user(connection: Connection, { params, reply }: Call): Promise<void> {
