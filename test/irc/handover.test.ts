@@ -281,3 +281,13 @@ test('whoever logs in later gets their rooms, and what they missed', () =>
     expect(bob.texts()).toEqual(['missed', 'missed']);
     expect(bob.lines.join()).toMatch(/ 903 .* NICK .* JOIN .*missed/);
   }));
+
+test('others cannot pile up lines for a client that does not read', () =>
+  withDoor([], async (door, enter) => {
+    const [ann, bob] = [door.client(), door.client(false)];
+    bob.send('CAP REQ setname', 'CAP END', ...enter('bob'));
+    await bob.gets(' 366 ');
+    ann.send(...enter('ann'), ...Array(1000).fill('SETNAME '.padEnd(480, 'x')), 'PING done');
+    await ann.gets('PONG');
+    expect(bob.lines.join('').length).toBeLessThan(257 * 1024);
+  }));

@@ -227,7 +227,7 @@ async function markRead(connection: Connection, { params: [target, place], reply
     if (index > 0) session.markRead(room, index);
     for (const other of door.connections) {
       const isSame = other !== connection && other.isIn && fold(other.nick) === fold(nick);
-      if (isSame && other.capabilities.has('draft/read-marker')) {
+      if (isSame && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
         other.write({ source: door.name, command: 'MARKREAD', params: [target, `timestamp=${written}`] });
       }
     }

@@ -149,7 +149,7 @@ function setName(connection: Connection, { params: [name = ''], reply }: Call): 
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);
   for (const other of door.connections) {
-    if (other === connection || !other.isIn || !other.capabilities.has('setname')) continue;
+    if (other === connection || !other.isIn || other.output.isFull || !other.capabilities.has('setname')) continue;
     const isMonitored = other.capabilities.has('extended-monitor') && other.monitored.has(fold(nick));
     if (isMonitored || here.isInOneOf(nick, other.rooms.keys())) other.write(answer);
   }
