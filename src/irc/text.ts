@@ -42,7 +42,8 @@ export function splitLine(line: string, bytes: number, whole = false): readonly 
   const parts: string[] = [];
   let rest = line;
   while (rest !== '') {
-    const most = shorten(rest, bytes);
+    // Very long names may leave no room at all. Four bytes hold any character, so the loop ends.
+    const most = shorten(rest, Math.max(4, bytes));
     const isCut = most.length < rest.length && rest[most.length] !== ' ';
     const space = isCut ? most.lastIndexOf(' ') + (whole ? 1 : 0) : 0;
     // Not a short part, only because a long word comes next.

@@ -28,3 +28,7 @@ test('a long line is split where words end, and nothing is lost', () => {
     }),
   );
 });
+
+test('splitting ends even if no character fits', () => {
+  expect(splitLine('語語', 2)).toEqual(['語', '語']);
+});
