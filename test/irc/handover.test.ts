@@ -34,6 +34,7 @@ class TestDoor {
   private readonly transport = createTestTransport();
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
+  worker: Worker | undefined;
   private kill = () => {};
 
   constructor(private readonly deaths: Death[] = []) {
@@ -119,6 +120,7 @@ class TestDoor {
       if (dies) this.restart();
       else onSent();
     });
+    this.worker = worker;
     this.kill = () => {
       isDead = true;
       for (const end of ends) end();
@@ -182,6 +184,7 @@ test('the last lines of a client that has closed are posted, even by the next wo
       script.close(true);
     });
     await ann.gets('the backup is done');
+    await until('the worker has let it go', () => door.worker?.clients === 1);
   }));
 
 test('lines that never left the door come when their reader returns', () =>
@@ -191,7 +194,10 @@ test('lines that never left the door come when their reader returns', () =>
     await bob.gets(' 366 ');
     ann.send(...enter('ann'), `PRIVMSG ${room} :stuck`);
     await bob.gets('stuck');
+    // The session stays open for one more command, so a wrong read marker would reach the log.
+    bob.send('AWAY :gone', 'AWAY');
     bob.close(true);
+    await until('he is gone', () => door.worker?.clients === 2);
     ann.send(`PRIVMSG ${room} :later`, 'PING done');
     await ann.gets('PONG');
     again.send(...enter('bob'));
@@ -219,7 +225,11 @@ test('a bad line gets its answer, and reaches nobody', () =>
 test('a client has to connect again if its state is of another version, or if its line may be what ends the workers', () =>
   withDoor([], async (door) => {
     const [old, suspect, other] = [door.client(), door.client(), door.client()];
-    door.front.onSteps([{ id: 1, lines: [], done: 0, state: '[0,[]]', stage: 'in' }]);
+    const onSteps = jest.spyOn(door.front, 'onSteps');
+    old.send('PING x');
+    await old.gets('PONG');
+    const [version, row] = JSON.parse(onSteps.mock.lastCall?.[0][0]?.state ?? '');
+    door.front.onSteps([{ id: 1, lines: [], done: 0, state: JSON.stringify([version + 1, row]), stage: 'in' }]);
     suspect.send('PING x');
     for (let count = 0; count < 5; count += 1) door.restart();
     other.send('PING x');

@@ -1,7 +1,7 @@
 /** Clients that share a connection. */
 import { sharingConnections } from '../../src/transport/channels';
 import type { OnFrames } from '../../src/transport/sockets';
-import type { OnLink } from '../../src/transport/transport';
+import type { Frames, OnLink } from '../../src/transport/transport';
 import { bytes, text, until } from './until';
 
 /** Two channels a connection, whose other end returns each message. */
@@ -49,7 +49,24 @@ test('a client that does not read holds up no other, and misses nothing', async 
     client(),
   ];
   for (const what of 'abc') for (const { send } of [slow, quick]) send(what);
+  await new Promise(setImmediate);
   expect([slow.got, quick.got]).toEqual([['a'], ['a', 'b', 'c']]);
   readOn();
   await until('it has read', () => slow.got.join('') === 'abc');
+});
+
+test('the channel that was closed last is used last', () => {
+  const numbers: unknown[] = [];
+  const connectDealer = () => ({ send: (frames: Frames) => void numbers.push(frames.at(-1)?.[0]), close: () => {} });
+  const transport = sharingConnections({ keyAt: () => '', connectDealer }, 2);
+  for (let count = 0; count < 3; count += 1) {
+    const dealer = transport.connectDealer(
+      'there',
+      () => {},
+      () => {},
+    );
+    dealer.send([]);
+    dealer.close();
+  }
+  expect(numbers).toEqual([0, 1, 0]);
 });
