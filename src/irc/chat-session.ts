@@ -31,6 +31,8 @@ export class ChatSession {
   readonly opened: Promise<WelcomeEvent | ErrorEvent>;
   /** It has read all that it missed, and the posts of an earlier worker have their outcome; or it has ended. */
   readonly caughtUp: Promise<void>;
+  /** The last `markRead` has its outcome. */
+  marked: Promise<void> = Promise.resolve();
   private onCaughtUp: () => void = () => {};
   private wasOnline = false;
   private hasEnded = false;
@@ -103,7 +105,7 @@ export class ChatSession {
 
   /** Notes how far the person has read, and does not wait for the outcome. */
   markRead(room: string, index: number): void {
-    this.client.post({ type: 'read', room, index });
+    this.marked = this.post({ type: 'read', room, index }).then(() => {});
   }
 
   /** Ends the session. @param text what a guest says to their rooms */

@@ -732,7 +732,7 @@ export class Connection implements Reader {
     if (!isIn || !chat?.credentials.guest || !door.keeper.onLost({ ...chat.credentials, nick }, address))
       return this.end(reason);
     this.leave(reason);
-    chat.drop();
+    void settledWithin(GOODBYE_MS, chat.marked, door.machine).then(() => chat.drop());
   }
 
   /** The client leaves. @param text what a guest says to their rooms */
