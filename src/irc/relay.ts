@@ -4,7 +4,7 @@ import type { MessageEvent, PresenceEvent } from '../client/session/events';
 import { clockOf, dateOf } from '../client/text/dates';
 import { presenceText } from '../client/text/events';
 import type { Here } from './here';
-import { type Answer, formatMessage, LINE_BYTES, parseTags, type Tags } from './message';
+import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
@@ -18,6 +18,8 @@ export interface Reader {
 }
 
 const NO_TAGS: Tags = new Map();
+/** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each reader. */
+const REPEATED_CHARS = 128;
 /** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
 export const JOINTS = '+synod/joints';
 
@@ -75,10 +77,11 @@ export function linesOfMessage(line: MessageEvent, reader: Reader, marks = NO_TA
     });
     if (parts.length > 1) return batchOf(reader, { tags: first, source, command, params: [target] }, parts);
   }
+  const later = formatTags(tags).length > REPEATED_CHARS ? shared : new Map([...shared, ...tags]);
   return lines
     .flatMap(({ part }) => splitLine(part, bytes))
     .map((part, at) => ({
-      tags: at === 0 ? first : new Map([...shared, ...tags]),
+      tags: at === 0 ? first : later,
       source,
       command,
       params: params(part),

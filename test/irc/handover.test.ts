@@ -89,7 +89,14 @@ class TestDoor {
     };
     // The connection outlives the worker, so all that it has sent arrives.
     const transport = sharingConnections(this.transport, CHANNELS);
-    const fixed = { endpoint: balancer.clients, cluster: 'test', device: 'irc', history: 0, limits: limits.client };
+    const fixed = {
+      endpoint: balancer.clients,
+      cluster: 'test',
+      device: 'irc',
+      history: 0,
+      tags: true,
+      limits: limits.client,
+    };
     const options: WorkerOptions = {
       name: 'door',
       network: 'test',
@@ -302,4 +309,16 @@ test('others cannot pile up lines for a client that does not read', () =>
     ann.send(...enter('ann'), ...Array(1000).fill('SETNAME '.padEnd(480, 'x')), 'PING done');
     await ann.gets('PONG');
     expect(bob.lines.join('').length).toBeLessThan(257 * 1024);
+  }));
+
+test('long tags are not repeated with each part of a text', () =>
+  withDoor([], async (door, enter, room) => {
+    const ann = door.client();
+    ann.send('CAP REQ :message-tags echo-message', 'CAP END', ...enter('ann'));
+    const part = `@batch=x PRIVMSG ${room} :part`;
+    for (const tag of ['+short', '+long='.padEnd(3000, 'x')])
+      ann.send(`@${tag} BATCH +x draft/multiline ${room}`, part, part, part, 'BATCH -x');
+    ann.send('PING done');
+    await ann.gets('PONG');
+    expect(ann.lines.join().match(/\+short|\+long/g)).toEqual(['+short', '+short', '+short', '+long']);
   }));
