@@ -27,7 +27,9 @@ export function invitePerson(
   const { person: inviter } = request;
   const { code, forDay } = command;
   const earlier = invitedBy(state, inviter, command.nick);
-  const key = earlier?.devices.length === 0 ? earlier.key : newKey(application, request);
+  // Only the same inviter gets the same person. Another one could take over their private rooms and direct messages.
+  const key =
+    earlier?.devices.length === 0 && earlier.inviter === inviter.key ? earlier.key : newKey(application, request);
   const refusal = refuseInviter(state, inviter) ?? refuseNick(state, command.nick, key);
   if (refusal) return refusal;
   if (code === '' || state.invitedBy(code, 0) !== undefined)

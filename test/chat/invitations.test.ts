@@ -66,3 +66,11 @@ test('who came by a link cannot invite, and where there is a list only operators
   ]);
   expect(visit(world, LAPTOP, 'next')).toBe('in');
 });
+
+test('an operator cannot share an invited person with whoever invited them first', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(BOB, invite());
+  const again = invite('eve', 'of alice');
+  expect(verdicts(world.does(ALICE, again, uninvite, again))).toEqual(['nick-in-use', 'ok', 'ok']);
+  expect(verdicts(world.does(BOB, invite('eve', 'of bob')))).toEqual(['nick-in-use']);
+});
