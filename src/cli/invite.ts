@@ -76,9 +76,7 @@ async function carryOut(
   const secret = randomBytes(CODE_BYTES).toString('hex');
   const code = hashOfCode(secret);
   await post(isSelf ? { type: 'invite', code } : { type: 'invite-person', nick, code, forDay: day });
-  const rules = await session.ask({ type: 'query', what: 'rules', name: room });
-  if (!isSelf && rules.type === 'answer' && rules.rows.some(({ name }) => name === 'invite-only'))
-    await post({ type: 'ask-in', room, nick });
+  if (!isSelf) await letIn(session, nick, room);
   const works = isSelf
     ? 'once, within ten minutes'
     : day
@@ -86,4 +84,14 @@ async function carryOut(
       : 'once, within a week';
   tell(`whoever opens this link is ${isSelf ? 'you' : nick}; it works ${works}`);
   process.stdout.write(`${new URL(url)}#${new URLSearchParams({ join: secret, room })}\n`);
+}
+
+/** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
+async function letIn(session: ChatSession, nick: string, room: string): Promise<void> {
+  const rules = await session.ask({ type: 'query', what: 'rules', name: room });
+  if (rules.type !== 'answer')
+    return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
+  if (!rules.rows.some(({ name }) => name === 'invite-only')) return;
+  const outcome = await session.post({ type: 'ask-in', room, nick });
+  if (outcome.type === 'error') tell(`${nick} cannot join #${room} without an /invite: ${outcome.message}`);
 }
