@@ -1,5 +1,6 @@
 /** Invitations by link. */
 import type { Command } from '../../src/chat/commands';
+import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ALICE, BOB, id, told, verdicts, World } from './world';
 
 const DAY = 24 * 3600 * 1000;
@@ -73,4 +74,21 @@ test('an operator cannot share an invited person with whoever invited them first
   const again = invite('eve', 'of alice');
   expect(verdicts(world.does(ALICE, again, uninvite, again))).toEqual(['nick-in-use', 'ok', 'ok']);
   expect(verdicts(world.does(BOB, invite('eve', 'of bob')))).toEqual(['nick-in-use']);
+});
+
+test('guests and muted people cannot invite', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(ALICE, { type: 'rule', ruling: 'mute', who: 'bob', text: '' });
+  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+  world.open(PHONE, 'carol', { guest: true });
+  expect([PHONE, BOB].flatMap((who) => verdicts(world.does(who, invite())))).toEqual(['not-operator', 'muted']);
+});
+
+test('an unused link works for a week', () => {
+  const world = World.withTwo();
+  world.does(ALICE, invite(), invite('tom', 'other'));
+  world.timeMs = 6 * DAY;
+  expect(visit(world, PHONE)).toBe('in');
+  world.timeMs = 8 * DAY;
+  expect(visit(world, LAPTOP, 'other')).toBe('bad-code');
 });

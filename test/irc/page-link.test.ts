@@ -91,3 +91,15 @@ test('a payload that the balancer would not take ends only this page', () => {
   send(Buffer.alloc(201));
   expect(link.isGone).toBe(true);
 });
+
+test('a page that was refused can neither ask nor try another key', () => {
+  const { send, receive, requests } = attached();
+  send(codec.encodeRequest(OPEN));
+  receive([
+    encodeToClient({ type: 'data', attachment: 7, number: 1 }),
+    codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-code', message: '' }),
+  ]);
+  send(codec.encodeRequest({ type: 'cluster', id: 1 }));
+  send(codec.encodeRequest({ ...OPEN, key: Buffer.alloc(32, 1) }));
+  expect(requests()).toHaveLength(1);
+});
