@@ -3,7 +3,8 @@ import { Component, createRef } from 'preact';
 import { roomLabel } from '../../client/text/events';
 import { choose, menuFor, onCompletionKey } from '../../client/window/completion';
 import { textOf } from '../../client/window/draft';
-import { editorOf, type Updated, type WindowModel, withEditor } from '../../client/window/model';
+import { shareDrafts } from '../../client/window/drafts';
+import { andThen, editorOf, type Updated, type WindowModel, withEditor } from '../../client/window/model';
 import { enterCommand } from '../../client/window/run-command';
 import type { Chat } from '../chat';
 
@@ -52,6 +53,13 @@ export class Composer extends Component<{ chat: Chat }> {
       this.input.value = chat.model.kills.texts.at(-1) as string;
       this.onInput();
     }
+    if (key === 'PageUp' || key === 'PageDown') {
+      event.preventDefault();
+      const lines = document.querySelector('.lines') as HTMLElement;
+      // At the top there is nothing to scroll, but there may be earlier lines.
+      if (key === 'PageUp' && lines.scrollTop === 0) lines.querySelector('button')?.click();
+      lines.scrollTop += (key === 'PageUp' ? -0.9 : 0.9) * lines.clientHeight;
+    }
     // Shift-Tab always leaves the input, and Tab does if there is nothing to complete.
     if ((key !== 'Tab' || shift) && key !== 'Escape') return;
     if (!chat.model.menu) this.onInput();
@@ -63,7 +71,9 @@ export class Composer extends Component<{ chat: Chat }> {
   private readonly onSubmit = (event: Event) => {
     event.preventDefault();
     const { value } = this.input;
-    if (value.trim() !== '') this.finish((model) => enterCommand({ ...model, menu: undefined }, value));
+    // The servers drop the draft at once. Otherwise it would come back if the page is closed now.
+    if (value.trim() !== '')
+      this.finish((model) => andThen(enterCommand({ ...model, menu: undefined }, value), shareDrafts));
   };
 
   private finish(change: (model: WindowModel) => Updated | WindowModel): void {
@@ -75,7 +85,7 @@ export class Composer extends Component<{ chat: Chat }> {
     const editor = editorOf(model);
     const menu = model.menu ?? (INVITING.test(editor.before.join('')) ? menuFor(model) : undefined);
     const first = Math.max(0, (menu?.at ?? 0) + 1 - MAX_SHOWN);
-    const label = `Message to ${roomLabel(model.current)}`;
+    const label = model.current ? `Message to ${roomLabel(model.current)}` : '/join ROOM';
     return (
       <form class="composer" onSubmit={this.onSubmit}>
         {menu && (
