@@ -1,14 +1,18 @@
 /** The loop of the page: events go through the window's logic, whose effects are carried out here. `view/` draws the result. */
+import { isConversation } from '../chat/names';
 import { helpLines } from '../client/commands/input';
+import { parseLink } from '../client/commands/place';
 import { Client } from '../client/session/client';
 import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
 import type { DeviceKey } from '../client/session/identity';
 import type { Outbox } from '../client/session/saved-session';
-import { isOfOthers } from '../client/text/relevance';
+import { roomLabel } from '../client/text/events';
+import { concerns, isOfOthers } from '../client/text/relevance';
 import { draftsOf } from '../client/window/drafts';
 import { goToPlace } from '../client/window/goto';
 import {
   currentRoom,
+  findRoom,
   noEffects,
   notice,
   readerOf,
@@ -17,7 +21,7 @@ import {
   type WindowModel,
 } from '../client/window/model';
 import { onEvent } from '../client/window/on-event';
-import { onPreferenceSet } from '../client/window/run-command';
+import { onPreferenceSet, run } from '../client/window/run-command';
 import { onFoundInOne } from '../client/window/search-all';
 import { onFocus, onTick, opening, updateBy } from '../client/window/update';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
@@ -47,6 +51,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 /** How many lines a screen reader may be behind. */
 const MAX_SPOKEN = 20;
 const HISTORY_LINES = 50;
+const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
 export class Chat {
   model: WindowModel;
@@ -59,6 +64,9 @@ export class Chat {
   private readonly client: Client;
   /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
   private readonly others: readonly Outbox[];
+  private isCovered = false;
+  /** A link into a room that is being joined. */
+  private linkAfterJoin: { readonly room: string; readonly link: string } | undefined;
   private lastError = '';
   private savedDrafts = '';
 
@@ -70,7 +78,7 @@ export class Chat {
       room: room ?? load<string>('room') ?? 'lobby',
       isDefaultRoom: room === null,
       greeting: [],
-      preferences: { ...DEFAULT_PREFERENCES, notify: 'off', ...load<object>('preferences') } as const,
+      preferences: savedPreferences(),
       drafts: load<[]>('drafts') ?? [],
       textBytes: parts.greeting.limits.textBytes,
     };
@@ -96,10 +104,7 @@ export class Chat {
       cause,
     );
     const { overlay } = model;
-    this.model =
-      overlay?.type === 'help'
-        ? notice({ ...model, overlay: undefined }, helpLines(overlay.operators ? 'operators' : '', 'window').join('\n'))
-        : model;
+    this.model = overlay?.type === 'help' ? notice({ ...model, overlay: undefined }, help(overlay.operators)) : model;
     const { name, lines, editor } = currentRoom(this.model);
     if (editor !== before.editor) this.onDraft();
     const last = name === before.name && lines.at(-1) !== before.lines.at(-1) && lines.at(-1);
@@ -107,6 +112,21 @@ export class Chat {
       this.speak(last.type === 'notice' ? last.text : last.reason);
     for (const effect of effects) this.carryOut(effect);
     this.parts.onChange();
+  }
+
+  /** Shows a room or a conversation. Joins the room if need be. */
+  open(room: string): void {
+    const isOpen = isConversation(room) || findRoom(this.model, room);
+    this.act((model) =>
+      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room } }),
+    );
+  }
+
+  /** On a narrow screen other panes cover the lines. Then nobody reads them. */
+  setCovered(isCovered: boolean): void {
+    if (isCovered === this.isCovered) return;
+    this.isCovered = isCovered;
+    this.onLook();
   }
 
   /** Changes a preference. The others are about terminals. */
@@ -117,6 +137,8 @@ export class Chat {
     const { preferences } = this.model;
     if (key === 'ignored' || key === 'highlights') result = { ...preferences, [key]: text.match(/[^\s,]+/g) ?? [] };
     if (/^(joins (on|off)|notify (desktop|off))$/.test(`${key} ${text}`)) result = { ...preferences, [key]: text };
+    if (text === '-' && Object.hasOwn(DEFAULTS, key))
+      result = { ...preferences, [key]: DEFAULTS[key as keyof Preferences] };
     if (key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted') {
       result = {
         problem:
@@ -150,12 +172,17 @@ export class Chat {
     });
   }
 
+  private readonly onLook = () => {
+    this.act((model) => onFocus(model, !this.isCovered && !document.hidden && document.hasFocus()));
+    this.saveDrafts();
+  };
+
   private listen(): void {
-    const onLook = () => {
-      this.act((model) => onFocus(model, !document.hidden && document.hasFocus()));
-      this.saveDrafts();
-    };
-    for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, onLook);
+    for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, this.onLook);
+    addEventListener(
+      'storage',
+      ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
+    );
     addEventListener(
       'beforeunload',
       (event) => this.client.unconfirmedLines > 0 && this.client.savedIn === '' && event.preventDefault(),
@@ -165,14 +192,18 @@ export class Chat {
       if (!this.ending) this.act((model) => onTick(model, this.client.nextTryMs));
       this.saveDrafts();
     }, 1000);
-    onLook();
+    this.onLook();
   }
 
   private followLink(): void {
     const link = location.hash.slice(1);
     if (!link.startsWith('synod://')) return;
     forgetLink();
-    this.act((model) => goToPlace(model, link));
+    const room = parseLink(link)?.room.replace(/^#/, '');
+    const isNew = room && !findRoom(this.model, room);
+    if (isNew) this.open(room);
+    if (isNew && !isConversation(room)) this.linkAfterJoin = { room, link };
+    else this.act((model) => goToPlace(model, link));
   }
 
   /** Only what has changed here, so that a tab in the background overwrites nothing. */
@@ -182,7 +213,7 @@ export class Chat {
     if (text === this.savedDrafts) return;
     this.savedDrafts = text;
     save('drafts', drafts);
-    if (/^[^@]/.test(this.model.current)) save('room', this.model.current);
+    if (!isConversation(this.model.current)) save('room', this.model.current || undefined);
   }
 
   private onEvent(event: ClientEvent): void {
@@ -200,14 +231,16 @@ export class Chat {
       if (searched) return { ...model, search: searched.search };
       return onEvent(event.type === 'welcome' && model.nick === '' ? { ...model, nick: event.nick } : model, event);
     }, event);
+    const waiting = this.linkAfterJoin;
+    if (waiting && findRoom(this.model, waiting.room)?.people.length) {
+      this.linkAfterJoin = undefined;
+      this.act((model) => goToPlace(model, waiting.link));
+    }
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
-    if (
-      event.type === 'message' &&
-      !event.earlier &&
-      event.room === before.current &&
-      isOfOthers(readerOf(before), event)
-    ) {
-      this.speak(`${event.nick}: ${event.text}`);
+    if (event.type === 'message' && !event.earlier && isOfOthers(readerOf(before), event)) {
+      const said = `${event.nick}: ${event.text}`;
+      if (event.room === before.current) this.speak(said);
+      else if (concerns(event, readerOf(before))) this.speak(`in ${roomLabel(event.room)}, ${said}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED)
       this.lastError = REFUSALS[event.code === 'not-listed' ? 'bad-nick' : event.code] ?? event.message;
@@ -265,6 +298,17 @@ export class Chat {
         return this.act((model) => notice(model, 'a browser writes no files'));
     }
   }
+}
+
+/** Without the commands that do nothing in a browser. */
+function help(operators: boolean): string {
+  return helpLines(operators ? 'operators' : '', 'window')
+    .filter((line) => !/^\/(theme|log) /.test(line))
+    .join('\n');
+}
+
+function savedPreferences(): Preferences {
+  return { ...DEFAULTS, ...load<object>('preferences') };
 }
 
 function forgetLink(): void {

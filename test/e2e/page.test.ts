@@ -343,3 +343,47 @@ testWith(['chromium'], 'the keyboard is enough, text stays text, and axe finds n
     await phone.getByRole('button', { name: 'Back' }).click();
   }
 });
+
+testWith(['chromium'], 'a link leads to its line in a room that one is not in, and PgUp scrolls', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  for (let number = 1; number <= 200; number += 1) ann.post(`${number}`, `number ${number}.`);
+  await ann.sees(['number 200.']);
+  const page = await enter(await invite('bob', '--room', 'other'));
+  await say(page, `synod://lobby/${ann.transcript()[19]?.position}`);
+  await page.click('.message p a');
+  await sees(page, 'number 20.', '.highlighted');
+  await page.press('.to-end', 'Enter');
+  await sees(page, 'number 200.', '.lines:focus');
+  await page.press('textarea', 'PageUp');
+  await page.locator('.to-end').waitFor();
+});
+
+testWith(['chromium'], 'lines behind the list of rooms stay unread, and direct messages are spoken', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const page = await enter(await invite('bob'), PHONE);
+  await page.getByRole('button', { name: 'Rooms' }).click();
+  ann.post('1', 'unseen');
+  await sees(page, '1 unread', 'nav');
+  await page.getByRole('button', { name: 'Back' }).click();
+  await page.locator('.count').waitFor({ state: 'detached' });
+  ann.post('2', 'psst', '@bob');
+  await sees(page, 'in @ann, ann: psst', '[role=log]');
+});
+
+testWith(['chromium'], 'tabs share their settings, and a room that was left stays left', async () => {
+  const one = await enter(await invite('bob', '--room', 'other'));
+  const two = await one.context().newPage();
+  await two.goto(`http://127.0.0.1:${ports.web}`);
+  await sees(two, 'has joined');
+  await say(one, '/set joins off');
+  await two.locator('.presence').waitFor({ state: 'detached' });
+  await two.close();
+  await say(one, '/set joins -');
+  await sees(one, 'joins: on');
+  await say(one, '/leave');
+  await one.getByPlaceholder('/join ROOM').waitFor();
+  await one.reload();
+  await sees(one, '#lobby', 'h1');
+});

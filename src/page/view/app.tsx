@@ -1,6 +1,5 @@
 /** The frame of the page: rooms, the heading, people, search, and the state of the connection. */
 import { Component } from 'preact';
-import { isConversation } from '../../chat/names';
 import { linkTo } from '../../client/commands/place';
 import { dateOf } from '../../client/text/dates';
 import { roomLabel } from '../../client/text/events';
@@ -8,7 +7,6 @@ import { inert } from '../../client/text/inert';
 import { withoutIgnored } from '../../client/text/relevance';
 import { textOf } from '../../client/window/draft';
 import { currentRoom, showNeighbour, type WindowModel } from '../../client/window/model';
-import { run } from '../../client/window/run-command';
 import { searchAll } from '../../client/window/search-all';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
@@ -42,10 +40,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
   }
 
   private readonly open = (room: string) => {
-    const isOpen = isConversation(room) || this.props.chat.model.rooms.some(({ name }) => name === room);
-    this.props.chat.act((model) =>
-      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room } }),
-    );
+    this.props.chat.open(room);
     this.show('room');
   };
 
@@ -72,7 +67,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
     const { name, topic } = currentRoom(model);
     const unread = model.rooms.reduce((sum, room) => sum + room.unread, 0);
     const count = unread > 0 ? ` (${unread})` : '';
-    const title = `${roomLabel(name)}${count} – Synod`;
+    const title = `${roomLabel(name) || 'No room'}${count} – Synod`;
     if (document.title !== title) document.title = title;
     const back = this.button('room', 'Back');
     return (
@@ -106,7 +101,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
         <aside id="people" aria-label="People and search">
           {back}
           <Field label="Search" onEnter={(text) => chat.act((now) => searchAll(now, text))} />
-          <Found chat={chat} onFollow={() => this.show('room')} />
+          <Found chat={chat} onDone={() => this.show('room')} />
           <People model={model} open={this.open} />
         </aside>
       </div>
@@ -191,9 +186,13 @@ class People extends Component<{ model: WindowModel; open: (room: string) => voi
   }
 }
 
-function Found({ chat, onFollow }: { chat: Chat; onFollow: () => void }) {
+function Found({ chat, onDone }: { chat: Chat; onDone: () => void }) {
   const { search, preferences } = chat.model;
   const lines = withoutIgnored(preferences.ignored, search?.lines ?? []).toReversed();
+  const close = () => {
+    chat.act((model) => ({ ...model, search: undefined }));
+    onDone();
+  };
   return (
     <div class="found">
       <p role="status">
@@ -203,7 +202,7 @@ function Found({ chat, onFollow }: { chat: Chat; onFollow: () => void }) {
             : `${lines.length} found for “${search.text}”${search.before > 0 ? '; /search in a room looks further back' : ''}`)}
       </p>
       {lines.map(({ room, position, time, nick, text }) => (
-        <a key={position} href={`#${linkTo(room, position)}`} onClick={onFollow}>
+        <a key={position} href={`#${linkTo(room, position)}`} onClick={onDone}>
           <small>
             <RoomName name={room} /> {dateOf(time)}
           </small>{' '}
@@ -211,7 +210,7 @@ function Found({ chat, onFollow }: { chat: Chat; onFollow: () => void }) {
         </a>
       ))}
       {search && (
-        <button type="button" onClick={() => chat.act((model) => ({ ...model, search: undefined }))}>
+        <button type="button" onClick={close}>
           Close the search
         </button>
       )}

@@ -11,6 +11,7 @@ import {
   andThen,
   changeRoom,
   currentRoom,
+  NO_ROOM,
   noEffects,
   readerOf,
   type Updated,
@@ -37,7 +38,10 @@ function keyOf(line: Line): number {
 
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
-  private readonly resizing = new ResizeObserver(() => this.place());
+  private readonly resizing = new ResizeObserver(() => {
+    this.props.chat.setCovered(this.element.clientWidth === 0);
+    this.place();
+  });
   /** The room as it was drawn, and the index in its list of each row. */
   private room!: RoomModel;
   private drawn: number[] = [];
@@ -120,6 +124,12 @@ export class Conversation extends Component<{ chat: Chat }> {
     this.report();
   };
 
+  private readonly toEnd = () => {
+    this.props.chat.act((model) => scrollTo(model, undefined, 0));
+    // The button that had the focus goes away.
+    this.element.focus();
+  };
+
   /** Tells the model which lines are visible. It may have more lines by now than were drawn. */
   private report(): void {
     const { scrollTop, clientHeight, scrollHeight } = this.element;
@@ -166,23 +176,25 @@ export class Conversation extends Component<{ chat: Chat }> {
       <div class="conversation">
         {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus */}
         <section class="lines" aria-label="Conversation" tabIndex={0} ref={this.pane} onScroll={this.onScroll}>
-          {!model.connecting && (start === 0 ? earlierLines(room) !== 'none' : isGapBefore(room, start)) && (
-            <button
-              type="button"
-              onClick={() =>
-                chat.act((now) =>
-                  start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, room, start),
-                )
-              }
-            >
-              Earlier lines
-            </button>
-          )}
+          {!model.connecting &&
+            room.name !== NO_ROOM &&
+            (start === 0 ? earlierLines(room) !== 'none' : isGapBefore(room, start)) && (
+              <button
+                type="button"
+                onClick={() =>
+                  chat.act((now) =>
+                    start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, room, start),
+                  )
+                }
+              >
+                Earlier lines
+              </button>
+            )}
           {rows}
           {this.hasEnd && echoes.map((echo) => <EchoView key={`echo ${echo.id}`} echo={echo} />)}
         </section>
         {scrolled && (
-          <button type="button" class="to-end" onClick={() => chat.act((now) => scrollTo(now, undefined, 0))}>
+          <button type="button" class="to-end" onClick={this.toEnd}>
             {unread + scrolled.notices.length > 0 ? `${unread + scrolled.notices.length} new below` : 'To the end'}
           </button>
         )}
