@@ -37,8 +37,9 @@ REGISTER = "irc --config {config} --secret {secret} --register {name}"
 # The tests log in as this operator. Its key follows from its password and the secret of the door.
 SECRET = "ab" * 32
 OPERATOR_KEY = """
-const { signerOfPassword } = require(process.argv[1] + '/dist/irc/accounts');
-signerOfPassword(Buffer.from(process.argv[2], 'hex'), 'operuser', 'operpassword')
+const { keyOfPassword, signerOfKey } = require(process.argv[1] + '/dist/irc/accounts');
+keyOfPassword(Buffer.from(process.argv[2], 'hex'), 'operuser', 'operpassword')
+  .then(signerOfKey)
   .then(({ key }) => console.log(Buffer.from(key).toString('base64url')));
 """
 
