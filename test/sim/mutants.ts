@@ -283,7 +283,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('rulings-without-a-record', {
     path: 'src/chat/moderation.ts',
-    from: "application.addEvent(auditRoom(application.state), { kind: 'audit', author, seq, text });",
+    from: "application.addEvent(roomOfKey(application.state, AUDIT_ROOM, AUDIT_ROOM), { kind: 'audit', author, seq, text });",
     to: '',
   }),
 ];
