@@ -30,6 +30,8 @@ export interface ClusterSettings {
   readonly storage: 'disk' | 'memory';
   /** Of the longest post, when that is longer than usual. */
   readonly textBytes?: number;
+  /** Each process that starts serves its metrics at the next of these ports. */
+  readonly metricsPorts?: readonly number[];
 }
 
 export class BenchCluster {
@@ -49,6 +51,7 @@ export class BenchCluster {
     private readonly folder: string,
     readonly config: ClusterConfig,
     people: readonly Signer[],
+    private readonly metricsPorts: number[],
   ) {
     const { security } = statusKeys(config, {}, () => {});
     this.transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
@@ -68,7 +71,7 @@ export class BenchCluster {
   }
 
   /** Only the configuration; nothing runs yet. */
-  static async create({ servers, storage, textBytes = 0 }: ClusterSettings): Promise<BenchCluster> {
+  static async create({ servers, storage, textBytes = 0, metricsPorts = [] }: ClusterSettings): Promise<BenchCluster> {
     const folder = temporaryFolder('bench');
     const people = Array.from({ length: PEOPLE }, newSigner);
     const unlimited = people.map(({ key }) => keyText(key));
@@ -78,7 +81,7 @@ export class BenchCluster {
     const limits = { textBytes: Math.max(DEFAULT_LIMITS.textBytes, textBytes) };
     const written = JSON.parse(readFileSync(file, 'utf8'));
     writeFileSync(file, JSON.stringify({ ...written, people: { unlimited, guests: true }, limits }));
-    return new BenchCluster(folder, loadConfig(file), people);
+    return new BenchCluster(folder, loadConfig(file), people, [...metricsPorts]);
   }
 
   async startAll(): Promise<void> {
@@ -195,7 +198,8 @@ export class BenchCluster {
 
   private spawn(name: string, args: readonly string[]): void {
     const env = { ...childEnv(), SYNOD_LOG: 'error' };
-    const [program, ...rest] = synod([...args, '--config', this.config.file]);
+    const metrics = this.metricsPorts.splice(0, 1).map((port) => `--metrics=${port}`);
+    const [program, ...rest] = synod([...args, ...metrics, '--config', this.config.file]);
     const child = spawn(program, rest, {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       env,

@@ -49,7 +49,10 @@ const command = new Command('bench')
   .addOption(new Option('--servers <n>').choices(['1', '3', '5', '7']).argParser(Number).default(3))
   .addOption(new Option('--storage <kind>').choices(['disk', 'memory']).default('disk'))
   .option('--peers', 'etcd, NATS and RabbitMQ beside it, where they are installed')
-  .option('--against <commit>', 'build that commit too, load both in turns, and print the ratios')
+  .option(
+    '--against <commit>',
+    'build that commit too, load both in turns, and print the ratios; no-metrics: what metrics cost',
+  )
   .option('--json', 'one JSON object a line')
   .option('--svg <file>', 'draw the sweep, too')
   .parse();

@@ -1,11 +1,11 @@
 /** The `synod` program: reads the command line, runs the command, and exits with its status. */
-import { closeSync, fstatSync, readFileSync } from 'node:fs';
-import path from 'node:path';
+import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { toExitError } from './cli/errors';
 import { EXIT, ExitError } from './lib/exit';
-import { writeError } from './lib/log';
+import { announce, LOG_FORMATS, setLogFormat, writeError } from './lib/log';
+import { VERSION } from './lib/version';
 
 const CHAT_STATUSES = `
 A window keeps looking for its cluster. --plain and --json exit with
@@ -25,6 +25,8 @@ const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY = 'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration)';
 /** The highest line number that the servers can calculate with. */
 const MAX_INDEX = 2 ** 52;
+/** The commands that run until they are stopped, and can be watched. */
+const SERVICES = ['server', 'balancer', 'irc'];
 
 void main();
 
@@ -69,7 +71,7 @@ async function run(argv: readonly string[]): Promise<number> {
 function commandLine(onEnd: (status: number) => void): Command {
   const program = new Command('synod')
     .description('A chat service for the terminal that loses nothing.')
-    .version(JSON.parse(readFileSync(path.join(__dirname, '../package.json'), 'utf8')).version)
+    .version(VERSION)
     .exitOverride()
     // Everything after `supervise` belongs to another command.
     .enablePositionalOptions()
@@ -109,10 +111,17 @@ function commandLine(onEnd: (status: number) => void): Command {
     .description('show the state of all servers and everything that is wrong')
     .addOption(config())
     .option('--json', 'print one JSON object per line')
-    .option('-w, --watch', 'update every second')
+    .option('-w, --watch', 'update every second, with plots of posts, time to agree and lag')
     .option('--check', 'for monitoring: print one line, and exit with 0 only if everything is well')
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./cli/status')).status(flags)));
+  program
+    .command('doctor')
+    .description('check ports, keys, versions, clocks and disks on the hosts of all servers, and say what to do')
+    .addOption(config())
+    .option('--json', 'print one JSON object per line')
+    .addOption(insecure())
+    .action(async (flags) => onEnd(await (await import('./cli/doctor')).doctor(flags)));
   chatOptions(program.command('chat').description('chat in a window, or line by line'))
     .argument('[link]', 'a synod:// link to the message at which the window opens')
     .addOption(config())
@@ -218,7 +227,16 @@ function commandLine(onEnd: (status: number) => void): Command {
     .argument('<command...>', 'the command and its options')
     .passThroughOptions()
     .action(async (command) => onEnd(await (await import('./cli/supervise')).supervise(command)));
+  for (const command of program.commands) if (SERVICES.includes(command.name())) serviceOptions(command);
   return program;
+}
+
+function serviceOptions(command: Command): void {
+  command
+    .option('--metrics <[host:]port>', 'serve /metrics, /healthz and /readyz; without a host, to this host only')
+    .option('--metrics-token-file <file>', 'a file with the bearer token for /metrics; needed to serve other hosts')
+    .addOption(new Option('--log <format>', 'the form of log lines').choices(LOG_FORMATS).default('text'))
+    .hook('preAction', () => setLogFormat(command.opts().log));
 }
 
 function say(text: string): void {
@@ -284,8 +302,8 @@ function report(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   const expected = toExitError(error);
   const message = expected?.message ?? `internal error: ${error instanceof Error ? error.message : String(error)}`;
-  for (const line of message.split('\n')) writeError(`synod: ${line}\n`);
-  if (process.env.SYNOD_LOG === 'debug' && error instanceof Error) writeError(`${error.stack}\n`);
+  for (const line of message.split('\n')) announce('synod', 'error', line);
+  if (process.env.SYNOD_LOG === 'debug' && error instanceof Error) announce('synod', 'debug', `${error.stack}`);
   return expected?.status ?? EXIT.invariant;
 }
 

@@ -65,8 +65,20 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: NAMES_AND_SAID,
   },
   page: { lib: 'all', client: 'all', chat: ['names'], config: ['preferences'], transport: 'types', irc: 'types' },
+  // Looks at the other parts from outside.
+  monitor: {
+    lib: 'all',
+    wire: ['client', 'frames'],
+    keys: ['public-keys'],
+    client: ['text/cluster'],
+    config: 'types',
+    transport: 'types',
+    server: 'types',
+    balancer: 'types',
+  },
   cli: {
     lib: 'all',
+    monitor: 'all',
     irc: 'all',
     config: 'all',
     keys: 'all',
@@ -102,6 +114,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'string-width': ['client/'],
   preact: ['page/'],
   '@noble/hashes/sha2.js': ['page/'],
+  'prom-client': ['monitor/endpoint.ts'],
   ws: ['irc/'],
   commander: ['cli/', 'main.ts'],
 };
@@ -118,6 +131,9 @@ const PURE = [
   'client/',
   'server/',
   'irc/',
+  'monitor/diagnosis.ts',
+  'monitor/metrics.ts',
+  'monitor/plots.ts',
 ];
 const SHELLS = [
   'irc/accounts.ts',

@@ -59,7 +59,7 @@ export function comparePairs(pairs: readonly Pair[]): ComparedFigures {
       [name]: {
         here: median('here'),
         there: median('there'),
-        ratio: quantileOf(ratios, 0.5, 2),
+        ratio: quantileOf(ratios, 0.5, 3),
         ratioFrom: quantileOf(ratios, 0.25, 2),
         ratioTo: quantileOf(ratios, 0.75, 2),
       },

@@ -17,6 +17,8 @@ export interface SideSettings {
   readonly window: number;
   /** Bytes of a post. */
   readonly size: number;
+  /** One for each process, if they serve metrics. */
+  readonly metricsPorts?: readonly number[];
 }
 
 /** Posts for a while; what happens in the first part of it does not count. */

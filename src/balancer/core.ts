@@ -32,6 +32,13 @@ export interface BalancerOptions {
   readonly newToken: () => Token;
 }
 
+export interface BalancerFigures extends BalancerInfo {
+  /** Clients without a server. */
+  readonly waiting: number;
+  /** Frames that were dropped since the start, because their clients sent too many. */
+  readonly throttled: number;
+}
+
 export class Balancer {
   private readonly flow: FlowControl;
   private readonly frameLimiter: FrameLimiter;
@@ -45,6 +52,7 @@ export class Balancer {
   private readonly tooFast = new Throttle(1000);
   /** Dropped frames of clients since the last pause. */
   private dropped = 0;
+  private throttled = 0;
   /** When the balancer last did anything. */
   private awakeMs: number;
 
@@ -163,6 +171,10 @@ export class Balancer {
     return this.clients.size;
   }
 
+  figures(nowMs: number): BalancerFigures {
+    return { ...this.info(nowMs), waiting: this.clients.waiting().length, throttled: this.throttled };
+  }
+
   private info(nowMs: number): BalancerInfo {
     const waits = this.servers.serving().length === 0;
     return {
@@ -228,6 +240,7 @@ export class Balancer {
   /** Drops a frame without reading it. */
   private onTooFast(peer: PeerKey, payload: Uint8Array, pace: 'tell' | 'drop', nowMs: number): void {
     const { framesPerSec } = this.options.limits;
+    this.throttled += 1;
     this.dropped += 1 + Math.floor(payload.length / DROPPED_BYTES);
     const rests = Math.floor(this.dropped / DROPS_BEFORE_REST);
     this.dropped %= DROPS_BEFORE_REST;

@@ -5,7 +5,7 @@ import type { Logger } from '../lib/log';
 import type { Machine } from '../lib/machine';
 import type { Frames, Router, RouterHandlers, Transport } from '../transport/transport';
 import { CHANNELS, decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../wire/frames';
-import { Balancer } from './core';
+import { Balancer, type BalancerFigures } from './core';
 import type { BalancerEffect } from './effects';
 
 /** How often the core's `tick` is called, milliseconds. */
@@ -29,6 +29,7 @@ export interface RunningBalancer {
   readonly failed: Promise<ExitError>;
   /** The number of clients that have said hello and are still here. */
   readonly clients: () => number;
+  figures(): BalancerFigures;
   close(): Promise<void>;
 }
 
@@ -96,6 +97,7 @@ export async function runBalancer({
   return {
     failed: new Promise(() => {}),
     clients: () => core.clientCount,
+    figures: () => core.figures(now()),
     async close() {
       stopTicking();
       await transport.close(LINGER_MS);

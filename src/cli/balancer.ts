@@ -6,14 +6,16 @@ import { BALANCER } from '../keys/holders';
 import { shellWord } from '../lib/format';
 import { logOf } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
+import { balancerHealth, balancerMetrics } from '../monitor/metrics';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, transportOf } from './context';
 import { otherMembers } from './folders';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
+import { type MonitorFlags, monitor } from './monitor';
 import { type SecurityFlags, securityOf } from './security';
 import { exitWithParent } from './supervise';
 
-export interface BalancerFlags extends ConfigFlags, SecurityFlags {
+export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
   readonly keygen?: boolean;
 }
 
@@ -32,7 +34,10 @@ async function started(config: ClusterConfig, flags: BalancerFlags): Promise<Run
   if (problem !== undefined) log.warn(problem);
   const transport = transportOf(config, freshRandom(), await securityOf(config, BALANCER, flags, log));
   const onOpened = () => logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
-  return runBalancer({ config, transport, machine: thisMachine, log, onOpened });
+  const watch = await monitor('balancer', flags, log);
+  const running = await runBalancer({ config, transport, machine: thisMachine, log, onOpened });
+  watch({ health: () => balancerHealth(running.figures()), metrics: async () => balancerMetrics(running.figures()) });
+  return running;
 }
 
 /** The command that opens a chat on this cluster, from this process's folder. */

@@ -6,7 +6,7 @@ import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { listeningAddresses } from '../config/schema';
-import { type Logger, logOf, writeError } from '../lib/log';
+import { announce, type Logger, logOf } from '../lib/log';
 import { systemClock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import { Throttle } from '../lib/rate';
@@ -52,7 +52,7 @@ function isFolder(file: string): boolean {
 
 /** Tells the user something, on standard error. */
 export function tell(text: string): void {
-  writeError(`synod: ${text}\n`);
+  announce('synod', 'info', text);
 }
 
 /** Sockets with the limits of the configuration. Dropped messages and refused connections are logged now and then. */

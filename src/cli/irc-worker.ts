@@ -19,8 +19,9 @@ import { OWNER_ONLY, refuseOthers, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { logOf } from '../lib/log';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
+import { PULSE_MS, type Pulse } from '../monitor/metrics';
 import { sharingConnections } from '../transport/channels';
-import type { ClientTransport } from '../transport/transport';
+import type { ClientTransport, LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
 import { configOf, tell } from './context';
@@ -28,6 +29,7 @@ import { signersFor } from './identity';
 import type { IrcFlags } from './irc';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
+import { isWatched } from './monitor';
 import { exitWithParent } from './supervise';
 import { type Target, targetOf } from './target';
 
@@ -71,6 +73,7 @@ export async function work(flags: IrcFlags): Promise<number> {
   process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
   // The first message says that it is ready.
   process.send?.([], () => {});
+  if (isWatched(flags)) sendPulses(target, transport);
   const close = async () => {
     if (process.connected)
       await settledWithin(
@@ -80,6 +83,26 @@ export async function work(flags: IrcFlags): Promise<number> {
     if (!process.connected) await settledWithin(GOODBYE_MS, worker.onFrontGone());
   };
   return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
+}
+
+/** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
+function sendPulses({ endpoint }: Target, transport: ClientTransport): void {
+  const links = new Map<string, LinkState>();
+  for (const address of [endpoint])
+    transport.connectDealer(
+      address,
+      () => {},
+      (state) => links.set(address, state),
+    );
+  thisMachine.timers.every(PULSE_MS, () => {
+    const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+    const pulse: Pulse = {
+      hasBalancer: [...links.values()].includes('up'),
+      peakBytes: 1024 * maxRSS,
+      cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
+    };
+    process.send?.(pulse, () => {});
+  });
 }
 
 function transportTo({ limits, security }: Target): ClientTransport {

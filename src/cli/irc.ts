@@ -11,12 +11,14 @@ import { type Listener, listenForLines, listenForWebSockets, type OnClient, type
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
 import { thisMachine } from '../lib/machine';
+import { type DoorFigures, doorHealth, doorMetrics, type Pulse } from '../monitor/metrics';
 import type { IdentityFlags } from './identity';
 import { nextSignal } from './lifetime';
+import { type MonitorFlags, monitor } from './monitor';
 import { exitWithParent, RestartPause, spawnBound, synod } from './supervise';
 import type { TargetFlags } from './target';
 
-export interface IrcFlags extends TargetFlags, IdentityFlags {
+export interface IrcFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly host: string;
   readonly port: number;
   readonly name?: string;
@@ -50,6 +52,7 @@ export async function irc(flags: IrcFlags): Promise<number> {
   exitWithParent();
   const signalled = nextSignal().then((signal) => 128 + constants.signals[signal]);
   const log = logOf('irc');
+  const watch = await monitor('door', flags, log);
   const front = new Front(thisMachine.timers);
   const workers = new Workers(front, log);
   process.on('SIGUSR2', () => void workers.start());
@@ -58,6 +61,7 @@ export async function irc(flags: IrcFlags): Promise<number> {
     .then(async (failure) => failure ?? listen(flags, (socket) => front.onClient(socket), log));
   const listeners = await Promise.race([opening, signalled]);
   if (typeof listeners === 'number') return listeners;
+  watch({ health: () => doorHealth(workers.figures()), metrics: async () => doorMetrics(workers.figures()) });
   const status = await signalled;
   front.close();
   await Promise.all([workers.close(), ...listeners.map((listener) => listener.close())]);
@@ -70,6 +74,9 @@ class Workers {
   private current: ChildProcess | undefined;
   private isStarting = false;
   private isClosed = false;
+  private starts = 0;
+  private pulse: Pulse | undefined;
+  private heardAtMs = 0;
 
   constructor(
     private readonly front: Front,
@@ -83,6 +90,7 @@ class Workers {
   async start(): Promise<number | undefined> {
     if (this.isStarting || this.isClosed) return undefined;
     this.isStarting = true;
+    this.starts += 1;
     const startedMs = performance.now();
     const child = spawnBound(synod([...process.argv.slice(2), '--worker']), 'inherit');
     child.on('error', (error) => this.log.error(`cannot start a worker: ${error.message}`));
@@ -96,7 +104,10 @@ class Workers {
     this.isStarting = false;
     if (!child.connected) return child.exitCode || EXIT.failure;
     this.current = child;
-    child.on('message', (steps: readonly Step[]) => this.front.onSteps(steps));
+    this.onPulse(undefined);
+    child.on('message', (said: Step[] | Pulse) =>
+      Array.isArray(said) ? this.front.onSteps(said) : this.onPulse(said),
+    );
     // If sending fails, the next worker gets all of it.
     this.front.onWorker((events) => child.send(events, () => {}));
     this.log.info(`worker ${child.pid} is ready; after an update, kill -USR2 ${process.pid} replaces it`);
@@ -109,6 +120,21 @@ class Workers {
     if (!current?.connected || current.exitCode !== null || current.signalCode !== null) return;
     current.disconnect();
     await once(current, 'exit');
+  }
+
+  figures(): DoorFigures {
+    const silentMs = performance.now() - this.heardAtMs;
+    return {
+      connections: this.front.connections,
+      workerStarts: this.starts,
+      pulse: this.current && this.pulse,
+      silentMs,
+    };
+  }
+
+  private onPulse(pulse: Pulse | undefined): void {
+    this.pulse = pulse;
+    this.heardAtMs = performance.now();
   }
 
   private onEnded(child: ChildProcess, startedMs: number): void {

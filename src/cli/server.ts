@@ -15,7 +15,10 @@ import { EXIT, ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import { logOf } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
-import { runServer } from '../server/process';
+import { checkHost, portsUsedBy } from '../monitor/checkup';
+import { DiskProbe } from '../monitor/disk';
+import { STARTING, serverHealth, serverMetrics, type Watched } from '../monitor/metrics';
+import { type RunningServer, runServer } from '../server/process';
 import { ownerOf } from '../storage/folder';
 import { FolderDisk } from '../storage/folder-disk';
 import { memoryStorage, openStorage, restoreOwner } from '../storage/server-storage';
@@ -27,11 +30,12 @@ import { type ConfigFlags, configOf, transportOf } from './context';
 import { identityOf, refuseOtherMembers } from './folders';
 import { keygen } from './keygen';
 import { type Running, untilSignal } from './lifetime';
+import { type MonitorFlags, monitor } from './monitor';
 import { type SecurityFlags, securityOf } from './security';
 import { askServers } from './status';
 import { exitWithParent } from './supervise';
 
-export interface ServerFlags extends ConfigFlags, SecurityFlags {
+export interface ServerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
   readonly id: number;
   readonly keygen?: boolean;
 }
@@ -55,15 +59,30 @@ async function started(config: ClusterConfig, self: ServerConfig, flags: ServerF
   const random = freshRandom();
   const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), flags, log);
+  const watch = await monitor('server', flags, log);
+  const disk = config.storage === 'disk' ? new DiskProbe(self.dataDir) : undefined;
   const start = async (damage?: Error) => {
     const transport = transportOf(config, random, security);
+    const check = (now: ClusterConfig) => checkHost(now, transport, portsUsedBy(self.id, now), disk);
     const startOn = (storage: Storage) =>
-      runServer({ config, id: self.id, storage, transport, machine: thisMachine, random, log });
+      runServer({ config, id: self.id, storage, transport, machine: thisMachine, random, log, checkHost: check });
     if (config.storage === 'memory') return startOn(memoryStorage());
     if (damage) await repair(config, self, damage, transport, log);
     return startOnDisk(self.dataDir, identityOf(config, self), startOn);
   };
-  return startRepairing(start);
+  return startRepairing(async (damage) => {
+    if (damage) watch(STARTING);
+    const running = await start(damage);
+    watch(watched(running, disk));
+    return running;
+  });
+}
+
+function watched(running: RunningServer, disk: DiskProbe | undefined): Watched {
+  return {
+    health: () => serverHealth(running.figures()),
+    metrics: async () => serverMetrics(running.figures(), await disk?.space()),
+  };
 }
 
 /**

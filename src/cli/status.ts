@@ -4,15 +4,15 @@ import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { EXIT, ExitError } from '../lib/exit';
 import { formatDuration } from '../lib/format';
 import { freshRandom } from '../lib/machine';
+import { type Look, Plots, type Rates } from '../monitor/plots';
 import type { Transport } from '../transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../wire/frames';
-import { createPeerCodec, type ServerStatus } from '../wire/peer';
+import type { ServerStatus } from '../wire/peer';
+import { ANSWER_TIMEOUT_MS, askingServer } from './ask';
 import { type ConfigFlags, configOf, tell, transportOf } from './context';
 import { refuseOtherMembers } from './folders';
 import { type SecurityFlags, type StatusKeys, statusKeys } from './security';
 
-/** How long to wait for an answer, milliseconds. */
-const ANSWER_TIMEOUT_MS = 1500;
 /** How often --watch asks, milliseconds. */
 const WATCH_MS = 1000;
 
@@ -52,11 +52,12 @@ export async function status(flags: StatusFlags): Promise<number> {
   await refuseOtherMembers(config);
   const keys = statusKeys(config, flags, tell);
   const transport = transportOf(config, freshRandom(), keys.security);
+  const watch = flags.watch && keys.servers ? new Watch(config, transport) : undefined;
   try {
     for (;;) {
       const report = await look(config, transport, keys);
       const problems = problemsOf(report, config.limits.server.servingLagRounds);
-      print(report, problems, flags);
+      print(report, problems, flags, await watch?.next(report));
       if (!flags.watch) return statusOf(report, flags.check ? problems : []);
       await new Promise((resolve) => setTimeout(resolve, WATCH_MS));
     }
@@ -83,16 +84,10 @@ export function askServers(config: ClusterConfig, transport: Transport): Promise
 }
 
 async function askServer(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
-  const codec = createPeerCodec(config.cluster);
-  const requester = transport.connectRequester(server.rep);
-  const question = codec.encodePeer({ from: 0, birth: '', question: 0, wallMs: 0, message: { type: 'StatusRequest' } });
-  const answer = await requester.ask(question, ANSWER_TIMEOUT_MS);
-  requester.close();
-  const envelope = answer && answer.length > 0 ? codec.decodePeer(answer) : undefined;
-  if (!envelope || 'bad' in envelope || envelope.message.type !== 'StatusReply') {
+  const answer = await askingServer(config, server, transport, (ask) => ask({ type: 'StatusRequest' }));
+  if (typeof answer === 'string' || answer.message.type !== 'StatusReply')
     return { id: server.id, state: 'unreachable' };
-  }
-  return envelope.message.status;
+  return answer.message.status;
 }
 
 function askBalancer(config: ClusterConfig, transport: Transport): Promise<ClusterReport['balancer']> {
@@ -136,17 +131,18 @@ function statusOf({ balancer, servers }: ClusterReport, problems: readonly strin
   return problems.length === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function print(report: ClusterReport, problems: readonly string[], flags: StatusFlags): void {
+function print(report: ClusterReport, problems: readonly string[], flags: StatusFlags, course?: Course): void {
   if (flags.json) {
-    process.stdout.write(`${JSON.stringify({ ...report, problems })}\n`);
+    process.stdout.write(`${JSON.stringify({ ...report, problems, ...course?.rates })}\n`);
     return;
   }
   if (flags.check) {
     process.stdout.write(`${checkLine(report, problems)}\n`);
     return;
   }
-  if (flags.watch && process.stdout.isTTY) process.stdout.write('\u001b[H\u001b[2J');
-  process.stdout.write(`${[...showReport(report), ...(problems.length > 0 ? ['', ...problems] : [])].join('\n')}\n`);
+  const clear = flags.watch && process.stdout.isTTY ? '\u001b[H\u001b[J' : '';
+  const parts = [showReport(report), course?.lines ?? [], problems].filter((lines) => lines.length > 0);
+  process.stdout.write(`${clear}${parts.map((lines) => `${lines.join('\n')}\n`).join('\n')}`);
 }
 
 /** One line in the form that Nagios and similar tools show. */
@@ -205,6 +201,45 @@ function duration(ms: number): string {
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
   if (seconds < 86_400) return `${Math.floor(seconds / 3600)} h`;
   return `${Math.floor(seconds / 86_400)} d`;
+}
+
+// ---- plots ----------------------------------------------------------------------------------------------------------
+
+/** How things have gone since `--watch` began. */
+interface Course {
+  readonly rates: Rates;
+  readonly lines: readonly string[];
+}
+
+class Watch {
+  private readonly plots = new Plots();
+  /** The ballot of a leader that did not know the question. It is not asked again, as it would log that each time. */
+  private olderBallot: string | undefined;
+
+  constructor(
+    private readonly config: ClusterConfig,
+    private readonly transport: Transport,
+  ) {}
+
+  async next({ leader, servers }: ClusterReport): Promise<Course> {
+    const answered = servers.filter((server) => 'pid' in server);
+    const most = Math.max(...answered.map(({ committed }) => committed));
+    const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? most - server.committed : undefined]));
+    const leading = answered.find(({ id }) => id === leader);
+    const rates = this.plots.add({ lags, traffic: leading && (await this.trafficOf(leading)) });
+    const isOlder = leading && leading.ballot === this.olderBallot;
+    const note = isOlder ? ['the leader runs an older version, which tells neither posts nor times'] : [];
+    return { rates, lines: [...this.plots.lines(process.stdout.columns || 80), ...note] };
+  }
+
+  private async trafficOf({ id, ballot }: ServerStatus): Promise<Look['traffic']> {
+    const server = this.config.servers.find((one) => one.id === id);
+    if (!server || ballot === this.olderBallot) return undefined;
+    const answer = await askingServer(this.config, server, this.transport, (ask) => ask({ type: 'TrafficRequest' }));
+    if (answer === 'not-understood') this.olderBallot = ballot;
+    if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
+    return { server: id, ...answer.message.traffic };
+  }
 }
 
 // ---- problems -------------------------------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import path from 'node:path';
 import { EXIT } from '../lib/exit';
-import { writeError } from '../lib/log';
+import { announce, setLogFormat } from '../lib/log';
 import { type EndingSignal, isEnding, onEndingSignal, onForemanGone } from './lifetime';
 
 /** After these exit statuses it would not help to start again. */
@@ -53,6 +53,8 @@ export type CommandLine = readonly [program: string, ...args: string[]];
  * @returns the child's last exit status
  */
 export function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
+  // Its own lines go where those of the command go.
+  if (/ --log[ =]json( |$)/.test(args.join(' '))) setLogFormat('json');
   return new Promise((resolve) => {
     new Supervisor(args.join(' '), commandLine, resolve).start();
   });
@@ -88,7 +90,7 @@ class Supervisor {
     this.child = child;
     child.once('error', (error) => {
       if (child.pid !== undefined) return;
-      writeError(`synod supervise: cannot start ${this.commandLine[0]}: ${error.message}\n`);
+      announce('synod supervise', 'error', `cannot start ${this.commandLine[0]}: ${error.message}`);
       this.end(EXIT.system);
     });
     child.once('exit', (code, signal) => this.onExit(code, signal, performance.now() - startedAtMs));
@@ -102,7 +104,7 @@ class Supervisor {
     if (this.signalledAtMs !== undefined || isFinal) return this.end(status);
     this.hasRestarted = true;
     const pauseMs = this.pause.after(ranMs);
-    writeError(`synod supervise: ${this.name}: ended with ${signal ?? code}; starting again in ${pauseMs} ms\n`);
+    announce('synod supervise', 'error', `${this.name}: ended with ${signal ?? code}; starting again in ${pauseMs} ms`);
     this.restart = setTimeout(() => this.startChild(), pauseMs);
   }
 

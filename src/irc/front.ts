@@ -85,6 +85,10 @@ export class Front {
 
   constructor(private readonly timers: Timers) {}
 
+  get connections(): number {
+    return this.held.size;
+  }
+
   onClient(socket: ClientSocket): SocketHandlers {
     this.lastId += 1;
     const id = this.lastId;

@@ -1,12 +1,30 @@
 /**
- * Log lines in plain text on standard error, for whoever runs the cluster. `SYNOD_LOG` sets the lowest level that is
- * printed.
+ * Log lines on standard error, in plain text or JSON, for whoever runs the cluster. `SYNOD_LOG` sets the lowest level
+ * that is printed.
  */
 import type { Writable } from 'node:stream';
+import { thisMachine } from './machine';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 const ORDER: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
+
+export const LOG_FORMATS = ['text', 'json'] as const;
+export type LogFormat = (typeof LOG_FORMATS)[number];
+
+let format: LogFormat = 'text';
+
+/** For all lines of this process from now on. */
+export function setLogFormat(wanted: LogFormat): void {
+  format = wanted;
+}
+
+/** @param prefix what stands before the text in plain text */
+function lineOf(part: string, level: LogLevel, text: string, prefix = part): string {
+  if (format === 'text') return `${prefix}: ${text}\n`;
+  const time = new Date(thisMachine.clock.wallMs()).toISOString();
+  return `${JSON.stringify({ time, level, part, pid: thisMachine.pid, message: text })}\n`;
+}
 
 export interface Logger {
   debug(text: string): void;
@@ -24,7 +42,7 @@ export function createLogger(part: string, least: LogLevel, write: (line: string
   const at = (level: LogLevel) => {
     if (ORDER.indexOf(level) < ORDER.indexOf(least)) return () => {};
     const prefix = level === 'info' ? part : `${part} ${level}`;
-    return (text: string) => write(`${prefix}: ${singleLine(text)}\n`);
+    return (text: string) => write(lineOf(part, level, singleLine(text), prefix));
   };
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
@@ -77,7 +95,8 @@ export class LineOutput {
   private tellDropped(): void {
     const { dropped } = this;
     this.dropped = 0;
-    if (dropped > 0) this.send(`synod: ${dropped} lines before this one could not be written\n`, dropped);
+    if (dropped > 0)
+      this.send(lineOf('synod', 'warn', `${dropped} lines before this one could not be written`), dropped);
   }
 
   /** @param lines how many lines are lost if this text cannot be written */
@@ -97,6 +116,11 @@ let standardError: LineOutput | undefined;
 export function writeError(text: string): void {
   standardError ??= new LineOutput(process.stderr);
   standardError.write(text);
+}
+
+/** Tells the user something on standard error, whatever SYNOD_LOG says. Only JSON shows the level. */
+export function announce(part: string, level: LogLevel, text: string): void {
+  writeError(lineOf(part, level, text));
 }
 
 /** A log on standard error. SYNOD_LOG sets the lowest level. */

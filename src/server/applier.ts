@@ -55,6 +55,7 @@ export class Applier {
     const result = this.parts.chat.apply(round, batch);
     this.parts.logClock.onApplied(this.parts.chat);
     this.parts.history.append(result.runs);
+    for (const run of result.runs) if (isPostedLine(run)) this.parts.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
     this.acknowledge(result);
     this.settle(batch.entries);

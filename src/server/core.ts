@@ -26,6 +26,7 @@ import { AttachedClients } from './attached';
 import { Checkpoints } from './checkpoints';
 import { ClientRequests } from './client-requests';
 import { Divergence } from './divergence';
+import { Counters, type ServerFigures } from './figures';
 import { FileSender } from './file-sender';
 import { FileWork } from './file-work';
 import { Housekeeping } from './housekeeping';
@@ -37,12 +38,13 @@ import { QuestionQueue } from './question-queue';
 import { RateLimiter } from './rate-limiter';
 import { Restoring } from './restoring';
 import { RoundTrace } from './round-trace';
-import { ownState } from './server-summaries';
+import { ownState, serverSummaries } from './server-summaries';
 import type { Snapshot } from './snapshot-file';
 import type { StoredServer } from './stored';
 
 export class ServerCore {
   readonly logClock: LogClock;
+  readonly counters = new Counters();
   private readonly replica: Replica;
   private readonly parts: ServerParts;
   private readonly clients = new AttachedClients();
@@ -94,6 +96,7 @@ export class ServerCore {
       pending: this.pending,
       trace: new RoundTrace(options.id, options.servers),
       logClock: this.logClock,
+      counters: this.counters,
       startedAtMs: clock.monotonicMs(),
       send,
       cut: (below) => this.carry(this.replica.cut(below, this.nowMs())),
@@ -123,6 +126,8 @@ export class ServerCore {
     // The server stopped after it had stored a peer's snapshot, but before the replica continued from it.
     const { snapshot, missing } = this.stored;
     if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs()));
+    // What was applied again is not new.
+    this.counters.posts = 0;
     for (const file of missing) this.restoring.mend(file);
     this.parts.trace.begin(this.replica.view().committed);
     return this.take();
@@ -275,6 +280,18 @@ export class ServerCore {
     };
   }
 
+  figures(): ServerFigures {
+    const { people, roomsByKey } = this.parts.chat;
+    return {
+      status: this.status(),
+      counters: this.counters,
+      isServing: this.housekeeping.serving(),
+      servers: serverSummaries(this.parts),
+      people: people.size,
+      rooms: roomsByKey.size,
+    };
+  }
+
   private newRateLimiter(): RateLimiter {
     const isUnlimited = (id: string) => {
       const { sessions, permissions } = this.parts.chat;
@@ -359,6 +376,8 @@ export class ServerCore {
     this.applier.onCommit(round, value);
     this.divergence.onApplied(this.applier.applied);
     this.parts.trace.onDelivered(round, this.nowMs());
+    const agreementMs = this.parts.trace.agreementMs(round);
+    if (agreementMs >= 0) this.counters.agreements.add(agreementMs);
   }
 
   /** Continues from a peer's snapshot, which replaces the chat's state here. */
@@ -389,6 +408,7 @@ export class ServerCore {
     const what = leader.server === 0 ? without : `${who} leads, ballot ${showBallot(leader)}`;
     this.out.push({ type: 'log', level: 'info', text: `${what}: ${reason}` });
     if (leader.server === 0) return;
+    this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
     this.requests.proposeAgain();
   }

@@ -16,6 +16,7 @@ import type { ServerMessage } from '../wire/client';
 import type { Addressee, ServerFrame } from '../wire/frames';
 import type { RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
 import type { AttachedClients } from './attached';
+import type { Counters } from './figures';
 import type { FileWork } from './file-work';
 import type { ServerLimits } from './limits';
 import type { LogClock } from './log-clock';
@@ -54,6 +55,7 @@ export interface ServerParts {
   readonly clients: AttachedClients;
   readonly pending: Pending;
   readonly trace: RoundTrace;
+  readonly counters: Counters;
   readonly logClock: LogClock;
   /** On the monotonic clock. */
   readonly startedAtMs: number;

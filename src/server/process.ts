@@ -1,9 +1,11 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { HistoryError } from '../history/bytes';
+import { invariant } from '../lib/assert';
+import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
-import type { Cancel, Machine } from '../lib/machine';
+import type { Cancel, Clock, Machine } from '../lib/machine';
 import { settledWithin } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
@@ -12,13 +14,15 @@ import type { RefusalReason } from '../transport/security';
 import type { Closable, Frames, LinkState, Requester, Transport } from '../transport/transport';
 import { createClientCodec } from '../wire/client';
 import { decodeToServer } from '../wire/frames';
-import { createPeerCodec, type PeerEnvelope } from '../wire/peer';
+import { type Checkup, createPeerCodec, type PeerEnvelope } from '../wire/peer';
 import { ServerCore } from './core';
+import type { ServerFigures } from './figures';
 import { GroupCommit } from './group-commit';
 import type { ServerEffect } from './parts';
 import { NO_ANSWER, PeerQuestions } from './peer-questions';
 import { MAX_QUESTION, Performer } from './perform';
 import { loadStored, type StoredServer } from './stored';
+import { isOfTools, ToolQuestions } from './tool-questions';
 
 /** How often the core's `tick` is called, milliseconds. */
 const TICK_MS = 10;
@@ -37,11 +41,14 @@ export interface RunServerOptions {
   readonly machine: Machine;
   readonly random: Random;
   readonly log: Logger;
+  /** Examines this host for `synod doctor`. Never rejects. */
+  readonly checkHost?: (config: ClusterConfig) => Promise<Checkup>;
 }
 
 export interface RunningServer {
   /** Resolves with the error that ended the server. It never resolves after `close`. */
   readonly failed: Promise<ExitError>;
+  figures(): ServerFigures;
   /** Ends the server cleanly: tells the balancer, and finishes writing. */
   close(): Promise<void>;
 }
@@ -66,6 +73,7 @@ class ServerProcess implements RunningServer {
   private readonly clientCodec;
   private readonly badInput = new Throttle(1000);
   private readonly questions: PeerQuestions;
+  private readonly tools = new ToolQuestions(() => this.options.checkHost?.(this.options.config));
   /** Addresses that were not reached yet, by the name of the process that should be there. */
   private readonly unreached = new Map<string, string>();
   private core: ServerCore | undefined;
@@ -109,7 +117,7 @@ class ServerProcess implements RunningServer {
     );
     this.unreached.set('the balancer', config.balancer.servers);
     this.commit = new GroupCommit(
-      storage,
+      timed(storage, this.options.machine.clock, core.counters.syncs),
       config.limits.server,
       (then) => this.perform(core.onDurable(then)),
       (error) => this.onDiskFailure(error),
@@ -147,6 +155,11 @@ class ServerProcess implements RunningServer {
       ? `with ${stored.log.accepted.length} rounds in ${this.self.dataDir}`
       : 'with nothing stored yet';
     log.info(`started ${found}; peers at ${this.self.pub} and ${this.self.rep}`);
+  }
+
+  figures(): ServerFigures {
+    invariant(this.core, 'the server has not started');
+    return this.core.figures();
   }
 
   async close(): Promise<void> {
@@ -221,7 +234,7 @@ class ServerProcess implements RunningServer {
       this.onBadInput('a question', envelope.bad);
       return answer(NO_ANSWER);
     }
-    if (envelope.message.type === 'StatusRequest') return answer(this.status(envelope.question));
+    if (isOfTools(envelope.message)) return answer(this.toTool(envelope));
     if (!this.peers.some((peer) => peer.id === envelope.from)) {
       this.onBadInput('a question', `server ${envelope.from} is not a peer`);
       return answer(NO_ANSWER);
@@ -231,7 +244,7 @@ class ServerProcess implements RunningServer {
   }
 
   private toCore({ from, birth, wallMs, message }: PeerEnvelope, question?: number): void {
-    if (!this.core || this.ended || message.type === 'StatusRequest' || message.type === 'StatusReply') return;
+    if (!this.core || this.ended || isOfTools(message)) return;
     const { servers } = this.options.config;
     if ('vector' in message && message.vector.length !== servers.length) {
       // With another number of servers the peer has another majority. A server without a data folder cannot notice that
@@ -243,10 +256,10 @@ class ServerProcess implements RunningServer {
     this.perform(this.core.onPeer(from, birth, message, question));
   }
 
-  private status(question: number): Uint8Array {
-    if (!this.core) return NO_ANSWER;
+  private toTool({ question, message: asked }: PeerEnvelope): Uint8Array {
+    const message = this.core && this.tools.answer(asked, this.core);
+    if (!this.core || !message) return NO_ANSWER;
     const { birth, logClock } = this.core;
-    const message = { type: 'StatusReply', status: this.core.status() } as const;
     return this.peerCodec.encodePeer({ from: this.self.id, birth, question, wallMs: logClock.wallMs, message });
   }
 
@@ -263,6 +276,7 @@ class ServerProcess implements RunningServer {
 
   /** Drops bad input. Logs it at most once a second, with a count. */
   private onBadInput(source: string, why: string): void {
+    if (this.core) this.core.counters.badMessages += 1;
     const heldBack = this.badInput.pass(this.options.machine.clock.monotonicMs());
     if (heldBack === undefined) return;
     const more = heldBack > 0 ? ` (and ${heldBack} more since)` : '';
@@ -292,4 +306,15 @@ class ServerProcess implements RunningServer {
     await this.options.transport.close(LINGER_MS);
     await this.options.storage.close();
   }
+}
+
+/** Notes how long each write takes. */
+function timed(storage: Storage, clock: Clock, syncs: Durations): Pick<Storage, 'write'> {
+  return {
+    async write(writes) {
+      const startedMs = clock.monotonicMs();
+      await storage.write(writes);
+      syncs.add(clock.monotonicMs() - startedMs);
+    },
+  };
 }

@@ -105,6 +105,12 @@ export class RoundTrace {
     if (at >= 0) this.cells[at + DELIVERED] = nowMs;
   }
 
+  /** How long it took from the leader's `Accept` to the commit; NaN if one of them was not seen. */
+  agreementMs(round: Round): number {
+    const at = this.heldAt(round);
+    return at < 0 ? Number.NaN : this.cell(at + COMMITTED) - this.cell(at + ACCEPT);
+  }
+
   /** Undefined if the round is not kept, or was not seen. */
   of(round: Round): SeenRound | undefined {
     const at = this.heldAt(round);

@@ -8,6 +8,7 @@ import {
   count,
   countFrom,
   countTo,
+  flag,
   listOf,
   type Of,
   oneOf,
@@ -74,6 +75,45 @@ const StateDigest = typed('StateDigest', {
 });
 export type StateDigest = Of<typeof StateDigest>;
 
+// ---- For `synod status --watch` and `synod doctor` ----------------------------------------------------------------
+
+/** What a server has counted since its start. `agreeUs`: how long it took to agree on these rounds, in all. */
+const Traffic = record({ uptimeMs: count, posts: count, rounds: count, agreeUs: count });
+export type Traffic = Of<typeof Traffic>;
+
+const TrafficRequest = typed('TrafficRequest', {});
+
+const TrafficReply = typed('TrafficReply', { traffic: Traffic });
+
+/** Safe to print. */
+const word = textLike(/^[!-~]{0,300}$/, 'a word');
+
+/** What came of trying to connect to a port. */
+const Reach = oneOf(['open', 'closed', 'silent', 'unknown-name', 'not-admitted', 'other-key', 'no-handshake']);
+export type Reach = Of<typeof Reach>;
+
+/** `syncUs` is the median of some syncs. `error` is the system's code if they failed, else ''. */
+const DiskCheck = record({ syncUs: count, error: word, freeBytes: count, sizeBytes: count, isMemory: flag });
+export type DiskCheck = Of<typeof DiskCheck>;
+
+/** What a process found on its host. */
+const Checkup = record({
+  version: word,
+  protocol: count,
+  /** A digest of its list of public keys; '' if that cannot be used. */
+  keys: word,
+  /** A digest of what all hosts should have configured alike. */
+  settings: word,
+  ports: listOf(record({ address: word, reach: Reach }), 256),
+  disk: optional(DiskCheck),
+});
+export type Checkup = Of<typeof Checkup>;
+
+/** A checkup takes seconds. So the first question begins it, and later ones get it once it is done. */
+const CheckupRequest = typed('CheckupRequest', { begin: flag });
+
+const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
+
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
 
 /** The highest round or position. File names have room for 15 digits. */
@@ -128,6 +168,10 @@ export const PeerMessage = union(
   FetchPiece,
   FilePiece,
   StateDigest,
+  TrafficRequest,
+  TrafficReply,
+  CheckupRequest,
+  CheckupReply,
 );
 
 export const PeerEnvelope = record({

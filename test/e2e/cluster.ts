@@ -86,6 +86,8 @@ export class Cluster {
   private readonly disks = new Map<number, FaultyDisk>();
   /** What each process wrote to standard error, for a failing test to show. */
   readonly logs = new Map<string, string>();
+  /** More options for `balancer` or `server N`, from its next start on. */
+  readonly options = new Map<string, readonly string[]>();
 
   private constructor(private readonly settings: ClusterSettings) {}
 
@@ -268,7 +270,7 @@ export class Cluster {
     const env = { ...childEnv(), ...(disk && { FAULTY_DISK_FILE: disk.file }) };
     const before = disk ? ['--require', FAULTY_DISK] : [];
     const supervise = this.settings.supervised ? ['supervise', '--'] : [];
-    const child = spawn(process.execPath, [...before, BIN, ...supervise, ...args], {
+    const child = spawn(process.execPath, [...before, BIN, ...supervise, ...args, ...(this.options.get(name) ?? [])], {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       env,
     });

@@ -29,6 +29,11 @@ test('it has the page', () => {
   );
 });
 
+test('it has the files for operators', () => {
+  const filesIn = (top: string) => readdirSync(path.join(top, 'ops'), { recursive: true }).sort();
+  expect(filesIn(path.join(installed, 'synod'))).toEqual(filesIn(root));
+});
+
 test('a cluster of it confirms a line', () => {
   // This ends with status 0 only when the line is confirmed.
   expect(synod(['demo', '--nick', 'alice'], 'hello\n')).toContain('#lobby <alice> hello\n');

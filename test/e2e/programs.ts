@@ -10,6 +10,7 @@ const INSTALLED = {
   irssi: findProgram('irssi'),
   'weechat-headless': findProgram('weechat-headless'),
   openssl: findProgram('openssl'),
+  promtool: findProgram('promtool'),
   chromium: CHROMIUM,
   'a checkout of gamja in $GAMJA': process.env.GAMJA,
 };

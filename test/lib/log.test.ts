@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import { createLogger, LineOutput, type LogLevel, parseLogLevel } from '../../src/lib/log';
+import { createLogger, LineOutput, type LogLevel, parseLogLevel, setLogFormat } from '../../src/lib/log';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
@@ -17,6 +17,20 @@ test('a line names its part, and its level unless that is info', () => {
     'server 1 warn: it happened\n',
     'server 1 error: it happened\n',
   ]);
+});
+
+test('in JSON a line is one object', () => {
+  setLogFormat('json');
+  const [line = ''] = linesOf('error', 'a "nick"\n{}');
+  setLogFormat('text');
+  const time = expect.stringMatching(/^\d{4}-.*Z$/);
+  expect(JSON.parse(line)).toEqual({
+    time,
+    level: 'error',
+    part: 'server 1',
+    pid: process.pid,
+    message: 'a "nick" {}',
+  });
 });
 
 test('levels below the lowest one are dropped', () => {

@@ -12,6 +12,7 @@ import { ServerCore } from '../../src/server/core';
 import type { ServerLimits } from '../../src/server/limits';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
 import { loadStored } from '../../src/server/stored';
+import { isOfTools } from '../../src/server/tool-questions';
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { isDamagedFile, type Storage } from '../../src/storage/storage';
 import { carryOut, type FileTask } from '../../src/storage/work';
@@ -320,7 +321,7 @@ export class VirtualCluster {
       if ('bad' in envelope) throw new Error(envelope.bad);
       const node = this.nodes.get(to);
       const { message: arrived, birth } = envelope;
-      if (!node || arrived.type === 'StatusRequest' || arrived.type === 'StatusReply') return;
+      if (!node || isOfTools(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
       this.perform(to, node.core.onPeer(from, birth, arrived, question));
     });

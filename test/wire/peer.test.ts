@@ -1,5 +1,5 @@
 import { MAX_PAYLOAD_BYTES } from '../../src/wire/limits';
-import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
+import { createPeerCodec, type PeerEnvelope, PeerMessage } from '../../src/wire/peer';
 import { envelopes } from './arbitraries';
 import { describeCodec, describeHead } from './codec-suite';
 import { packed, unpacked } from './hostile';
@@ -29,7 +29,7 @@ describeHead('payloads between servers', encodePeer(envelope({ type: 'StatusRequ
 
 test('an unknown message is refused', () => {
   const fields = unpacked(encodePeer(envelope({ type: 'StatusRequest' })));
-  fields[6] = [22];
+  fields[6] = [PeerMessage.members.length];
   expect(decodePeer(packed(fields))).toEqual({ bad: 'message: unknown kind' });
 });
 

@@ -1,0 +1,99 @@
+# One job is one cluster. critical: people cannot chat, or lines are in danger. warning: it can wait for the morning.
+groups:
+  - name: synod
+    rules:
+      - alert: SynodNoServerServes
+        expr: count by (job) (up{job=~"synod.*"}) unless on (job) synod_ready{part="server"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No server of {{ $labels.job }} serves, so nobody can post. Bring a majority back; synod doctor says what is missing."
+
+      - alert: SynodNoBalancerServes
+        expr: count by (job) (synod_ready{part="server"} == 1) unless on (job) synod_ready{part="balancer"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No balancer of {{ $labels.job }} serves, so nobody can connect. Start one."
+
+      - alert: SynodHistoriesDiffer
+        expr: synod_server_differing_peers > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} and another server have different histories, and did not repair that. Run synod status."
+
+      - alert: SynodNoFailureToSpare
+        expr: max by (job) (synod_server_voters) == floor(max by (job) (synod_server_members > 1) / 2) + 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "One more failure stops {{ $labels.job }}. Bring the missing servers back, or replace them."
+
+      - alert: SynodProcessDown
+        expr: up{job=~"synod.*"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus. Check the process, its host and the token."
+
+      - alert: SynodNotReady
+        expr: max by (job, instance) (synod_ready) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} runs but cannot serve. Run synod doctor."
+
+      - alert: SynodRestarting
+        expr: changes(process_start_time_seconds{job=~"synod.*"}[15m]) > 3 or increase(synod_door_worker_starts_total[15m]) > 4
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} starts again and again. Its log says why."
+
+      - alert: SynodLeaderChangesOften
+        expr: max by (job) (increase(synod_server_leader_changes_total[15m])) > 8
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of {{ $labels.job }} changes often. The logs have the reasons; look for lost packets and busy hosts."
+
+      - alert: SynodServerLags
+        expr: synod_server_lag_rounds > 500
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} stays behind the others. Check its network and processor."
+
+      - alert: SynodSlowAgreement
+        expr: rate(synod_server_agreement_seconds_bucket{le="0.25"}[5m]) / ignoring (le) rate(synod_server_agreement_seconds_count[5m]) < 0.9
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "On {{ $labels.instance }} a tenth of the rounds take over 250 ms. Check the disks and the network."
+
+      - alert: SynodSlowDisk
+        expr: rate(synod_server_sync_seconds_bucket{le="0.05"}[5m]) / ignoring (le) rate(synod_server_sync_seconds_count[5m]) < 0.9
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "On {{ $labels.instance }} a tenth of the syncs take over 50 ms. Give it a faster disk, or one of its own."
+
+      - alert: SynodDiskNearlyFull
+        expr: synod_server_disk_free_bytes / synod_server_disk_size_bytes < 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full. Free space, or keep fewer lines with /retain."
+
+      - alert: SynodClockWrong
+        expr: synod_server_clock_ahead_seconds != 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the others. Set it right."
+
+      - alert: SynodVersionsDiffer
+        expr: count by (job) (count by (job, version, protocol) (synod_build_info{part!="door"})) > 1
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }} runs several versions. Finish the update."

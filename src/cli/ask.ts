@@ -1,0 +1,29 @@
+/** How commands ask a running server something. */
+import type { ClusterConfig, ServerConfig } from '../config/schema';
+import type { Transport } from '../transport/transport';
+import { createPeerCodec, type PeerEnvelope } from '../wire/peer';
+
+/** How long to wait for an answer, milliseconds. */
+export const ANSWER_TIMEOUT_MS = 1500;
+
+/** A server does not understand a question that came with a later version. */
+export type Ask = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent' | 'not-understood'>;
+
+/** Keeps one connection to the server while `act` asks. */
+export function askingServer<Result>(
+  { cluster }: ClusterConfig,
+  { rep }: ServerConfig,
+  transport: Transport,
+  act: (ask: Ask) => Promise<Result>,
+): Promise<Result> {
+  const codec = createPeerCodec(cluster);
+  const requester = transport.connectRequester(rep);
+  const ask: Ask = async (message) => {
+    const question = codec.encodePeer({ from: 0, birth: '', question: 0, wallMs: 0, message });
+    const answer = await requester.ask(question, ANSWER_TIMEOUT_MS);
+    if (!answer) return 'silent';
+    const envelope = codec.decodePeer(answer);
+    return 'bad' in envelope ? 'not-understood' : envelope;
+  };
+  return act(ask).finally(() => requester.close());
+}

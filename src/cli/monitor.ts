@@ -1,0 +1,58 @@
+/** Lets Prometheus and systemd watch a server, a balancer or a door. */
+import { ConfigError } from '../config/problems';
+import { refuseOthers, textOf } from '../keys/text-file';
+import { EXIT, ExitError } from '../lib/exit';
+import type { Logger } from '../lib/log';
+import { systemTimers } from '../lib/machine';
+import { VERSION } from '../lib/version';
+import { commonMetrics, type Part, STARTING, type Watched } from '../monitor/metrics';
+import { keepNotifying, systemdNotify } from '../monitor/systemd';
+import { PROTOCOL_VERSION } from '../wire/frames';
+
+export interface MonitorFlags {
+  readonly metrics?: string;
+  readonly metricsTokenFile?: string;
+}
+
+const TOKEN = /^[!-~]{16,512}$/;
+const MAKE_TOKEN = 'write a token into it, such as the output of openssl rand -hex 32';
+
+/** Whether anybody asks if this process is stuck. */
+export function isWatched({ metrics }: MonitorFlags): boolean {
+  return metrics !== undefined || Boolean(process.env.NOTIFY_SOCKET);
+}
+
+/**
+ * Call this first, so that probes get an answer during a long start.
+ * @returns what to call once the process has started, and whenever it starts over
+ * @throws ConfigError, ExitError
+ */
+export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Promise<(started: Watched) => void> {
+  let watched = STARTING;
+  const health = () => watched.health();
+  const metrics = async () => [
+    ...commonMetrics(part, VERSION, PROTOCOL_VERSION, health()),
+    ...(await watched.metrics()),
+  ];
+  if (flags.metrics !== undefined) {
+    await (await import('../monitor/endpoint')).openEndpoint(flags.metrics, tokenOf(flags), { health, metrics });
+    log.info(`/metrics, /healthz and /readyz are at ${flags.metrics.replace(/^\d+$/, '127.0.0.1:$&')}`);
+  } else if (flags.metricsTokenFile !== undefined) {
+    throw new ExitError(EXIT.usage, '--metrics-token-file: say with --metrics where to listen');
+  }
+  let isSystemdWaiting = Boolean(process.env.NOTIFY_SOCKET);
+  return (started) => {
+    watched = started;
+    if (!isSystemdWaiting || started === STARTING) return;
+    isSystemdWaiting = false;
+    keepNotifying(systemdNotify(log), health, systemTimers, process.env.WATCHDOG_USEC);
+  };
+}
+
+function tokenOf({ metricsTokenFile: file }: MonitorFlags): string | undefined {
+  if (file === undefined) return undefined;
+  const token = textOf(file, MAKE_TOKEN).trim();
+  refuseOthers(file);
+  if (!TOKEN.test(token)) throw new ConfigError([`${file}: not 16 to 512 characters without spaces; ${MAKE_TOKEN}`]);
+  return token;
+}

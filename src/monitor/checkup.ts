@@ -1,0 +1,114 @@
+/** Examines this host for `synod doctor`. The command does that where it runs, and each server does it when it is asked. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import type { ClusterConfig } from '../config/schema';
+import { readPublicKeys } from '../keys/public-keys';
+import { errorCode } from '../lib/files';
+import { VERSION } from '../lib/version';
+import type { Domain, RefusalReason } from '../transport/security';
+import type { OnLink, Transport } from '../transport/transport';
+import { PROTOCOL_VERSION } from '../wire/frames';
+import type { Checkup, Reach } from '../wire/peer';
+import type { DiskProbe } from './disk';
+
+/** How long a connection may take, and then its handshake, milliseconds. */
+const CONNECT_MS = 2500;
+
+const REACH_OF_ERROR: Readonly<Record<string, Reach>> = {
+  ECONNREFUSED: 'closed',
+  ENOTFOUND: 'unknown-name',
+  EAI_AGAIN: 'unknown-name',
+};
+const REACH_OF_REFUSAL: Readonly<Record<RefusalReason, Reach>> = {
+  key: 'not-admitted',
+  'other key': 'other-key',
+  'broken off': 'other-key',
+  mechanism: 'no-handshake',
+};
+
+export interface Port {
+  /** Who listens there: `server 2`. */
+  readonly owner: string;
+  readonly address: string;
+  readonly domain: Domain;
+  readonly publishes?: boolean;
+}
+
+/** All ports of a cluster. */
+export function portsOf({ servers, balancer }: ClusterConfig): readonly Port[] {
+  return [
+    ...servers.flatMap(({ id, pub, rep }): Port[] => [
+      { owner: `server ${id}`, address: pub, domain: 'servers', publishes: true },
+      { owner: `server ${id}`, address: rep, domain: 'servers' },
+    ]),
+    { owner: 'the balancer', address: balancer.clients, domain: 'clients' },
+    { owner: 'the balancer', address: balancer.servers, domain: 'servers' },
+  ];
+}
+
+/** The ports to which a server connects. */
+export function portsUsedBy(id: number, config: ClusterConfig): readonly Port[] {
+  return portsOf(config).filter(({ owner, domain }) => domain === 'servers' && owner !== `server ${id}`);
+}
+
+/**
+ * Never rejects.
+ * @param ports those to try. The transport needs keys for them
+ * @param disk that of a server's data, if there are any
+ */
+export async function checkHost(
+  config: ClusterConfig,
+  transport: Transport,
+  ports: readonly Port[],
+  disk?: DiskProbe,
+): Promise<Checkup> {
+  const trying = ports.map(async (port) => ({ address: port.address, reach: await tryPort(port, transport) }));
+  return {
+    version: VERSION,
+    protocol: PROTOCOL_VERSION,
+    keys: keysDigest(config),
+    settings: digestOf([portsOf(config), config.access, config.timeouts, config.limits]),
+    ports: await Promise.all(trying),
+    disk: await disk?.check(),
+  };
+}
+
+/** First with TCP alone, because ZeroMQ does not say why it cannot connect. */
+async function tryPort(port: Port, transport: Transport): Promise<Reach> {
+  const [, ipv6, name, number] = /^tcp:\/\/(?:\[(.*)\]|(.*)):(\d+)$/.exec(port.address) ?? [];
+  const socket = connect({ host: ipv6 ?? name, port: Number(number), family: ipv6 ? 6 : 4 });
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).finally(() => socket.destroy());
+    return await tryHandshake(port, transport);
+  } catch (error) {
+    return REACH_OF_ERROR[errorCode(error)] ?? 'silent';
+  }
+}
+
+function tryHandshake({ address, publishes }: Port, transport: Transport): Promise<Reach> {
+  return new Promise((resolve) => {
+    const onLink: OnLink = (state, refused) => {
+      if (state === 'up' || refused) done(refused ? REACH_OF_REFUSAL[refused] : 'open');
+    };
+    const socket = transport[publishes ? 'connectSubscriber' : 'connectDealer'](address, () => {}, onLink);
+    const timer = setTimeout(() => done('no-handshake'), CONNECT_MS);
+    const done = (reach: Reach) => {
+      clearTimeout(timer);
+      socket.close();
+      resolve(reach);
+    };
+  });
+}
+
+function keysDigest(config: ClusterConfig): string {
+  try {
+    return digestOf([...readPublicKeys(config, [])].sort());
+  } catch {
+    return '';
+  }
+}
+
+function digestOf(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+}

@@ -1,0 +1,214 @@
+/** What `synod doctor` concludes from what the hosts found, and what it advises. */
+import { counted, formatDuration } from '../lib/format';
+import type { Checkup, DiskCheck, Reach } from '../wire/peer';
+import type { Port } from './checkup';
+
+/** A clock that is further from the others is not kept right by anything, milliseconds. */
+const CLOCK_MS = 1000;
+/** People notice a slower sync, milliseconds. */
+const SLOW_SYNC_MS = 50;
+const GIB = 1024 ** 3;
+const LOW_SHARE = 0.1;
+
+/** A server, or the host on which the command runs. */
+export interface Host {
+  readonly name: string;
+  readonly isServer: boolean;
+  /** `older`: it answers, but does not know the question. */
+  readonly checkup: Checkup | 'older' | 'silent';
+  /** Against the clock of the command; true within `errorMs`. */
+  readonly clock?: { readonly aheadMs: number; readonly errorMs: number };
+}
+
+export interface Examination {
+  readonly hosts: readonly Host[];
+  readonly ports: readonly Port[];
+  /** What `synod status` finds. */
+  readonly problems: readonly string[];
+  readonly electionTimeoutMs: number;
+}
+
+interface Verdict {
+  readonly level: 'ok' | 'warning' | 'problem';
+  readonly text: string;
+  /** What to do. */
+  readonly advice?: string;
+}
+
+export type Finding = Verdict & { readonly subject: string };
+
+type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
+
+/** Causes come before their effects. A subject of which nothing is known is left out. */
+export function diagnose({ hosts, ports, problems, electionTimeoutMs }: Examination): readonly Finding[] {
+  const checked = hosts.flatMap(({ name, isServer, checkup }) =>
+    typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
+  );
+  const subjects = {
+    ports: ofPorts(checked, ports),
+    keys: ofKeys(checked),
+    versions: ofVersions(checked, hosts),
+    settings: ofSettings(checked),
+    clocks: ofClocks(hosts),
+    disks: checked
+      .filter(({ isServer }) => isServer)
+      .flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
+    cluster: ofCluster(problems, hosts),
+  };
+  return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));
+}
+
+/** For people. */
+export function showFindings(findings: readonly Finding[]): readonly string[] {
+  return findings.flatMap(({ level, subject, text, advice }) => {
+    const head = `${level.padEnd(9)}${subject.padEnd(10)}`;
+    return [`${head}${text}`, ...(advice ? [`${' '.repeat(head.length)}→ ${advice}`] : [])];
+  });
+}
+
+const SAME_KEYS = 'copy the newest keys/public.json to all hosts';
+
+/** What happened, and what to do. */
+const REACH_WORDS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, string]>> = {
+  closed: ['the connection is refused', 'start it. If it runs, check its address, its "listen" and the firewall'],
+  silent: ['no answer', 'check that its host is up, and that firewalls and routes let TCP through in this direction'],
+  'unknown-name': ['the name is unknown', 'add the name to DNS or /etc/hosts, or put an IP address into cluster.json'],
+  'not-admitted': ['the key is not admitted there', `${SAME_KEYS}, and restart a process that got a new key`],
+  'other-key': ['it does not have the expected key', `${SAME_KEYS}, and restart it if it got a new key`],
+  'no-handshake': [
+    'the port is open, but there is no handshake',
+    'see whether it hangs, runs with --insecure, or another program has the port',
+  ],
+};
+
+function ofPorts(hosts: readonly Checked[], ports: readonly Port[]): readonly Verdict[] {
+  const tries = hosts.flatMap(({ name, ports: tried }) => tried.map((one) => ({ name, ...one })));
+  const ownerOf = (address: string) => ports.find((port) => port.address === address)?.owner ?? 'a process';
+  const failures = tries.flatMap(({ reach, ...one }) => (reach === 'open' ? [] : [{ reach, ...one }]));
+  // One line for all ports of an owner at which the same hosts fail in the same way.
+  const byPort = grouped(failures, ({ address, reach }) => `${address} ${reach}`).map((same) => {
+    return { ...same[0], who: `${names(same)} cannot reach ${ownerOf(same[0].address)}` };
+  });
+  const verdicts = grouped(byPort, ({ who, reach }) => `${who} ${reach}`).map((same) => {
+    const [what, advice] = REACH_WORDS[same[0].reach];
+    return problem(`${same[0].who} at ${listed(same.map(({ address }) => address))}: ${what}`, advice);
+  });
+  return orElse(verdicts, `${counted(tries.length, 'connection')} made, from ${names(hosts)}`);
+}
+
+function ofKeys(hosts: readonly Checked[]): readonly Verdict[] {
+  const readable = hosts.filter(({ keys }) => keys !== '');
+  if (hosts.length < 2 || readable.length === 0) return [];
+  const groups = grouped(readable, ({ keys }) => keys);
+  const unreadable = hosts
+    .filter(({ keys }) => keys === '')
+    .map(({ name }) => problem(`${name} cannot use its public.json, and would not start again`, 'its log says why'));
+  const differing = groups.length > 1 ? [problem(`public.json differs: ${sides(groups)}`, SAME_KEYS)] : [];
+  return orElse([...unreadable, ...differing], `the same list on ${names(hosts)}`);
+}
+
+function versionOf({ version, protocol }: Checkup): string {
+  return `${version} (protocol ${protocol})`;
+}
+
+function ofVersions(checked: readonly Checked[], hosts: readonly Host[]): readonly Verdict[] {
+  const older = hosts.filter(({ checkup }) => checkup === 'older');
+  const versions = grouped(checked, versionOf).map((same) => `${versionOf(same[0])} on ${names(same)}`);
+  if (older.length > 0) versions.push(`an older one, which cannot check its host, on ${names(older)}`);
+  const advice = 'finish the update: install one version everywhere, and restart one process after the other';
+  return [versions.length > 1 ? warning(versions.join('; '), advice) : ok(versions.join())];
+}
+
+/** Compares within each version, because another one has other defaults. */
+function ofSettings(hosts: readonly Checked[]): readonly Verdict[] {
+  const advice = 'give all the same cluster.json and SYNOD_ variables, and restart those that started with others';
+  return grouped(hosts, versionOf)
+    .filter((same) => same.length > 1)
+    .map((same) => {
+      const groups = grouped(same, ({ settings }) => settings);
+      if (groups.length === 1) return ok(`the same on ${names(same)}`);
+      return warning(`the configuration differs: ${sides(groups)}`, advice);
+    });
+}
+
+function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
+  const clocks = hosts
+    .flatMap(({ name, isServer, clock }) => (clock ? [{ name, isServer, ...clock }] : []))
+    .sort((one, other) => one.aheadMs - other.aheadMs);
+  // The servers decide, as they do for the log. The clock of the command only breaks a tie.
+  const servers = clocks.filter(({ isServer }) => isServer);
+  const deciding = servers.length % 2 === 1 ? servers : clocks;
+  const middle = deciding[deciding.length >> 1];
+  if (!middle || servers.length === 0) return [];
+  const verdicts = clocks.flatMap(({ name, isServer, aheadMs, errorMs }) => {
+    const offMs = aheadMs - middle.aheadMs;
+    if (Math.abs(offMs) <= CLOCK_MS + errorMs + middle.errorMs) return [];
+    const text = `${name} is ${formatDuration(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} the others`;
+    return [(isServer ? problem : warning)(text, 'keep its clock right: timedatectl set-ntp true')];
+  });
+  const bounds = clocks.flatMap(({ aheadMs, errorMs }) => [aheadMs - errorMs, aheadMs + errorMs]);
+  return orElse(verdicts, `within ${Math.ceil(Math.max(...bounds) - Math.min(...bounds))} ms on ${names(clocks)}`);
+}
+
+function ofDisk(name: string, disk: DiskCheck | undefined, electionTimeoutMs: number): readonly Verdict[] {
+  if (!disk || disk.isMemory) {
+    return [warning(`${name} has its data in memory only`, 'use "storage": "disk", and a "dataDir" on a real disk')];
+  }
+  const { error, freeBytes, sizeBytes } = disk;
+  if (error !== '') {
+    return [problem(`${name} cannot write to its data folder (${error})`, 'check its free space, its owner and dmesg')];
+  }
+  const syncMs = disk.syncUs / 1000;
+  const sync = `a sync takes ${syncMs.toFixed(1)} ms`;
+  const free = `${(freeBytes / GIB).toFixed(1)} of ${(sizeBytes / GIB).toFixed(1)} GiB are free`;
+  const verdicts: Verdict[] = [];
+  if (syncMs > SLOW_SYNC_MS) {
+    const advice = 'posts and elections wait for syncs: put "dataDir" on a local SSD that nothing else keeps busy';
+    verdicts.push((syncMs > electionTimeoutMs ? problem : warning)(`${name}: ${sync}`, advice));
+  }
+  if (freeBytes < LOW_SHARE * sizeBytes) {
+    const advice = 'a server stops when its disk is full: free space, or keep fewer lines with /retain';
+    verdicts.push((freeBytes < GIB ? problem : warning)(`${name}: only ${free}`, advice));
+  }
+  return orElse(verdicts, `${name}: ${sync}, ${free}`);
+}
+
+function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonly Verdict[] {
+  const silent = hosts.filter(({ checkup }) => checkup === 'silent');
+  const texts = [...problems, ...(silent.length > 0 ? [`${names(silent)} could not be checked`] : [])];
+  if (texts.length === 0) return [ok('all servers are up and in step')];
+  return [problem(texts.join('; '), 'mend what is named above, and try again. If that is nothing, read their logs')];
+}
+
+function ok(text: string): Verdict {
+  return { level: 'ok', text };
+}
+
+function warning(text: string, advice: string): Verdict {
+  return { level: 'warning', text, advice };
+}
+
+function problem(text: string, advice: string): Verdict {
+  return { level: 'problem', text, advice };
+}
+
+function orElse(verdicts: readonly Verdict[], allIsWell: string): readonly Verdict[] {
+  return verdicts.length > 0 ? verdicts : [ok(allIsWell)];
+}
+
+function grouped<Item>(items: readonly Item[], keyOf: (item: Item) => string): readonly [Item, ...Item[]][] {
+  const keys = [...new Set(items.map(keyOf))];
+  return keys.map((key) => items.filter((item) => keyOf(item) === key) as [Item, ...Item[]]);
+}
+
+function sides(groups: readonly (readonly Checked[])[]): string {
+  return groups.map((same, at) => `${at === 0 ? 'one' : 'another'} on ${names(same)}`).join('; ');
+}
+
+function names(hosts: readonly { readonly name: string }[]): string {
+  return listed(hosts.map(({ name }) => name).sort());
+}
+
+function listed(words: readonly string[]): string {
+  return new Intl.ListFormat('en-GB').format(words);
+}

@@ -1,0 +1,81 @@
+/** The disk below a data folder: how much room it has, and how long a sync takes. Nothing here waits long for a stuck one. */
+import { open, rm, statfs } from 'node:fs/promises';
+import path from 'node:path';
+import { errorCode } from '../lib/files';
+import { settledWithin } from '../lib/machine';
+import type { DiskCheck } from '../wire/peer';
+import type { DiskSpace } from './metrics';
+
+const SPACE_MS = 1000;
+/** The test ends after so many syncs, or after this time. */
+const SYNCS = 15;
+const SYNCS_MS = 3000;
+const TEST_FILE = 'sync-test';
+const BLOCK = new Uint8Array(4096).fill(1);
+/** tmpfs and ramfs in statfs(2). */
+const IN_MEMORY = [0x01021994, 0x858458f6];
+
+export class DiskProbe {
+  // Each is under way at most once: on a stuck disk, more would take all threads that Node has for files.
+  private asking: Promise<void> | undefined;
+  private syncing: Promise<void> | undefined;
+  private known: (DiskSpace & { readonly isMemory: boolean }) | undefined;
+  private syncsMs: number[] = [];
+  private error = '';
+
+  constructor(private readonly folder: string) {}
+
+  /** @returns undefined if the system does not say */
+  async space(): Promise<DiskSpace | undefined> {
+    this.asking ??= this.askSpace();
+    await settledWithin(SPACE_MS, this.asking);
+    return this.known;
+  }
+
+  async check(): Promise<DiskCheck> {
+    this.syncing ??= this.trySyncs();
+    await Promise.all([this.space(), settledWithin(SYNCS_MS, this.syncing)]);
+    const medianMs = this.syncsMs.toSorted((one, other) => one - other)[this.syncsMs.length >> 1] ?? SYNCS_MS;
+    const space = this.known ?? { freeBytes: 0, sizeBytes: 0, isMemory: false };
+    return { ...space, syncUs: Math.round(1000 * medianMs), error: this.error };
+  }
+
+  private async askSpace(): Promise<void> {
+    const found = await statfs(this.folder).catch(() => undefined);
+    // Some file systems on the network claim exabytes.
+    const bytes = (blocks: number) => Math.min(blocks * (found?.bsize ?? 0), Number.MAX_SAFE_INTEGER);
+    this.known = found && {
+      freeBytes: bytes(found.bavail),
+      sizeBytes: bytes(found.blocks),
+      isMemory: IN_MEMORY.includes(found.type),
+    };
+    this.asking = undefined;
+  }
+
+  private async trySyncs(): Promise<void> {
+    const name = path.join(this.folder, TEST_FILE);
+    this.syncsMs = [];
+    this.error = '';
+    try {
+      await this.timeSyncs(name).finally(() => rm(name, { force: true }));
+    } catch (error) {
+      this.error = errorCode(error).replace(/\W/g, '').slice(0, 32);
+    }
+    this.syncing = undefined;
+  }
+
+  private async timeSyncs(name: string): Promise<void> {
+    const endMs = performance.now() + SYNCS_MS;
+    const file = await open(name, 'w', 0o600);
+    try {
+      while (this.syncsMs.length < SYNCS && performance.now() < endMs) {
+        await file.write(BLOCK);
+        const startedMs = performance.now();
+        await file.datasync();
+        this.syncsMs.push(performance.now() - startedMs);
+      }
+    } finally {
+      await file.close();
+    }
+  }
+}

@@ -1,0 +1,112 @@
+/** `/metrics`, `/healthz` and `/readyz` over HTTP. Only a process with `--metrics` loads this file, and with it prom-client. */
+import { createHash, timingSafeEqual } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server } from 'node:http';
+import { isIPv4 } from 'node:net';
+import { type Metric as Collector, collectDefaultMetrics, type OpenMetricsContentType, Registry } from 'prom-client';
+import { EXIT, ExitError } from '../lib/exit';
+import type { Metric, Watched } from './metrics';
+
+/** More connections close the oldest one, so idle strangers can neither use up the files nor keep probes out. */
+const MAX_CONNECTIONS = 64;
+const ADDRESS = /^(?:(\[[\da-f:.]+\]|[\w.-]+):)?([1-9]\d{0,4})$/i;
+/** Gauges of prom-client with names that OpenMetrics keeps for counters. */
+const MISNAMED = ['handles', 'requests', 'resources'].map((what) => `nodejs_active_${what}_total`);
+
+interface Answer {
+  readonly status: number;
+  readonly text: string;
+  readonly headers?: OutgoingHttpHeaders;
+}
+
+/**
+ * @param address `PORT` for the loopback interface, or `HOST:PORT`
+ * @param token what `/metrics` asks for. The other two tell a word at most, and are open to probes that cannot send one
+ * @throws ExitError
+ */
+export async function openEndpoint(address: string, token: string | undefined, watched: Watched): Promise<Server> {
+  const place = placeOf(address, token);
+  const ofNode = nodeMetrics();
+  const scrape = async () => exposition(ofNode, await watched.metrics());
+  const server = createServer(async (request, response) => {
+    const { status, text, headers } = await answerTo(request, token, watched, scrape).catch((error: Error) =>
+      line(500, error.message),
+    );
+    response.writeHead(status, { 'content-type': 'text/plain', 'cache-control': 'no-store', ...headers }).end(text);
+  });
+  limitConnections(server);
+  await once(server.listen(place), 'listening').catch((cause: NodeJS.ErrnoException) => {
+    const why = `cannot listen there (${cause.code}); choose a free port, and an address of this host`;
+    throw new ExitError(EXIT.system, `--metrics ${address}: ${why}`, { cause });
+  });
+  // A connection that cannot be accepted must not end the process.
+  return server.on('error', () => {});
+}
+
+function placeOf(address: string, token: string | undefined): { host: string; port: number } {
+  const [, host = '127.0.0.1', port] = ADDRESS.exec(address) ?? [];
+  const refusal = (why: string) => new ExitError(EXIT.usage, `--metrics ${address}: ${why}`);
+  if (port === undefined || Number(port) > 65_535) throw refusal('write it like 9741, 10.0.0.1:9741 or [::]:9741');
+  if (token === undefined && !isLoopback(host))
+    throw refusal('other hosts could read the metrics; add --metrics-token-file, or give only a port');
+  return { host: host.replace(/[[\]]/g, ''), port: Number(port) };
+}
+
+function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '[::1]' || (isIPv4(host) && host.startsWith('127.'));
+}
+
+function limitConnections(server: Server): void {
+  const open = new Set<IncomingMessage['socket']>();
+  server.on('connection', (socket) => {
+    open.add(socket.once('close', () => open.delete(socket)));
+    const [oldest] = open;
+    if (oldest && open.size > MAX_CONNECTIONS) open.delete(oldest.destroy());
+  });
+}
+
+async function answerTo(
+  request: IncomingMessage,
+  token: string | undefined,
+  watched: Watched,
+  scrape: () => Promise<Answer>,
+): Promise<Answer> {
+  if (request.method !== 'GET' && request.method !== 'HEAD') return line(405, 'use GET', { allow: 'GET, HEAD' });
+  const path = request.url?.split('?')[0];
+  if (path === '/metrics') return refusalOf(request, token) ?? scrape();
+  if (path !== '/healthz' && path !== '/readyz') return line(404, 'there are /metrics, /healthz and /readyz');
+  const { isAlive, isReady, state } = watched.health();
+  return line((path === '/healthz' ? isAlive : isReady) ? 200 : 503, state);
+}
+
+function refusalOf({ headers }: IncomingMessage, token: string | undefined): Answer | undefined {
+  if (token === undefined) {
+    // A web page can point its own name at 127.0.0.1.
+    const isLocal = isLoopback(headers.host?.replace(/:\d+$/, '') ?? 'localhost');
+    return isLocal ? undefined : line(403, 'ask for localhost, or start this process with --metrics-token-file');
+  }
+  const hash = (text = '') => createHash('sha256').update(text).digest();
+  const given = /^bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
+  if (timingSafeEqual(hash(given), hash(token))) return undefined;
+  return line(401, 'send the header Authorization: Bearer TOKEN', { 'www-authenticate': 'Bearer' });
+}
+
+function line(status: number, text: string, headers: OutgoingHttpHeaders = {}): Answer {
+  return { status, text: `${text}\n`, headers };
+}
+
+/** Processor time, memory, open files, garbage collections, and how long the event loop was held up. */
+function nodeMetrics(): Registry<OpenMetricsContentType> {
+  const register = new Registry<OpenMetricsContentType>();
+  register.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
+  collectDefaultMetrics({ register });
+  for (const name of MISNAMED) register.removeSingleMetric(name);
+  return register;
+}
+
+async function exposition(ofNode: Registry<OpenMetricsContentType>, metrics: readonly Metric[]): Promise<Answer> {
+  const all = Registry.merge([ofNode as unknown as Registry]);
+  // prom-client's own histograms have to be told each observation. A registry needs only `get`.
+  for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);
+  return { status: 200, text: await all.metrics(), headers: { 'content-type': all.contentType } };
+}

@@ -1,0 +1,160 @@
+/** The metrics and the health of each kind of process, from figures that it has anyway. */
+import type { BalancerFigures } from '../balancer/core';
+import { votes } from '../client/text/cluster';
+import type { Durations } from '../lib/durations';
+import type { ServerFigures } from '../server/figures';
+import { SERVER_STATES } from '../wire/client';
+
+export interface Sample {
+  /** If it differs from the name of the metric. */
+  readonly metricName?: string;
+  readonly labels?: Readonly<Record<string, string | number>>;
+  readonly value: number;
+}
+
+/** The name of a counter lacks `_total`, as in OpenMetrics. */
+export interface Metric {
+  readonly type: 'counter' | 'gauge' | 'histogram';
+  readonly name: string;
+  readonly help: string;
+  readonly values: readonly Sample[];
+}
+
+export interface Health {
+  /** False only if a restart would help. It does not help against a lost majority. */
+  readonly isAlive: boolean;
+  /** Whether it can serve clients now. */
+  readonly isReady: boolean;
+  /** In a word or two. */
+  readonly state: string;
+}
+
+/** A process as those see it who watch it. */
+export interface Watched {
+  health(): Health;
+  metrics(): Promise<readonly Metric[]>;
+}
+
+export const STARTING: Watched = {
+  health: () => ({ isAlive: true, isReady: false, state: 'starting' }),
+  metrics: async () => [],
+};
+
+export type Part = 'server' | 'balancer' | 'door';
+
+/** Those of every process. */
+export function commonMetrics(part: Part, version: string, protocol: number, { isReady }: Health): readonly Metric[] {
+  return [
+    gauge('build_info', 'What this process is. Always 1', [{ labels: { part, version, protocol }, value: 1 }]),
+    gauge('ready', 'Whether it can serve clients now', [{ labels: { part }, value: Number(isReady) }]),
+  ];
+}
+
+// ---- A server -----------------------------------------------------------------------------------------------------
+
+export interface DiskSpace {
+  readonly freeBytes: number;
+  readonly sizeBytes: number;
+}
+
+export function serverHealth({ status, isServing }: ServerFigures): Health {
+  const state = status.leader === 0 && votes(status) ? 'no leader' : status.state;
+  return { isAlive: true, isReady: isServing && votes(status), state };
+}
+
+export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefined): readonly Metric[] {
+  const { status, counters, servers } = figures;
+  const states = SERVER_STATES.map((state) => ({ labels: { state }, value: Number(state === status.state) }));
+  const lag = servers.find(({ id }) => id === status.id)?.lag ?? 0;
+  return [
+    gauge('server_id', 'The id of this server', status.id),
+    gauge('server_state', '1 for the state that it is in', states),
+    gauge('server_members', 'Servers of the cluster', servers.length),
+    gauge('server_voters', 'Servers that vote and that it hears, itself among them', servers.filter(votes).length),
+    counter('server_leader_changes', 'How often it got a new leader', counters.leaderChanges),
+    gauge('server_committed_rounds', 'Rounds that are committed here', status.committed),
+    gauge('server_lag_rounds', 'Rounds that another server has committed and this one has not', lag),
+    counter('server_posts', 'Posts applied here. Each server applies all posts', counters.posts),
+    histogram('server_agreement_seconds', 'From the proposal of a round until its commit here', counters.agreements),
+    histogram('server_sync_seconds', 'A write to the journal with its sync', counters.syncs),
+    gauge('server_clients', 'Clients that it serves', status.clients),
+    gauge('server_people', 'People that the chat knows', figures.people),
+    gauge('server_rooms', 'Rooms and conversations', figures.rooms),
+    gauge('server_differing_peers', 'Servers whose history differs from its own', status.differs.length),
+    gauge('server_clock_ahead_seconds', 'Its clock against most others; 0 within 10 s', status.clockAheadMs / 1000),
+    counter('server_bad_messages', 'Messages that it dropped as malformed or misdirected', counters.badMessages),
+    gauge('server_disk_free_bytes', 'Free space on the disk of its data folder', disk?.freeBytes ?? []),
+    gauge('server_disk_size_bytes', 'The size of that disk', disk?.sizeBytes ?? []),
+  ];
+}
+
+// ---- A balancer ---------------------------------------------------------------------------------------------------
+
+export function balancerHealth({ phase }: BalancerFigures): Health {
+  return { isAlive: true, isReady: phase === 'serving', state: phase };
+}
+
+export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
+  return [
+    gauge('balancer_clients', 'Clients that are connected', figures.clients),
+    gauge('balancer_waiting_clients', 'Clients that have no server', figures.waiting),
+    gauge('balancer_connected_servers', 'Servers that are connected', figures.connected.length),
+    counter('balancer_throttled_frames', 'Frames dropped because their client sent too many', figures.throttled),
+  ];
+}
+
+// ---- A door -------------------------------------------------------------------------------------------------------
+
+/** What the worker of a door that is watched tells the front, again and again. */
+export interface Pulse {
+  /** Whether it is connected to one. */
+  readonly hasBalancer: boolean;
+  readonly peakBytes: number;
+  readonly cpuSeconds: number;
+}
+
+export interface DoorFigures {
+  readonly connections: number;
+  readonly workerStarts: number;
+  /** The last one of the present worker. */
+  readonly pulse: Pulse | undefined;
+  /** For how long no worker has sent one. */
+  readonly silentMs: number;
+}
+
+export const PULSE_MS = 1000;
+const STUCK_MS = 15 * PULSE_MS;
+
+export function doorHealth({ pulse, silentMs }: DoorFigures): Health {
+  if (silentMs > STUCK_MS) return { isAlive: false, isReady: false, state: 'no worker answers' };
+  if (!pulse) return STARTING.health();
+  return { isAlive: true, isReady: pulse.hasBalancer, state: pulse.hasBalancer ? 'serving' : 'no balancer' };
+}
+
+export function doorMetrics({ connections, workerStarts, pulse }: DoorFigures): readonly Metric[] {
+  return [
+    gauge('door_connections', 'IRC clients and browsers that are connected', connections),
+    counter('door_worker_starts', 'Workers that were started', workerStarts),
+    gauge('door_worker_peak_memory_bytes', 'The most memory that the worker has had', pulse?.peakBytes ?? []),
+    counter('door_worker_cpu_seconds', 'The processor time of the worker', pulse?.cpuSeconds ?? []),
+  ];
+}
+
+// ---- Kinds of metrics ---------------------------------------------------------------------------------------------
+
+function gauge(name: string, help: string, value: number | readonly Sample[]): Metric {
+  return { type: 'gauge', name: `synod_${name}`, help, values: typeof value === 'number' ? [{ value }] : value };
+}
+
+function counter(name: string, help: string, value: number | readonly Sample[]): Metric {
+  return { ...gauge(name, help, value), type: 'counter' };
+}
+
+function histogram(name: string, help: string, durations: Durations): Metric {
+  const sample = (suffix: string, value: number) => ({ metricName: `synod_${name}_${suffix}`, value });
+  const buckets = durations.buckets().map(({ boundMs, count }) => {
+    return { ...sample('bucket', count), labels: { le: Number.isFinite(boundMs) ? boundMs / 1000 : '+Inf' } };
+  });
+  const values = [...buckets, sample('count', durations.count), sample('sum', durations.sumMs / 1000)];
+  return { ...gauge(name, help, values), type: 'histogram' };
+}

@@ -1,0 +1,71 @@
+/** The small plots of `synod status --watch`: posts a second, time to agree, and the lag of each server. */
+import type { Traffic } from '../wire/peer';
+
+const BARS = '▁▂▃▄▅▆▇█';
+/** How many looks are kept. */
+const KEPT = 240;
+const NAME_COLUMNS = 16;
+const FIGURES_COLUMNS = 30;
+
+/** One look at a cluster. */
+export interface Look {
+  /** What the leader has counted. Undefined if there is none, or it did not say. */
+  readonly traffic: (Traffic & { readonly server: number }) | undefined;
+  /** How many rounds each server is behind; undefined if it did not answer. */
+  readonly lags: ReadonlyMap<number, number | undefined>;
+}
+
+/** What happened between two looks. What is not known is left out. */
+export interface Rates {
+  readonly postsPerSec?: number;
+  /** The mean of all rounds. */
+  readonly agreeMs?: number;
+}
+
+export class Plots {
+  private readonly points: (Look & Rates)[] = [];
+
+  add(look: Look): Rates {
+    const rates = ratesBetween(this.points.at(-1)?.traffic, look.traffic);
+    if (this.points.push({ ...look, ...rates }) > KEPT) this.points.shift();
+    return rates;
+  }
+
+  /** The newest look is at the right. Each plot goes from 0 to its highest value, and has a gap where nothing is known. */
+  lines(columns: number): readonly string[] {
+    const width = Math.max(1, Math.min(KEPT, columns - NAME_COLUMNS - FIGURES_COLUMNS));
+    const points = this.points.slice(-width);
+    const plot = (name: string, read: (point: Look & Rates) => number | undefined, unit = '') => {
+      const values = points.map(read);
+      const most = Math.max(0, ...values.map((value) => value ?? 0));
+      const bars = values.map((value) => (value === undefined ? ' ' : barOf(value, most))).join('');
+      const figures = `${figure(values.at(-1), unit).padEnd(11)} max ${figure(most, unit)}`;
+      return `${name.padEnd(NAME_COLUMNS)}${bars.padStart(width)}  ${figures}`;
+    };
+    return [
+      plot('posts a second', ({ postsPerSec }) => postsPerSec),
+      plot('time to agree', ({ agreeMs }) => agreeMs, ' ms'),
+      ...Array.from(points.at(-1)?.lags.keys() ?? [], (id) => plot(`lag of ${id}`, ({ lags }) => lags.get(id))),
+    ];
+  }
+}
+
+/** Counters can be compared only within one start of one server. */
+function ratesBetween(before: Look['traffic'], now: Look['traffic']): Rates {
+  if (!before || now?.server !== before.server || now.uptimeMs <= before.uptimeMs) return {};
+  const [posts, rounds] = [now.posts - before.posts, now.rounds - before.rounds];
+  if (posts < 0 || rounds < 0) return {};
+  return {
+    postsPerSec: Math.round((10_000 * posts) / (now.uptimeMs - before.uptimeMs)) / 10,
+    ...(rounds > 0 && { agreeMs: Math.round((now.agreeUs - before.agreeUs) / rounds) / 1000 }),
+  };
+}
+
+/** Only 0 gets the lowest bar. */
+function barOf(value: number, most: number): string {
+  return BARS.charAt(Math.ceil((BARS.length - 1) * (value / (most || 1))));
+}
+
+function figure(value: number | undefined, unit: string): string {
+  return value === undefined ? '-' : `${Number(value.toFixed(value < 10 ? 1 : 0))}${unit}`;
+}

@@ -1,0 +1,94 @@
+/** A cluster as its operator sees it: metrics, probes, logs, `synod doctor`, and the files in ops/. */
+import { execFileSync, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { freePorts } from '../../bench/ports';
+import { synod as commandLine } from '../../src/cli/supervise';
+import { until } from '../transport/until';
+import { BIN, Cluster, synod } from './cluster';
+import { testWith } from './programs';
+
+const WATCHED = ['server 1', 'balancer', 'door'];
+const ops = (file: string) => readFileSync(path.join(__dirname, '../../ops', file), 'utf8');
+let cluster: Cluster;
+let firstPort = 0;
+
+async function get(name: string, what: string): Promise<string> {
+  const response = await fetch(`http://127.0.0.1:${firstPort + WATCHED.indexOf(name)}/${what}`);
+  return `${response.status} ${await response.text()}`;
+}
+
+function untilAnswer(name: string, what: string, wanted: RegExp): Promise<void> {
+  return until(`${name} answers ${wanted}`, async () => wanted.test(await get(name, what)));
+}
+
+beforeAll(async () => {
+  cluster = await Cluster.create();
+  firstPort = await freePorts(WATCHED.length);
+  for (const [at, name] of WATCHED.entries()) cluster.options.set(name, [`--metrics=${firstPort + at}`, '--log=json']);
+  cluster.startAll();
+  await Promise.all([cluster.untilServing(), cluster.startDoor()]);
+  for (const name of WATCHED) await untilAnswer(name, 'readyz', /^200/);
+});
+afterAll(() => cluster.stop());
+
+test('posts show in status --watch and in the metrics', async () => {
+  const watch = spawn(process.execPath, [BIN, 'status', '--config', cluster.config, '--watch', '--json']);
+  const rates: number[] = [];
+  createInterface(watch.stdout).on('line', (line) => rates.push(JSON.parse(line).postsPerSec));
+  try {
+    await until('it watches', () => rates.includes(0));
+    await synod(['chat', '--config', cluster.config, '--plain', '--nick', 'alice'], 'one\ntwo\n');
+    await until('it has seen posts', () => rates.some((rate) => rate > 0));
+  } finally {
+    watch.kill();
+  }
+  await untilAnswer('server 1', 'metrics', /^synod_server_posts_total 2$.*^synod_server_sync_seconds_count [1-9]/ms);
+});
+
+test('the alerts and the dashboard use only metrics that there are', async () => {
+  const served = (await Promise.all(WATCHED.map((name) => get(name, 'metrics')))).join('');
+  const queries = ops('prometheus/alerts.yml') + ops('grafana/dashboard.json');
+  const used = queries.match(/\b(synod|process|nodejs)_\w+(\{le="[\d.]+"\})?/g) ?? [];
+  expect(used.length).toBeGreaterThan(30);
+  expect(used.filter((name) => !served.includes(`\n${name} `) && !served.includes(`\n${name}{`))).toEqual([]);
+});
+
+test('the doctor tries all ports from all servers, and names a server that is gone', async () => {
+  const well = await synod(['doctor', '--config', cluster.config]);
+  expect(well.stdout).toMatch(/^ok +ports +23 connections.*\nok +keys.*\nok +versions.*\nok +settings.*\nok +clocks/);
+  await cluster.signal('server 3', 'SIGKILL');
+  const { stdout, status } = await synod(['doctor', '--config', cluster.config]);
+  expect(stdout).toMatch(/server 1, server 2 and this host cannot reach server 3 .* refused\n +→ start it/);
+  expect(status).toBe(1);
+});
+
+test('what cannot serve is alive, but not ready', async () => {
+  for (const name of ['server 2', 'server 3']) await cluster.signal(name, 'SIGKILL');
+  for (const name of ['server 1', 'balancer']) await untilAnswer(name, 'readyz', /^503/);
+  await cluster.signal('balancer', 'SIGKILL');
+  await untilAnswer('door', 'readyz', /^503 no balancer/);
+  for (const name of ['server 1', 'door']) expect(await get(name, 'healthz')).toMatch(/^200/);
+});
+
+test('with --log json every line is JSON, also the last words', async () => {
+  const { stderr } = await synod(['server', '--config', cluster.config, '--id', '9', '--log', 'json']);
+  expect(JSON.parse(stderr)).toMatchObject({ level: 'error' });
+  for (const line of WATCHED.flatMap((name) => (cluster.logs.get(name) ?? '').trim().split('\n'))) {
+    expect(Object.keys(JSON.parse(line))).toEqual(['time', 'level', 'part', 'pid', 'message']);
+  }
+});
+
+test.each([
+  ['server@', 'server'],
+  ['balancer@', 'balancer'],
+  ['door', 'irc'],
+])('the unit synod-%s gives Node the flags that synod supervise gives it', (unit, command) => {
+  const flags = commandLine([command]).slice(1, -2).join(' ');
+  expect(ops(`systemd/synod-${unit}.service`)).toContain(`=node ${flags} /usr/local/bin/synod ${command} `);
+});
+
+testWith(['promtool'], 'each alert fires when it should, and not before', async () => {
+  execFileSync('promtool', ['test', 'rules', path.join(__dirname, '../monitor/alerts.yml')]);
+});

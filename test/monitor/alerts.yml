@@ -1,0 +1,181 @@
+# For promtool test rules. Each alert is silent at first, and then fires for "a" but not for "b". One value a minute.
+rule_files: [../../ops/prometheus/alerts.yml]
+
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="synod", instance="a"}', values: 1x30 }
+      - { series: 'synod_ready{job="synod", instance="a", part="server"}', values: 0x30 }
+      - { series: 'synod_ready{job="synod", instance="b", part="server"}', values: 1x10 stale }
+    alert_rule_test:
+      - { alertname: SynodNoServerServes, eval_time: 10m }
+      - alertname: SynodNoServerServes
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { job: synod, severity: critical }
+            exp_annotations: { summary: "No server of synod serves, so nobody can post. Bring a majority back; synod doctor says what is missing." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_ready{job="synod", instance="c", part="server"}', values: 1x30 }
+      - { series: 'synod_ready{job="synod", instance="a", part="balancer"}', values: 0x30 }
+      - { series: 'synod_ready{job="synod", instance="b", part="balancer"}', values: 1x10 stale }
+    alert_rule_test:
+      - { alertname: SynodNoBalancerServes, eval_time: 10m }
+      - alertname: SynodNoBalancerServes
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { job: synod, severity: critical }
+            exp_annotations: { summary: "No balancer of synod serves, so nobody can connect. Start one." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_differing_peers{job="synod", instance="a"}', values: 1x30 }
+      - { series: 'synod_server_differing_peers{job="synod", instance="b"}', values: 0 0 1 1 0x20 }
+    alert_rule_test:
+      - { alertname: SynodHistoriesDiffer, eval_time: 1m }
+      - alertname: SynodHistoriesDiffer
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: critical }
+            exp_annotations: { summary: "a and another server have different histories, and did not repair that. Run synod status." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_members{job="synod", instance="a"}', values: 5x30 }
+      - { series: 'synod_server_voters{job="synod", instance="a"}', values: 4x14 3x15 }
+      - { series: 'synod_server_members{job="synod-single"}', values: 1x30 }
+      - { series: 'synod_server_voters{job="synod-single"}', values: 1x30 }
+    alert_rule_test:
+      - { alertname: SynodNoFailureToSpare, eval_time: 20m }
+      - alertname: SynodNoFailureToSpare
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { job: synod, severity: warning }
+            exp_annotations: { summary: "One more failure stops synod. Bring the missing servers back, or replace them." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="synod", instance="a"}', values: 0x30 }
+      - { series: 'up{job="synod", instance="b"}', values: 1x30 }
+      - { series: 'up{job="other"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: SynodProcessDown, eval_time: 1m }
+      - alertname: SynodProcessDown
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "a does not answer Prometheus. Check the process, its host and the token." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_ready{job="synod", instance="a"}', values: 0x30 }
+      - { series: 'synod_ready{job="synod", instance="b"}', values: 1x30 }
+    alert_rule_test:
+      - { alertname: SynodNotReady, eval_time: 9m }
+      - alertname: SynodNotReady
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "a runs but cannot serve. Run synod doctor." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'process_start_time_seconds{job="synod", instance="a"}', values: 0+60x30 }
+      - { series: 'process_start_time_seconds{job="synod", instance="b"}', values: 0 60x30 }
+    alert_rule_test:
+      - { alertname: SynodRestarting, eval_time: 2m }
+      - alertname: SynodRestarting
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "a starts again and again. Its log says why." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_leader_changes_total{job="synod", instance="a"}', values: 1+1x30 }
+    alert_rule_test:
+      - { alertname: SynodLeaderChangesOften, eval_time: 5m }
+      - alertname: SynodLeaderChangesOften
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: synod, severity: warning }
+            exp_annotations: { summary: "The leader of synod changes often. The logs have the reasons; look for lost packets and busy hosts." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_lag_rounds{job="synod", instance="a"}', values: 900x30 }
+      - { series: 'synod_server_lag_rounds{job="synod", instance="b"}', values: 20x30 }
+    alert_rule_test:
+      - { alertname: SynodServerLags, eval_time: 4m }
+      - alertname: SynodServerLags
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "a stays behind the others. Check its network and processor." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_agreement_seconds_bucket{job="synod", instance="a", le="0.25"}', values: 0+50x30 }
+      - { series: 'synod_server_agreement_seconds_bucket{job="synod", instance="b", le="0.25"}', values: 0+99x30 }
+      - { series: 'synod_server_agreement_seconds_count{job="synod", instance="a"}', values: 0+100x30 }
+      - { series: 'synod_server_agreement_seconds_count{job="synod", instance="b"}', values: 0+100x30 }
+    alert_rule_test:
+      - { alertname: SynodSlowAgreement, eval_time: 9m }
+      - alertname: SynodSlowAgreement
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "On a a tenth of the rounds take over 250 ms. Check the disks and the network." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_sync_seconds_bucket{job="synod", instance="a", le="0.05"}', values: 0+50x30 }
+      - { series: 'synod_server_sync_seconds_bucket{job="synod", instance="b", le="0.05"}', values: 0+99x30 }
+      - { series: 'synod_server_sync_seconds_count{job="synod", instance="a"}', values: 0+100x30 }
+      - { series: 'synod_server_sync_seconds_count{job="synod", instance="b"}', values: 0+100x30 }
+    alert_rule_test:
+      - { alertname: SynodSlowDisk, eval_time: 9m }
+      - alertname: SynodSlowDisk
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "On a a tenth of the syncs take over 50 ms. Give it a faster disk, or one of its own." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_disk_free_bytes{job="synod", instance="a"}', values: 9x30 }
+      - { series: 'synod_server_disk_free_bytes{job="synod", instance="b"}', values: 11x30 }
+      - { series: 'synod_server_disk_size_bytes{job="synod", instance="a"}', values: 100x30 }
+      - { series: 'synod_server_disk_size_bytes{job="synod", instance="b"}', values: 100x30 }
+    alert_rule_test:
+      - { alertname: SynodDiskNearlyFull, eval_time: 4m }
+      - alertname: SynodDiskNearlyFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "The disk of a is nearly full. Free space, or keep fewer lines with /retain." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_server_clock_ahead_seconds{job="synod", instance="a"}', values: -60x30 }
+      - { series: 'synod_server_clock_ahead_seconds{job="synod", instance="b"}', values: 0x30 }
+    alert_rule_test:
+      - { alertname: SynodClockWrong, eval_time: 4m }
+      - alertname: SynodClockWrong
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: synod, instance: a, severity: warning }
+            exp_annotations: { summary: "The clock of a differs from the others. Set it right." }
+
+  - interval: 1m
+    input_series:
+      - { series: 'synod_build_info{job="synod", instance="a", version="1"}', values: 1x400 }
+      - { series: 'synod_build_info{job="synod", instance="b", version="2"}', values: 1x400 }
+    alert_rule_test:
+      - { alertname: SynodVersionsDiffer, eval_time: 300m }
+      - alertname: SynodVersionsDiffer
+        eval_time: 365m
+        exp_alerts:
+          - exp_labels: { job: synod, severity: warning }
+            exp_annotations: { summary: "synod runs several versions. Finish the update." }

@@ -1,0 +1,71 @@
+import { once } from 'node:events';
+import { type RequestOptions, request, type Server } from 'node:http';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { freePorts } from '../../bench/ports';
+import { openEndpoint } from '../../src/monitor/endpoint';
+import { doorMetrics, STARTING, type Watched } from '../../src/monitor/metrics';
+
+const TOKEN = '0123456789abcdef';
+const DOOR: Watched = {
+  ...STARTING,
+  metrics: async () => doorMetrics({ connections: 3, workerStarts: 2, pulse: undefined, silentMs: 0 }),
+};
+let server: Server | undefined;
+let port = 0;
+
+async function open(token?: string, watched = DOOR): Promise<void> {
+  port = await freePorts(1);
+  server = await openEndpoint(String(port), token, watched);
+}
+
+async function ask(path: string, options: RequestOptions = {}) {
+  const [response] = await once(request({ host: '127.0.0.1', port, path, agent: false, ...options }).end(), 'response');
+  return { status: response.statusCode, type: response.headers['content-type'], body: await text(response) };
+}
+
+afterEach(() => server?.close().closeAllConnections());
+
+test('a port alone serves OpenMetrics to this host', async () => {
+  await open();
+  expect(server?.address()).toMatchObject({ address: '127.0.0.1' });
+  for (const { type, body } of [await ask('/metrics'), await ask('/metrics?again')]) {
+    expect(type).toMatch(/^application\/openmetrics-text/);
+    expect(body).toContain('# TYPE synod_door_worker_starts counter\nsynod_door_worker_starts_total 2\n');
+    expect(body).toMatch(/\nprocess_cpu_seconds_total \d.*# EOF\n$/s);
+    expect(body).not.toContain('_total gauge');
+  }
+  expect(await ask('/metrics', { headers: { host: '127.0.0.1.example.org' } })).toMatchObject({ status: 403 });
+  expect(await ask('/metrics', { method: 'POST' })).toMatchObject({ status: 405 });
+  expect(await ask('//')).toMatchObject({ status: 404 });
+  await expect(openEndpoint(String(port), undefined, DOOR)).rejects.toMatchObject({ status: 71 });
+});
+
+test('metrics need the token, probes do not', async () => {
+  await open(TOKEN);
+  for (const authorization of ['', TOKEN, 'Bearer ', `Bearer ${TOKEN}0`, `Bearer ${TOKEN.slice(1)}`]) {
+    expect(await ask('/metrics', { headers: { authorization } })).toMatchObject({ status: 401 });
+  }
+  const headers = { authorization: `Bearer ${TOKEN}`, host: 'node1' };
+  expect(await ask('/metrics', { headers })).toMatchObject({ status: 200 });
+  expect(await ask('/healthz')).toMatchObject({ status: 200, body: 'starting\n' });
+  expect(await ask('/readyz')).toMatchObject({ status: 503, body: 'starting\n' });
+});
+
+test.each(['0.0.0.0:9741', '[::]:9741', '0:9741', '127.example.org:9741', ':9741', '0', '65536', 'localhost', ''])(
+  '"%s" without a token is a wrong command line',
+  (address) => expect(openEndpoint(address, undefined, DOOR)).rejects.toMatchObject({ status: 2 }),
+);
+
+test('a scrape that fails does not end the process', async () => {
+  await open(undefined, { ...DOOR, metrics: () => Promise.reject(new Error('too many open files')) });
+  expect(await ask('/metrics')).toMatchObject({ status: 500 });
+});
+
+test('idle connections make room for a probe', async () => {
+  await open();
+  const first = connect(port, '127.0.0.1');
+  for (let more = 0; more < 64; more += 1) connect(port, '127.0.0.1');
+  await once(first, 'close');
+  expect(await ask('/healthz')).toMatchObject({ status: 200 });
+});
