@@ -20,10 +20,10 @@ export function clientsOf(
   whose: () => Signer,
   otherwise: Partial<Pick<ConnectOptions, 'trusting' | 'history' | 'ready'>> = {},
 ): NewClient {
-  const { balancer, cluster, limits } = config;
+  const { balancers, cluster, limits } = config;
   return (nick, onEvent) => {
     return new Client({
-      endpoint: balancer.clients,
+      endpoints: balancers.map(({ clients }) => clients),
       cluster,
       nick,
       signer: whose(),

@@ -27,6 +27,7 @@ const LOOK_MS = 50;
 
 export interface ClusterSettings {
   readonly servers: number;
+  readonly balancers?: number;
   readonly storage: 'disk' | 'memory';
   /** Of the longest post, when that is longer than usual. */
   readonly textBytes?: number;
@@ -71,12 +72,19 @@ export class BenchCluster {
   }
 
   /** Only the configuration; nothing runs yet. */
-  static async create({ servers, storage, textBytes = 0, metricsPorts = [] }: ClusterSettings): Promise<BenchCluster> {
+  static async create({
+    servers,
+    balancers = 1,
+    storage,
+    textBytes = 0,
+    metricsPorts = [],
+  }: ClusterSettings): Promise<BenchCluster> {
     const folder = temporaryFolder('bench');
     const people = Array.from({ length: PEOPLE }, newSigner);
     const unlimited = people.map(({ key }) => keyText(key));
     const [operator = ''] = unlimited;
-    await init({ servers, basePort: await freePorts(2 + 2 * servers), out: folder, storage, operator });
+    const basePort = await freePorts(2 * (balancers + servers));
+    await init({ servers, balancers, basePort, out: folder, storage, operator });
     const file = path.join(folder, 'cluster.json');
     const limits = { textBytes: Math.max(DEFAULT_LIMITS.textBytes, textBytes) };
     const written = JSON.parse(readFileSync(file, 'utf8'));
@@ -85,7 +93,7 @@ export class BenchCluster {
   }
 
   async startAll(): Promise<void> {
-    this.spawn('balancer', ['balancer']);
+    for (const { id } of this.config.balancers) this.startBalancer(id);
     for (const { id } of this.config.servers) this.startServer(id);
     await this.until(
       ({ leader, balancer, servers: all }) =>
@@ -93,6 +101,17 @@ export class BenchCluster {
         balancer.phase === 'serving' &&
         all.every(({ state }) => state === 'leader' || state === 'follower'),
     );
+  }
+
+  startBalancer(id: number): void {
+    this.spawn(`balancer ${id}`, ['balancer', '--id', String(id)]);
+  }
+
+  /** Returns at once. */
+  signalBalancer(id: number, signal: NodeJS.Signals): void {
+    this.children.get(`balancer ${id}`)?.kill(signal);
+    // Its exit status is no failure.
+    if (signal === 'SIGTERM') this.children.delete(`balancer ${id}`);
   }
 
   startServer(id: number): void {
@@ -132,7 +151,7 @@ export class BenchCluster {
   /** What the balancer and the servers have used of the processors so far, milliseconds. */
   cpuMs(): { readonly balancer: number; readonly servers: number } {
     const servers = this.config.servers.reduce((sum, { id }) => sum + cpuMsOf(this.pidOf(`server ${id}`)), 0);
-    return { balancer: cpuMsOf(this.pidOf('balancer')), servers };
+    return { balancer: cpuMsOf(this.pidOf('balancer 1')), servers };
   }
 
   /** What each server has written to its disk so far, on average; NaN where the kernel does not say. */
@@ -142,7 +161,7 @@ export class BenchCluster {
 
   /** Resident memory of the balancer. */
   balancerMb(): number {
-    return residentMbOf(this.pidOf('balancer'));
+    return residentMbOf(this.pidOf('balancer 1'));
   }
 
   /** The same of the balancer and all servers. */

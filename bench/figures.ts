@@ -71,6 +71,8 @@ export interface Result extends MeasuredLoad {
   /** The same where the leader is stopped, not killed: its connections stay open. */
   readonly stoppedGapMs?: Figure;
   readonly stoppedClientGapMs?: Figure;
+  /** The same where a balancer ends on SIGTERM. */
+  readonly endedClientGapMs?: Figure;
   /** What others do (peers). */
   readonly peers?: readonly ComparedPeer[];
   readonly runs: number;

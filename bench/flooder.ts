@@ -71,7 +71,7 @@ const transport: Transport = {
 };
 
 const client = new Client({
-  endpoint: config.balancer.clients,
+  endpoints: config.balancers.map(({ clients }) => clients),
   cluster: config.cluster,
   nick: `flooder-${process.pid}`,
   // Who is limited as anybody is.

@@ -28,6 +28,7 @@ interface Flags {
 /** What a workload has other defaults for. */
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   clients: { clients: 10_000 },
+  balancers: { window: 1 },
   // There are eleven rows.
   sweep: { seconds: 2 },
 };
@@ -45,7 +46,7 @@ const command = new Command('bench')
   .option('--size <bytes>', 'bytes of a post', Number, 100)
   .option('--seconds <n>', 'seconds of each run; of the sweep 2, with --against 1.5', Number, 10)
   .option('--runs <n>', 'runs, of which the median counts; with --against 20 of each build', Number, 3)
-  .option('--kills <n>', 'how often failover kills the leader', Number, 20)
+  .option('--kills <n>', 'how often failover kills the leader, and balancers a balancer', Number, 20)
   .addOption(new Option('--servers <n>').choices(['1', '3', '5', '7']).argParser(Number).default(3))
   .addOption(new Option('--storage <kind>').choices(['disk', 'memory']).default('disk'))
   .option('--peers', 'etcd, NATS and RabbitMQ beside it, where they are installed')

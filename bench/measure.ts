@@ -38,7 +38,7 @@ export async function measure(measurement: Measurement): Promise<Result> {
     ...figures,
     ...most,
     ...(beside && { peers: beside }),
-    runs: workload === 'failover' ? kills : runs,
+    runs: workload === 'failover' || workload === 'balancers' ? kills : runs,
     ...measuredHere(),
   };
 }
@@ -56,7 +56,12 @@ async function ofProduct(
   const workload = WORKLOADS[name];
   if (!workload) throw new Error(`no workload ${name}`);
   progress('starting a cluster');
-  const started = await BenchCluster.start({ servers, storage, textBytes: size });
+  const started = await BenchCluster.start({
+    servers,
+    balancers: name === 'balancers' ? 2 : 1,
+    storage,
+    textBytes: size,
+  });
   try {
     return await Promise.race([workload(started, settings), started.broken]);
   } finally {

@@ -1,5 +1,6 @@
 /** What can be measured. Each workload runs on a cluster of its own and gives one result. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ClusterReport } from '../src/cli/status';
 import { clients } from './clients';
 import type { BenchCluster } from './cluster';
 import { type Figure, figure } from './figures';
@@ -25,6 +26,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   delivery,
   sweep: posting,
   failover,
+  balancers,
   flood,
   clients,
 };
@@ -105,11 +107,40 @@ async function failover(cluster: BenchCluster, settings: WorkloadSettings): Prom
   };
 }
 
-/** How a leader goes, and comes back. */
+/** The same with the balancer that has most clients, out of two. */
+async function balancers(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
+  const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
+  load.start(settings.window);
+  await sleep(settings.warmUpSeconds * 1000);
+  const gapAfter = async (signal: NodeJS.Signals) => {
+    const { ofClients } = await gapsWithout(cluster, load, settings, {
+      name: signal,
+      whom: (report) => report.balancers.find((one) => 'pid' in one && 2 * one.clients >= settings.clients)?.id ?? 0,
+      take: (id) => cluster.signalBalancer(id, signal),
+      giveBack: (id) => (signal === 'SIGSTOP' ? cluster.signalBalancer(id, 'SIGCONT') : cluster.startBalancer(id)),
+      // Clients are more patient for a minute after a silence.
+      ...(signal === 'SIGSTOP' && { times: 1 }),
+    });
+    return figure(ofClients);
+  };
+  const gaps = {
+    clientGapMs: await gapAfter('SIGKILL'),
+    endedClientGapMs: await gapAfter('SIGTERM'),
+    stoppedClientGapMs: await gapAfter('SIGSTOP'),
+  };
+  await load.finish();
+  load.dispose();
+  return { verified: await verified(cluster, load.told, settings), ...gaps };
+}
+
+/** How a process goes, and comes back. */
 interface Loss {
   readonly name: string;
-  readonly take: (leader: number) => void;
-  readonly giveBack: (leader: number) => void;
+  /** By default the leader, as often as the settings say. */
+  readonly whom?: (report: ClusterReport) => number;
+  readonly times?: number;
+  readonly take: (id: number) => void;
+  readonly giveBack: (id: number) => void;
 }
 
 interface Gaps {
@@ -122,24 +153,26 @@ interface Gaps {
 async function gapsWithout(cluster: BenchCluster, load: Load, settings: WorkloadSettings, loss: Loss): Promise<Gaps> {
   const ofAll: number[] = [];
   const ofClients: number[] = [];
-  for (let time = 1; time <= settings.kills; time += 1) {
-    settings.progress(`${loss.name} ${time} of ${settings.kills}`);
-    const { leader } = await cluster.until((report) => report.leader !== 0 && isWhole(report));
+  const { whom = ({ leader }: ClusterReport) => leader, times: all = settings.kills } = loss;
+  for (let time = 1; time <= all; time += 1) {
+    settings.progress(`${loss.name} ${time} of ${all}`);
+    const id = whom(await cluster.until((report) => whom(report) !== 0 && isWhole(report)));
     load.reset();
     const takenAt = performance.now();
-    loss.take(leader);
+    loss.take(id);
     await acknowledgedBy(load, takenAt);
     // The gap may begin at once, before anything more is acknowledged.
     const times = load.posters.map((poster) => [takenAt, ...poster.ackTimesMs]);
     ofAll.push(longestGap(times.flat().sort((a, b) => a - b)));
     ofClients.push(Math.max(...times.map(longestGap)));
-    loss.giveBack(leader);
+    loss.giveBack(id);
   }
   return { ofAll, ofClients };
 }
 
-/** Every server is there, has caught up, and is in the same ballot. */
-function isWhole({ servers }: Awaited<ReturnType<BenchCluster['status']>>): boolean {
+/** Every server is there, has caught up, and is in the same ballot. Every balancer serves. */
+function isWhole({ servers, balancers }: ClusterReport): boolean {
+  if (balancers.some(({ phase }) => phase !== 'serving')) return false;
   const ballots = servers.map((server) => {
     return 'ballot' in server && (server.state === 'leader' || server.state === 'follower') ? server.ballot : '';
   });

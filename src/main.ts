@@ -19,7 +19,7 @@ In every mode:
   78  wrong configuration, or your key cannot be written to your home folder
  129  the terminal has closed
 `;
-const CONNECT = 'the address of the balancer, if it differs from the configuration: tcp://host:port';
+const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY = 'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration)';
@@ -101,8 +101,9 @@ function commandLine(onEnd: (status: number) => void): Command {
     .action(async (flags) => onEnd(await (await import('./cli/server')).server(flags)));
   program
     .command('balancer')
-    .description('run the balancer')
+    .description('run one balancer of the cluster')
     .addOption(config())
+    .option('--id <n>', 'its id in the configuration (default: the first one there)', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./cli/balancer')).balancer(flags)));
@@ -173,6 +174,7 @@ function commandLine(onEnd: (status: number) => void): Command {
     .description('create the configuration and keys of a new cluster, on one host or on several')
     .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
     .option('--hosts <names>', 'one server on each of these hosts, by names that all of them know: node1,node2,node3')
+    .option('--balancers <n>', 'the number of balancers (default: 1, on several hosts 2)', wholeNumber(1, 7))
     .option('--base-port <port>', 'the first of the ports to use', wholeNumber(1, 65_535), 7400)
     .requiredOption('--out <folder>', 'the folder for cluster.json')
     .addOption(storage())
@@ -190,6 +192,12 @@ function commandLine(onEnd: (status: number) => void): Command {
     .addOption(config())
     .option('--for <holder>', 'who gets a new key: balancer, server-N, client or client-NAME; replaces an old one')
     .option('--remove <client>', 'remove the key of this client, which can then no longer connect')
+    .addOption(
+      new Option('--addresses', "write the balancers' addresses into the clients' key files").conflicts([
+        'for',
+        'remove',
+      ]),
+    )
     .action(async (flags) => say(await (await import('./cli/keygen')).keygen(flags)));
   program
     .command('history')

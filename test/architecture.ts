@@ -53,6 +53,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   irc: {
     lib: 'all',
     client: [
+      'session/balancers',
       'session/client',
       'session/events',
       'session/questions',

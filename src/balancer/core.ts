@@ -17,13 +17,15 @@ import { FlowControl, FrameLimiter } from './flow-control';
 import { type BalancerLimits, DROPPED_BYTES, DROPS_BEFORE_REST, LONGEST_REST_MS, REST_MS } from './limits';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
-import { type ConnectedServer, Servers } from './servers';
+import { type Beat, type ConnectedServer, Servers } from './servers';
 import { Startup } from './startup';
 
 export interface BalancerOptions {
   readonly cluster: string;
   /** The ids of the configured servers, ascending. */
   readonly serverIds: readonly number[];
+  /** Whether the cluster has other balancers. */
+  readonly hasSiblings: boolean;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
   readonly pid: number;
@@ -99,12 +101,15 @@ export class Balancer {
         break;
       case 'ping':
         this.clientLifecycle.onPing(peer, client, frame);
+        if (this.mayBeCutOff(nowMs)) this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
         break;
       case 'bye':
         if (client) this.clientLifecycle.forget(client);
         break;
       case 'info-request':
         this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
+        // The client of another balancer may ask for hours, and does not ping.
+        if (this.flow.isCheckDue(this.flow.of(peer))) this.out.token(peer, 'check');
         break;
       default:
         this.onBadFrame('a client', nowMs);
@@ -122,7 +127,7 @@ export class Balancer {
     this.ignoreOwnPause(nowMs);
     const server = this.servers.ofPeer(peer);
     if (!frame) this.onBadFrame('a server', nowMs);
-    else if (frame.type === 'beat') this.serverLifecycle.onBeat(peer, frame, nowMs);
+    else if (frame.type === 'beat') this.onBeat(peer, frame, nowMs);
     // The other frames count only from registered servers. A server registers with its next beat.
     else if (server && frame.type === 'data') this.passToClients(server, frame.to, payload, nowMs);
     else if (server && frame.type === 'leaving') {
@@ -158,6 +163,12 @@ export class Balancer {
     return this.out.take();
   }
 
+  /** Says which servers may register from now on. Any other loses its clients at once. */
+  setServers(ids: readonly number[], nowMs: number): readonly BalancerEffect[] {
+    for (const server of this.servers.setIds(ids)) this.serverLifecycle.onGone(server, 'leaving', nowMs);
+    return this.out.take();
+  }
+
   /** Call this several times per second. */
   tick(nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
@@ -173,6 +184,30 @@ export class Balancer {
 
   figures(nowMs: number): BalancerFigures {
     return { ...this.info(nowMs), waiting: this.clients.waiting().length, throttled: this.throttled };
+  }
+
+  /** The number of clients together with those that only ask how this balancer is, up to the limit for clients. */
+  get peerCount(): number {
+    return Math.min(this.flow.size, this.options.limits.clients);
+  }
+
+  private onBeat(peer: PeerKey, beat: Beat, nowMs: number): void {
+    const elsewhere = Math.max(0, beat.clients - this.clients.occupancy(beat.server));
+    this.serverLifecycle.onBeat(peer, beat, nowMs);
+    const server = this.servers.ofPeer(peer);
+    // A single balancer knows better than the beat, which lacks what is on its way.
+    if (server && this.options.hasSiblings) server.clientsElsewhere = elsewhere;
+  }
+
+  /**
+   * Whether none of the servers that this balancer reaches has served for longer than an election takes. Its clients keep their servers,
+   * where they can still read, but are told: another balancer may reach the majority.
+   */
+  private mayBeCutOff(nowMs: number): boolean {
+    const { hasSiblings, limits } = this.options;
+    return (
+      hasSiblings && this.servers.all().every(({ idleSinceMs = nowMs }) => nowMs - idleSinceMs > limits.deadAfterMs)
+    );
   }
 
   private info(nowMs: number): BalancerInfo {

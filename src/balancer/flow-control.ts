@@ -64,7 +64,11 @@ export class FlowControl {
     const bytes = payloadBytes + MESSAGE_BYTES;
     account.sent += bytes;
     this.owedByAll += bytes;
-    return account.sent - account.checked >= this.limits.checkBytes;
+    return this.isCheckDue(account);
+  }
+
+  isCheckDue({ sent, checked }: Account): boolean {
+    return sent - checked >= this.limits.checkBytes;
   }
 
   /** The next token for the peer. The message that carries it has to be counted already. */

@@ -81,11 +81,15 @@ export class Placement {
     return server?.serving ? server : undefined;
   }
 
+  private occupancy({ id, clientsElsewhere }: ConnectedServer): number {
+    return this.clients.occupancy(id) + clientsElsewhere;
+  }
+
   /** Of several with as few clients, the leader comes first: it does not have to forward their posts. */
   private leastOccupied(): ConnectedServer | undefined {
     let least: ConnectedServer | undefined;
     for (const server of this.servers.serving()) {
-      const more = least ? this.clients.occupancy(server.id) - this.clients.occupancy(least.id) : -1;
+      const more = least ? this.occupancy(server) - this.occupancy(least) : -1;
       if (more < 0 || (more === 0 && server.leads)) least = server;
     }
     return least;

@@ -1,5 +1,5 @@
 /** Runs the balancer as a process: connects the core, which makes all decisions, to two ROUTER sockets and a timer. */
-import type { ClusterConfig } from '../config/schema';
+import type { BalancerConfig, ClusterConfig } from '../config/schema';
 import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import type { Machine } from '../lib/machine';
@@ -17,6 +17,8 @@ const NO_PAYLOAD = new Uint8Array(0);
 
 export interface RunBalancerOptions {
   readonly config: ClusterConfig;
+  /** Which of the balancers this is; by default the first. */
+  readonly self?: BalancerConfig;
   readonly transport: Transport;
   readonly machine: Machine;
   readonly log: Logger;
@@ -29,13 +31,18 @@ export interface RunningBalancer {
   readonly failed: Promise<ExitError>;
   /** The number of clients that have said hello and are still here. */
   readonly clients: () => number;
+  /** The same with the clients of other balancers that are looking for a better one. */
+  readonly peers: () => number;
   figures(): BalancerFigures;
+  /** Says which servers may register from now on. */
+  setServers(ids: readonly number[]): void;
   close(): Promise<void>;
 }
 
 /** Runs the balancer until it is closed. @throws TransportError if an address cannot be bound */
 export async function runBalancer({
   config,
+  self = config.balancers[0],
   transport,
   machine,
   log,
@@ -46,6 +53,7 @@ export async function runBalancer({
     {
       cluster: config.cluster,
       serverIds: config.servers.map(({ id }) => id),
+      hasSiblings: config.balancers.length > 1,
       instance: Buffer.from(machine.randomBytes(8)).toString('hex'),
       pid: machine.pid,
       limits: config.limits.balancer,
@@ -83,9 +91,9 @@ export async function runBalancer({
     onDisconnect: () => perform(core.onDisconnect('client')),
   };
   const clients = await withChannels(ofClients, (handlers) =>
-    transport.bindRouter(config.balancer.clients, handlers, config.limits.clientIntake),
+    transport.bindRouter(self.clients, handlers, config.limits.clientIntake),
   );
-  const servers = await transport.bindRouter(config.balancer.servers, {
+  const servers = await transport.bindRouter(self.servers, {
     onMessage: (peer, frames) => perform(core.onServer(peer, frameOf(frames, decodeServer), payloadOf(frames), now())),
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('server', peer, reason, now())),
     onDisconnect: () => perform(core.onDisconnect('server')),
@@ -93,11 +101,13 @@ export async function runBalancer({
   routers = { clients, servers };
   perform(early.splice(0));
   const stopTicking = machine.timers.every(TICK_MS, () => perform(core.tick(now())));
-  log.info(`started; clients at ${config.balancer.clients}, servers at ${config.balancer.servers}`);
+  log.info(`started; clients at ${self.clients}, servers at ${self.servers}`);
   return {
     failed: new Promise(() => {}),
     clients: () => core.clientCount,
     figures: () => core.figures(now()),
+    peers: () => core.peerCount,
+    setServers: (ids) => perform(core.setServers(ids, now())),
     async close() {
       stopTicking();
       await transport.close(LINGER_MS);

@@ -1,15 +1,13 @@
 /** Handles servers that register, leave or die, and moves their clients. */
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../transport/transport';
-import { REFUSAL_WORDS, type RefuseReason, type ServerFrame } from '../wire/frames';
+import { REFUSAL_WORDS, type RefuseReason } from '../wire/frames';
 import type { Client } from './clients';
 import type { EffectQueue } from './effects';
 import type { BalancerLimits } from './limits';
 import type { Placement } from './placement';
-import type { ConnectedServer, Servers } from './servers';
+import type { Beat, ConnectedServer, Servers } from './servers';
 import type { Startup } from './startup';
-
-type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
 
 /** Why a server is gone. */
 export type Departure = 'silent' | 'closed' | 'leaving' | 'differs';

@@ -6,7 +6,7 @@ import type { PeerKey } from '../transport/transport';
 import { PROTOCOL_VERSION, type RefuseReason, type ServerFrame } from '../wire/frames';
 import { CLAIM_SETTLES_MS } from './limits';
 
-type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
+export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
 
 export interface ConnectedServer {
   readonly id: number;
@@ -22,6 +22,8 @@ export interface ConnectedServer {
   lastHeardMs: number;
   serving: boolean;
   leads: boolean;
+  /** How many clients it has from other balancers. */
+  clientsElsewhere: number;
   majority: boolean;
   /** Whether it says that this cluster has served clients before. */
   established: boolean;
@@ -56,10 +58,18 @@ export class Servers {
   constructor(
     private readonly cluster: string,
     /** The configured ids, ascending. */
-    readonly ids: readonly number[],
+    public ids: readonly number[],
     /** 16 random hexadecimal digits, new for each balancer process. */
     private readonly instance: string,
   ) {}
+
+  /** Replaces the configured ids. @returns the connected servers that are not among them */
+  setIds(ids: readonly number[]): readonly ConnectedServer[] {
+    const removed = this.all().filter(({ id }) => !ids.includes(id));
+    for (const { id } of removed) this.claims.delete(id);
+    this.ids = [...ids].sort((a, b) => a - b);
+    return removed;
+  }
 
   /** Handles a beat. The first one registers the server. */
   onBeat(peer: PeerKey, beat: Beat, nowMs: number): Registration {
@@ -142,7 +152,16 @@ export class Servers {
     const state = { serving: false, leads: false, majority: false, established: false, idleSinceMs: nowMs };
     this.registrations += 1;
     const balancer = this.instance.slice(0, 8) + this.registrations.toString(16).padStart(8, '0');
-    const server = { id, instance, balancer, peer, formerPeer: undefined, lastHeardMs: nowMs, ...state };
+    const server = {
+      id,
+      instance,
+      balancer,
+      peer,
+      formerPeer: undefined,
+      lastHeardMs: nowMs,
+      clientsElsewhere: 0,
+      ...state,
+    };
     this.connected.set(id, server);
     this.byPeer.set(peer, server);
     this.hear(server, beat, nowMs);

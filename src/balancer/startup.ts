@@ -1,7 +1,8 @@
 /**
  * Decides when the balancer starts to attach clients. A new cluster waits until all servers can serve. A cluster that
  * has served before needs only a majority, after a short time in which all servers can register. So a restarted
- * balancer does not wait for a dead server.
+ * balancer does not wait for a dead server. One server that can serve shows that there is a majority: only the log knows which of the
+ * configured servers vote.
  */
 import type { WaitReason } from '../wire/frames';
 import type { BalancerLimits } from './limits';
@@ -32,9 +33,10 @@ export class Startup {
   maybeOpen(nowMs: number): 'all' | 'majority' | undefined {
     if (this.opened) return undefined;
     const settled = nowMs - this.startedAtMs >= this.limits.deadAfterMs;
-    const established = this.servers.all().filter((server) => server.established).length;
+    const established = this.servers.all().filter((server) => server.established);
+    const hasMajority = established.some((server) => server.serving) || established.length >= this.majority();
     const all = this.servers.serving().length === this.servers.ids.length;
-    if (!all && !(settled && established >= this.majority())) return undefined;
+    if (!all && !(settled && hasMajority)) return undefined;
     this.opened = true;
     this.onAway(nowMs);
     return all ? 'all' : 'majority';

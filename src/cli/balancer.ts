@@ -1,8 +1,9 @@
-/** `synod balancer`: runs the balancer until a signal stops it. */
+/** `synod balancer`: runs a balancer until a signal stops it. */
 import path from 'node:path';
 import { type RunningBalancer, runBalancer } from '../balancer/process';
 import type { ClusterConfig } from '../config/schema';
 import { BALANCER } from '../keys/holders';
+import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
 import { logOf } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
@@ -16,6 +17,8 @@ import { type SecurityFlags, securityOf } from './security';
 import { exitWithParent } from './supervise';
 
 export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
+  /** By default the first of the configuration. */
+  readonly id?: number;
   readonly keygen?: boolean;
 }
 
@@ -27,15 +30,21 @@ export async function balancer(flags: BalancerFlags): Promise<number> {
 }
 
 async function started(config: ClusterConfig, flags: BalancerFlags): Promise<RunningBalancer> {
+  const { balancers, file } = config;
+  const self = flags.id === undefined ? balancers[0] : balancers.find(({ id }) => id === flags.id);
+  if (!self) {
+    const ids = balancers.map(({ id }) => id).join(', ');
+    throw new ExitError(EXIT.config, `--id ${flags.id}: ${file} has no such balancer, only ${ids}`);
+  }
   if (flags.keygen) await keygen({ config: config.file });
-  const log = logOf('balancer');
+  const log = logOf(balancers.length === 1 ? 'balancer' : `balancer ${self.id}`);
   // Only a warning: the balancer has no data that depend on which servers there are.
   const problem = await otherMembers(config);
   if (problem !== undefined) log.warn(problem);
   const transport = transportOf(config, freshRandom(), await securityOf(config, BALANCER, flags, log));
   const onOpened = () => logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
   const watch = await monitor('balancer', flags, log);
-  const running = await runBalancer({ config, transport, machine: thisMachine, log, onOpened });
+  const running = await runBalancer({ config, self, transport, machine: thisMachine, log, onOpened });
   watch({ health: () => balancerHealth(running.figures()), metrics: async () => balancerMetrics(running.figures()) });
   return running;
 }

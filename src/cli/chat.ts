@@ -89,7 +89,9 @@ export async function chat(
 ): Promise<number> {
   const { greeting } = context;
   const isTemporary = context.isTemporary || flags.guest === true;
-  const { endpoint, cluster, limits, security } = targetOf(flags);
+  const { endpoints, cluster, limits, security } = targetOf(flags);
+  // Files are named after the first one, so they stay when balancers are added.
+  const [endpoint = ''] = endpoints;
   const signers = signersFor(flags, flags.nick ?? '');
   const { signer } = signers;
   const file = preferencesFile();
@@ -102,7 +104,7 @@ export async function chat(
   );
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const connect: Omit<ConnectOptions, 'onEvent'> = {
-    endpoint,
+    endpoints,
     cluster,
     nick,
     spareNicks,

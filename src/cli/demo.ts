@@ -15,8 +15,8 @@ import { spawnBound, synod } from './supervise';
 
 /** With three servers, any one of them may be killed. */
 const SERVERS = 3;
-/** Two for the balancer and two for each server. */
-const PORTS = 2 + 2 * SERVERS;
+const BALANCERS = 2;
+const PORTS = 2 * (SERVERS + BALANCERS);
 /**
  * These ports are below those that Linux uses for outgoing connections, because such a connection could take a server's port.
  */
@@ -34,12 +34,18 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
   const folder = await makeDemoFolder(tmpdir());
   const children: ChildProcess[] = [];
   try {
-    await init({ servers: SERVERS, basePort: await freePorts(), out: folder, operator: keyText(signerFor(flags).key) });
+    await init({
+      servers: SERVERS,
+      balancers: BALANCERS,
+      basePort: await freePorts(),
+      out: folder,
+      operator: keyText(signerFor(flags).key),
+    });
     const config = path.join(folder, 'cluster.json');
     const log = await open(path.join(folder, 'cluster.log'), 'a');
     const run = (...args: string[]) =>
       children.push(spawnBound(synod(['supervise', '--', ...args, '--config', config]), log.fd));
-    run('balancer');
+    for (let id = 1; id <= BALANCERS; id += 1) run('balancer', '--id', String(id));
     for (let id = 1; id <= SERVERS; id += 1) run('server', '--id', String(id));
     await log.close();
     return await chat({ ...flags, config }, { greeting: greetingOf(folder), isTemporary: true });

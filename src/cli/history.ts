@@ -76,7 +76,7 @@ class Reader {
     transport: Transport,
   ) {
     this.client = new Client({
-      endpoint: target.endpoint,
+      endpoints: target.endpoints,
       cluster: target.cluster,
       ...defaultNicks(target.limits.chat, keyText(signer.key)),
       signer,
@@ -166,7 +166,7 @@ class Reader {
 
   private ask<Type extends 'history' | 'found'>(type: Type, send: () => void): Promise<EventOf<Type>> {
     return new Promise((resolve, reject) => {
-      const { endpoint } = this.target;
+      const endpoint = this.target.endpoints.join(', ');
       const late = () => this.client.refusal || `${endpoint}: no answer within ${ANSWER_S} s; is the cluster running?`;
       const timer = setTimeout(() => reject(new ExitError(EXIT.unreachable, late())), ANSWER_S * 1000);
       this.onEvent = (event) => {

@@ -23,7 +23,9 @@ export interface InitFlags {
    * this host.
    */
   readonly hosts?: string;
-  /** The first of 2 · (servers + 1) ports in a row: two for the balancer, then two for each server. */
+  /** The number of balancers, which run on the first hosts. By default one, and two if there are several hosts. */
+  readonly balancers?: number;
+  /** The first of the ports in a row: two for the first balancer, for each server, and for each other balancer. */
   readonly basePort: number;
   /** The folder to write to. It is created if necessary. */
   readonly out: string;
@@ -39,7 +41,7 @@ const THIS_HOST = '127.0.0.1';
 const LOOPBACK = /^(localhost|127\..*|\[::1\])$/;
 const FILE = 'cluster.json';
 const KEYS = 'keys';
-/** The balancer and each server have two addresses. */
+/** Each balancer and each server has two addresses. */
 const PORTS_EACH = 2;
 const MAX_PORT = 65_535;
 
@@ -53,8 +55,9 @@ const MAX_PORT = 65_535;
  */
 export async function init(flags: InitFlags): Promise<string> {
   const hosts = hostsOf(flags);
-  const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length)}`;
-  const config = configurationOf(flags, hosts, flags.operator ?? keyText(signerFor({}).key));
+  const balancers = balancersOf(flags, hosts.length);
+  const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
+  const config = configurationOf(flags, hosts, balancers, flags.operator ?? keyText(signerFor({}).key));
   const file = path.join(flags.out, FILE);
   const isHere = flags.hosts === undefined;
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
@@ -77,6 +80,13 @@ function hostsOf({ servers, hosts }: InitFlags): readonly string[] {
   if (servers === undefined) throw new ExitError(EXIT.usage, '--servers or --hosts: one of them is required');
   if (CLUSTER_SIZES.includes(servers)) return new Array<string>(servers).fill(THIS_HOST);
   throw new ExitError(EXIT.usage, `--servers ${servers}: a cluster can have ${CLUSTER_SIZES.join(', ')} servers`);
+}
+
+function balancersOf({ balancers, hosts }: InitFlags, servers: number): number {
+  if (hosts === undefined) return balancers ?? 1;
+  if (balancers === undefined) return Math.min(2, servers);
+  if (balancers <= servers) return balancers;
+  throw new ExitError(EXIT.usage, `--balancers ${balancers}: allowed: at most ${servers}, one on each host`);
 }
 
 function checkedHosts(text: string, servers: number | undefined): readonly string[] {
@@ -106,13 +116,17 @@ function folderOf(host: string): string {
 }
 
 /**
- * Copies what a host needs: the configuration, its server's key, a client's key for `synod status`, and on the first
- * host the balancer's.
+ * Copies what a host needs: the configuration, its server's key, a client's key for `synod status`, and the balancers'
+ * key if it runs one.
  */
 async function fillHostFolder(config: ClusterConfig, at: number, name: string): Promise<void> {
   const folder = path.join(path.dirname(config.file), name);
   const server = config.servers[at];
-  const holders = [...(server ? [serverHolder(server.id)] : []), CLIENT, ...(at === 0 ? [BALANCER] : [])];
+  const holders = [
+    ...(server ? [serverHolder(server.id)] : []),
+    CLIENT,
+    ...(at < config.balancers.length ? [BALANCER] : []),
+  ];
   makeFolder(path.join(folder, KEYS), BY_UMASK);
   await copyFile(config.file, path.join(folder, FILE));
   for (const file of [publicKeysFile(config), ...holders.map((holder) => keyFileOf(config, holder))]) {
@@ -121,21 +135,31 @@ async function fillHostFolder(config: ClusterConfig, at: number, name: string): 
 }
 
 /** The last port that the cluster needs. @throws ExitError if there are not enough ports */
-function lastPortOf({ basePort }: InitFlags, servers: number): number {
-  const lastPort = basePort + PORTS_EACH * (servers + 1) - 1;
+function lastPortOf({ basePort }: InitFlags, processes: number): number {
+  const lastPort = basePort + PORTS_EACH * processes - 1;
   if (!Number.isInteger(basePort) || basePort < 1 || lastPort > MAX_PORT) {
-    const needed = `the cluster needs ${PORTS_EACH * (servers + 1)} ports from there on`;
+    const needed = `the cluster needs ${PORTS_EACH * processes} ports from there on`;
     throw new ExitError(EXIT.usage, `--base-port ${basePort}: ${needed}, and the last possible one is ${MAX_PORT}`);
   }
   return lastPort;
 }
 
 /** Uses each port once, even on different hosts, because two names may belong to the same host. */
-function configurationOf({ basePort, storage, cluster }: InitFlags, hosts: readonly string[], operator: string) {
+function configurationOf(
+  { basePort, storage, cluster }: InitFlags,
+  hosts: readonly string[],
+  count: number,
+  operator: string,
+) {
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
+  const balancerAt = (index: number) => {
+    const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
+    return { clients: address(hosts[index], offset), servers: address(hosts[index], offset + 1) };
+  };
   const config = {
     cluster: cluster ?? `synod-${hosts.length}`,
-    balancer: { clients: address(hosts[0]), servers: address(hosts[0], 1) },
+    ...(count === 1 && { balancer: balancerAt(0) }),
+    ...(count !== 1 && { balancers: Array.from({ length: count }, (_, at) => ({ id: at + 1, ...balancerAt(at) })) }),
     storage: storage ?? 'disk',
     keys: KEYS,
     access: 'open',
@@ -191,13 +215,13 @@ function cannotWrite(file: string, cause: unknown): ExitError {
   });
 }
 
-function nextSteps(file: string, { servers, people }: Configuration, ports: string): string {
+function nextSteps(file: string, { servers, balancers, people }: Configuration, ports: string): string {
   const config = `--config ${shellWord(file)}`;
   return [
     `${file}: a new cluster of ${servers.length} on this host, ports ${ports}`,
     `Its operator has the public key ${people.operators[0]}.`,
     'Start each part in a terminal of its own, or with your service manager:',
-    `  npx synod balancer ${config}`,
+    ...balancerCommands(balancers, config),
     ...servers.map(({ id }) => `  npx synod server ${config} --id ${id}`),
     ...usingIt(config),
   ].join('\n');
@@ -205,14 +229,16 @@ function nextSteps(file: string, { servers, people }: Configuration, ports: stri
 
 function nextStepsOnHosts(
   file: string,
-  { servers, people }: Configuration,
+  { servers, balancers, people }: Configuration,
   hosts: readonly string[],
   ports: string,
 ): string {
   const folder = path.dirname(file);
   return [
     `${file}: a new cluster of ${servers.length}, a server on each of ${hosts.join(', ')}, ports ${ports}`,
-    `The balancer runs on ${hosts[0]}. All clients connect to it.`,
+    balancers
+      ? `Balancers run on ${hosts.slice(0, balancers.length).join(', ')}. Clients need to reach only one of them.`
+      : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
     `The operator has the public key ${people.operators[0]}.`,
     'Install synod on each host, then copy its folder there:',
     ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
@@ -221,13 +247,18 @@ function nextStepsOnHosts(
       const config = `--config ${shellWord(`${folderOf(host)}/${FILE}`)}`;
       return [
         `on ${host}:`,
-        ...(at === 0 ? [`  npx synod balancer ${config}`] : []),
+        ...balancerCommands(balancers, config).slice(at, at + 1),
         `  npx synod server ${config} --id ${servers[at]?.id}`,
       ];
     }),
     ...usingIt(`--config ${shellWord(file)}`),
     `Keep ${path.join(folder, KEYS)} secret: it contains all secret keys.`,
   ].join('\n');
+}
+
+function balancerCommands(balancers: Configuration['balancers'], config: string): readonly string[] {
+  const command = `  npx synod balancer ${config}`;
+  return balancers?.map(({ id }) => `${command} --id ${id}`) ?? [command];
 }
 
 /** @param config the option that names the configuration */

@@ -28,7 +28,7 @@ const SECURE = /^(?:https:\/\/[^#]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\
 
 /** @returns the exit status */
 export async function invite(nick: string, flags: InviteFlags): Promise<number> {
-  const { endpoint, cluster, limits, security } = targetOf(flags);
+  const { endpoints, cluster, limits, security } = targetOf(flags);
   const room = roomName(flags.room, limits.chat);
   if (room === undefined)
     throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, limits.chat).message}`);
@@ -41,7 +41,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
   const signer = signerFor(flags);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const who = { ...defaultNicks(limits.chat, keyText(signer.key)), signer, device: hostname() };
-  const options = { ...who, endpoint, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
+  const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
   const session = new ChatSession(
     (_, hooks) => new Client({ ...options, ...hooks }),
     { nick: who.nick, key: '', guest: false },
@@ -50,7 +50,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
   const late = new Promise<never>((_, reject) => {
     const error = new ExitError(
       EXIT.unreachable,
-      `${endpoint}: no answer within ${ANSWER_S} s; is the cluster running?`,
+      `${endpoints.join(', ')}: no answer within ${ANSWER_S} s; is the cluster running?`,
     );
     setTimeout(reject, 1000 * ANSWER_S, error);
   });

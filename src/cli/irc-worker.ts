@@ -46,16 +46,16 @@ export async function work(flags: IrcFlags): Promise<number> {
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
-  const { endpoint, cluster, limits } = target;
+  const { endpoints, cluster, limits } = target;
   const transport = transportTo(target);
   const { frameBytes } = limits.clientIntake;
   const pages = {
     transport,
-    endpoint,
+    endpoints,
     cluster,
     limits: limits.client,
     frameBytes,
-    clock: thisMachine.clock,
+    machine: thisMachine,
     strangers: new Strangers(),
   };
   const options = {
@@ -86,9 +86,9 @@ export async function work(flags: IrcFlags): Promise<number> {
 }
 
 /** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
-function sendPulses({ endpoint }: Target, transport: ClientTransport): void {
+function sendPulses({ endpoints }: Target, transport: ClientTransport): void {
   const links = new Map<string, LinkState>();
-  for (const address of [endpoint])
+  for (const address of endpoints)
     transport.connectDealer(
       address,
       () => {},
@@ -110,8 +110,8 @@ function transportTo({ limits, security }: Target): ClientTransport {
   return sharingConnections(sockets, CHANNELS);
 }
 
-function connectingTo({ endpoint, cluster, limits }: Target, flags: IrcFlags, transport: ClientTransport): Connect {
-  const shared = { endpoint, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
+function connectingTo({ endpoints, cluster, limits }: Target, flags: IrcFlags, transport: ClientTransport): Connect {
+  const shared = { endpoints, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
   return ({ nick, key, guest }, hooks) => {
     const keys = key === '' ? signersFor(flags, nick) : { signer: signerOfKey(key) };
     const named = nick !== '' && !guest;
@@ -141,7 +141,10 @@ export async function register(flags: IrcFlags, wanted: string): Promise<number>
   stopWaiting();
   if (opened.type === 'error') {
     if (opened.code === 'ended')
-      throw new ExitError(EXIT.unreachable, `no server answers at ${target.endpoint}: is the cluster running?`);
+      throw new ExitError(
+        EXIT.unreachable,
+        `no server answers at ${target.endpoints.join(' or ')}: is the cluster running?`,
+      );
     const advice = '; if it is yours, /devices add there gives a code for --join';
     throw new ExitError(EXIT.failure, `${nick}: ${opened.message}${opened.code === 'nick-in-use' ? advice : ''}`);
   }

@@ -2,7 +2,7 @@
 import path from 'node:path';
 import type { ClusterConfig } from '../config/schema';
 import { keyFileOf, partsOf, roleOf } from '../keys/holders';
-import { makeKeyFor, makeKeys, removeKeyOf } from '../keys/make';
+import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../keys/make';
 import { publicKeysFile, readPublicKeys } from '../keys/public-keys';
 import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
@@ -14,6 +14,8 @@ export interface KeygenFlags extends ConfigFlags {
   readonly for?: string;
   /** Whose key to remove. */
   readonly remove?: string;
+  /** Only write the balancers' addresses into the clients' key files. */
+  readonly addresses?: boolean;
 }
 
 /**
@@ -39,7 +41,11 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
   }
 }
 
-async function change(config: ClusterConfig, { for: holder, remove }: KeygenFlags): Promise<string> {
+async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
+  if (addresses) {
+    await updateAddresses(config);
+    return `the clients' key files in ${config.keys} name all balancers now; give everybody a new copy of theirs`;
+  }
   if (remove !== undefined) {
     await removeKeyOf(config, remove);
     return `removed the key of ${remove}; all other clients reconnect within a second`;
@@ -67,9 +73,11 @@ function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
     const file = shellWord(keyFileOf(config, holder));
     return [`Give this file to the person who will use it. They chat with: npx synod chat --key ${file}`];
   }
+  const shared =
+    roleOf(holder) === 'balancer' && config.balancers.length > 1 ? ' with this file on each host that has one' : '';
   return [
     `Copy ${list} to the other hosts of the cluster, if there are any. Running processes read it by themselves.`,
-    `Then restart ${holder}, because the others refuse its old key.`,
+    `Then restart ${holder}${shared}, because the others refuse its old key.`,
     ...(roleOf(holder) === 'balancer'
       ? ['Give everybody who chats from another host a new copy of their key file.']
       : []),

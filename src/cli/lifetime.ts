@@ -22,6 +22,8 @@ export interface Running {
   readonly failed: Promise<Error>;
   /** How many clients are connected. ZeroMQ needs memory for each of them. */
   readonly clients?: () => number;
+  /** Counts instead of `clients`, where others are connected too. */
+  readonly peers?: () => number;
   close(): Promise<void>;
 }
 
@@ -37,7 +39,7 @@ export async function untilSignal(starting: Running | Promise<Running>, limits: 
   const signal = nextSignal();
   const running = await Promise.race([starting, signal]);
   if (typeof running === 'string') return 128 + constants.signals[running];
-  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.clients)]);
+  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.peers ?? running.clients)]);
   if (typeof ending !== 'string') throw ending;
   await running.close();
   return 128 + constants.signals[ending];

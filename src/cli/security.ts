@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
-import { listeningAddresses } from '../config/schema';
+import { endpointsOf, listeningAddresses } from '../config/schema';
 import { CLIENT, keyFileOf, neededBy, serverHolder } from '../keys/holders';
 import { pairOf, readClientKey, readKeyFile } from '../keys/key-file';
 import { Keyring } from '../keys/keyring';
@@ -133,13 +133,13 @@ function wrongKey(config: ClusterConfig, holder: string): string {
 
 /** @throws ExitError if another host could connect */
 function insecureOn(config: ClusterConfig, warn: (text: string) => void): typeof INSECURE {
-  const addresses = [config.balancer.clients, ...addressesForServers(config)];
+  const addresses = [...endpointsOf(config), ...addressesForServers(config)];
   return insecureAt([...addresses, ...listeningAddresses(config).values()], warn);
 }
 
 /** The addresses to which only servers connect. */
-export function addressesForServers({ balancer, servers }: ClusterConfig): readonly string[] {
-  return [balancer.servers, ...servers.flatMap(({ pub, rep }) => [pub, rep])];
+export function addressesForServers({ balancers, servers }: ClusterConfig): readonly string[] {
+  return [...balancers.map((balancer) => balancer.servers), ...servers.flatMap(({ pub, rep }) => [pub, rep])];
 }
 
 /** @throws ExitError if one of the addresses does not belong to the loopback interface */

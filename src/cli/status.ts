@@ -1,8 +1,8 @@
-/** `synod status`: asks all servers and the balancer for their state, and shows it with everything that is wrong. */
+/** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
 import { healthInWords, table, votes } from '../client/text/cluster';
-import type { ClusterConfig, ServerConfig } from '../config/schema';
+import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
 import { EXIT, ExitError } from '../lib/exit';
-import { formatDuration } from '../lib/format';
+import { balancerName, formatDuration } from '../lib/format';
 import { freshRandom } from '../lib/machine';
 import { type Look, Plots, type Rates } from '../monitor/plots';
 import type { Transport } from '../transport/transport';
@@ -32,17 +32,21 @@ export interface ForeignBalancer {
   readonly cluster: string;
 }
 
+export type BalancerReport =
+  | BalancerInfo
+  | ForeignBalancer
+  | { readonly phase: 'unreachable' }
+  | { readonly phase: 'not-asked' };
+
 /** What `--json` prints, one object on each line. */
 export interface ClusterReport {
   readonly cluster: string;
   /** The id of the leader that a majority of the servers follow; 0: none. */
   readonly leader: number;
   readonly servers: readonly ServerReport[];
-  readonly balancer:
-    | BalancerInfo
-    | ForeignBalancer
-    | { readonly phase: 'unreachable' }
-    | { readonly phase: 'not-asked' };
+  readonly balancers: readonly (BalancerReport & { readonly id: number })[];
+  /** The first balancer that serves, or else the first that answers, or else the first. */
+  readonly balancer: BalancerReport;
 }
 
 /** @returns the exit status: 0 if anything answered; with `check` only if nothing is wrong */
@@ -66,17 +70,25 @@ export async function status(flags: StatusFlags): Promise<number> {
   }
 }
 
-/** Asks the servers and the balancer, all at once. @param who whom to ask */
+/** Asks the servers and balancers, all at once. @param who whom to ask */
 export async function look(
   config: ClusterConfig,
   transport: Transport,
   who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },
 ): Promise<ClusterReport> {
-  const [balancer, servers] = await Promise.all([
-    who.balancer ? askBalancer(config, transport) : ({ phase: 'not-asked' } as const),
+  const ask = async ({ id, clients }: BalancerConfig) => {
+    return {
+      id,
+      ...(who.balancer ? await askBalancer(config, clients, transport) : ({ phase: 'not-asked' } as const)),
+    };
+  };
+  const [balancers, servers] = await Promise.all([
+    Promise.all(config.balancers.map(ask)),
     who.servers ? askServers(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-asked' }) as const),
   ]);
-  return { cluster: config.cluster, leader: leaderOf(servers), servers, balancer };
+  const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
+  const balancer = best ?? (balancers[0] as BalancerReport);
+  return { cluster: config.cluster, leader: leaderOf(servers), servers, balancers, balancer };
 }
 
 export function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
@@ -90,10 +102,10 @@ async function askServer(config: ClusterConfig, server: ServerConfig, transport:
   return answer.message.status;
 }
 
-function askBalancer(config: ClusterConfig, transport: Transport): Promise<ClusterReport['balancer']> {
+function askBalancer(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
   return new Promise((resolve) => {
     const dealer = transport.connectDealer(
-      config.balancer.clients,
+      address,
       ([route]) => {
         const frame = route && decodeToClient(route);
         if (frame?.type === 'info') done(ofCluster(config.cluster, frame.info));
@@ -101,7 +113,7 @@ function askBalancer(config: ClusterConfig, transport: Transport): Promise<Clust
       () => {},
     );
     const timer = setTimeout(() => done({ phase: 'unreachable' }), ANSWER_TIMEOUT_MS);
-    const done = (info: ClusterReport['balancer']) => {
+    const done = (info: BalancerReport) => {
       clearTimeout(timer);
       dealer.close();
       resolve(info);
@@ -154,7 +166,7 @@ export function checkLine({ cluster, servers, leader }: ClusterReport, problems:
 
 /** The report as lines for people. */
 export function showReport(report: ClusterReport): string[] {
-  const { balancer } = report;
+  const { balancers } = report;
   const voting = report.servers.filter(votes).length;
   const isAsked = report.servers.every(({ state }) => state !== 'not-asked');
   const health = isAsked
@@ -178,21 +190,21 @@ export function showReport(report: ClusterReport): string[] {
   );
   return [
     head,
-    showBalancer(balancer),
+    ...balancers.map((one) => `balancer ${balancers.length === 1 ? '' : `${one.id} `}${showBalancer(one)}`),
     '',
     ...table(['server', 'state', 'ballot', 'committed', 'lag', 'clients', 'up', 'pid'], rows),
   ];
 }
 
-function showBalancer(balancer: ClusterReport['balancer']): string {
-  if (balancer.phase === 'unreachable') return 'balancer unreachable';
-  if (balancer.phase === 'not-asked') return 'balancer not asked, because no client key is on this host';
+function showBalancer(balancer: BalancerReport): string {
+  if (balancer.phase === 'unreachable') return 'unreachable';
+  if (balancer.phase === 'not-asked') return 'not asked, because no client key is on this host';
   if (balancer.phase === 'other-cluster') {
-    return `balancer is that of another cluster, ${balancer.cluster}; check the configuration`;
+    return `is that of another cluster, ${balancer.cluster}; check the configuration`;
   }
   const { phase, clients, connected, uptimeMs, pid } = balancer;
   const servers = connected.join(' ') || 'none';
-  return `balancer ${phase}   clients ${clients}   servers ${servers}   up ${duration(uptimeMs)}   pid ${pid}`;
+  return `${phase}   clients ${clients}   servers ${servers}   up ${duration(uptimeMs)}   pid ${pid}`;
 }
 
 function duration(ms: number): string {
@@ -264,7 +276,7 @@ const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
  * @param lagRounds how many committed rounds a server may be behind
  * @returns a sentence for each problem
  */
-export function problemsOf({ leader, servers, balancer }: ClusterReport, lagRounds: number): readonly string[] {
+export function problemsOf({ leader, servers, balancers }: ClusterReport, lagRounds: number): readonly string[] {
   const answered = servers.filter((server) => 'pid' in server);
   const most = answered.reduce<ServerStatus | undefined>((best, server) => {
     return best && best.committed >= server.committed ? best : server;
@@ -277,7 +289,10 @@ export function problemsOf({ leader, servers, balancer }: ClusterReport, lagRoun
     return words.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
   });
   const noLeader = leader === 0 && answered.length > 0 ? ['no leader has a majority'] : [];
-  return [...noLeader, ...ofServers, ...problemsOfBalancer(balancer, servers)];
+  const ofBalancers = balancers.flatMap((one) =>
+    problemsOfBalancer(balancerName(one.id, balancers.length), one, servers),
+  );
+  return [...noLeader, ...ofServers, ...ofBalancers];
 }
 
 /** How a server differs from the one that has committed the most. */
@@ -294,18 +309,22 @@ function differences(server: ServerStatus, most: ServerStatus, leader: number, l
   ];
 }
 
-function problemsOfBalancer(balancer: ClusterReport['balancer'], servers: ClusterReport['servers']): readonly string[] {
+function problemsOfBalancer(
+  name: string,
+  balancer: BalancerReport,
+  servers: ClusterReport['servers'],
+): readonly string[] {
   switch (balancer.phase) {
     case 'unreachable':
-      return ['the balancer does not answer'];
+      return [`${name} does not answer`];
     case 'not-asked':
-      return ['the balancer was not asked, because no client key is on this host'];
+      return [`${name} was not asked, because no client key is on this host`];
     case 'other-cluster':
-      return [`the balancer of another cluster answers: ${balancer.cluster}`];
+      return [`${name} of another cluster answers: ${balancer.cluster}`];
     default: {
       const missing = servers.filter(({ id }) => !balancer.connected.includes(id));
-      const phase = balancer.phase === 'serving' ? [] : [`the balancer is ${balancer.phase}`];
-      return [...phase, ...missing.map(({ id }) => `the balancer has no connection to server ${id}`)];
+      const phase = balancer.phase === 'serving' ? [] : [`${name} is ${balancer.phase}`];
+      return [...phase, ...missing.map(({ id }) => `${name} has no connection to server ${id}`)];
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file or an address. */
 import { type Limits, limitsWithoutConfig } from '../config/limits';
 import { checkedOverrides } from '../config/load';
-import { isAddress } from '../config/schema';
+import { endpointsOf, isAddress, MAX_BALANCERS } from '../config/schema';
 import { targetOfKey } from '../keys/key-file';
 import { EXIT, ExitError } from '../lib/exit';
 import type { SocketSecurity } from '../transport/security';
@@ -11,14 +11,15 @@ import { addressesForServers, clientSecurity, insecureAt, type SecurityFlags } f
 const NEEDS_KEY = 'add the key of a client of that cluster with --key FILE, or --insecure if the cluster runs that way';
 
 export interface TargetFlags extends ConfigFlags, SecurityFlags {
+  /** Addresses of balancers, separated by commas. */
   readonly connect?: string;
   /** A client's key file, instead of the one that belongs to the configuration. */
   readonly key?: string;
 }
 
 export interface Target {
-  /** The balancer's address for clients. */
-  readonly endpoint: string;
+  /** The balancers' addresses for clients. */
+  readonly endpoints: readonly string[];
   /** '' accepts any cluster. */
   readonly cluster: string;
   readonly limits: Limits;
@@ -28,31 +29,37 @@ export interface Target {
 /** @throws ConfigError, ExitError */
 export function targetOf(flags: TargetFlags): Target {
   const { config, connect, key = process.env.SYNOD_KEY || undefined } = flags;
-  if (connect !== undefined && !isAddress(connect)) {
+  const named = connect === undefined ? undefined : [...new Set(connect.split(','))];
+  if (named && named.length > MAX_BALANCERS) {
+    throw new ExitError(EXIT.usage, `--connect ${connect}: name at most ${MAX_BALANCERS} addresses`);
+  }
+  if (named && !named.every(isAddress)) {
     throw new ExitError(EXIT.usage, `--connect ${connect}: not an address; write it like tcp://127.0.0.1:7300`);
   }
   if (flags.insecure && flags.key !== undefined) {
     throw new ExitError(EXIT.usage, '--insecure and --key: use only one of them');
   }
   const hasConfig = config !== undefined || (process.env.SYNOD_CONFIG ?? '') !== '';
-  if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key);
+  if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
   checkedOverrides();
-  return { ...byKey(flags, key), limits: limitsWithoutConfig() };
+  return { ...byKey(flags, key, named), limits: limitsWithoutConfig() };
 }
 
-function byConfiguration(flags: TargetFlags, key: string | undefined): Target {
+function byConfiguration(flags: TargetFlags, key: string | undefined, named?: readonly string[]): Target {
   const written = configOf(flags);
-  const config =
-    flags.connect === undefined ? written : { ...written, balancer: { ...written.balancer, clients: flags.connect } };
-  if (addressesForServers(written).includes(config.balancer.clients)) {
-    const where = written.balancer.clients;
+  const endpoints = named ?? endpointsOf(written);
+  // The key of the balancers is expected at the named addresses, too.
+  const elsewhere = (named ?? []).map((clients) => ({ ...written.balancers[0], clients }));
+  const config = { ...written, balancers: [...written.balancers, ...elsewhere] as const };
+  if (addressesForServers(written).some((address) => endpoints.includes(address))) {
+    const where = endpointsOf(written).join(' or ');
     throw new ExitError(
       EXIT.usage,
       `--connect ${flags.connect}: only servers connect there; clients connect to ${where}`,
     );
   }
   return {
-    endpoint: config.balancer.clients,
+    endpoints,
     cluster: config.cluster,
     limits: config.limits,
     security: clientSecurity(config, key, flags, tell),
@@ -60,12 +67,16 @@ function byConfiguration(flags: TargetFlags, key: string | undefined): Target {
 }
 
 /** For a client without a configuration. It has a key file, or only an address. */
-function byKey({ connect, insecure }: TargetFlags, key: string | undefined): Omit<Target, 'limits'> {
+function byKey(
+  { connect, insecure }: TargetFlags,
+  key: string | undefined,
+  named?: readonly string[],
+): Omit<Target, 'limits'> {
   if (insecure || key === undefined) {
     if (!insecure) throw new ExitError(EXIT.usage, `--connect ${connect}: ${NEEDS_KEY}`);
-    const endpoint = connect ?? '';
-    return { endpoint, cluster: '', security: insecureAt([endpoint], tell) };
+    const endpoints = named ?? [''];
+    return { endpoints, cluster: '', security: insecureAt(endpoints, tell) };
   }
   const target = targetOfKey(key);
-  return { ...target, endpoint: connect ?? target.endpoint };
+  return { ...target, endpoints: named ?? target.endpoints };
 }

@@ -1,6 +1,6 @@
 /**
  * Environment variables that override a configuration file. The name is SYNOD_ and the path of the key: SYNOD_STORAGE
- * sets `storage`, SYNOD_TIMEOUTS_ELECTION_TIMEOUT_MS sets `timeouts.electionTimeoutMs`. The servers cannot be
+ * sets `storage`, SYNOD_TIMEOUTS_ELECTION_TIMEOUT_MS sets `timeouts.electionTimeoutMs`. Lists cannot be
  * overridden. An empty variable sets nothing. An unknown variable that starts with SYNOD_ is an error, unless
  * Kubernetes or Docker set it.
  */

@@ -34,7 +34,7 @@ export const LIMIT_SETTINGS = {
   windowRounds: [1, 1024, DEFAULT_PAXOS_LIMITS.windowRounds],
   /** The largest value of a round, in bytes. */
   batchBytes: [8192, 4 * 1024 * 1024, DEFAULT_PAXOS_LIMITS.batchBytes],
-  /** The most clients of the whole cluster. */
+  /** The most clients of a balancer, which has all of them when the others fail. */
   clients: [1, 200_000, 20_000],
   /** The most rooms in which one session may be. */
   roomsPerPerson: [1, 4096, 256],

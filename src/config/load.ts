@@ -7,7 +7,7 @@ import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './problems';
 import { brokenRelations } from './relations';
-import { type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
+import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, keysAt } from './schema';
 
 /** Far more than any configuration needs. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -29,6 +29,12 @@ export function loadConfig(
 ): ClusterConfig {
   const written = readJson(file);
   const overrides = checkedOverrides(environment);
+  const ofSingle = overrides.find(({ path }) => path[0] === 'balancer');
+  if (ofSingle && valueAt(written, ['balancers']) !== undefined) {
+    throw new ConfigError([
+      `${ofSingle.source}: is for a single balancer, but ${file} has a list; set the address there`,
+    ]);
+  }
   const reading = new Reading(file, [...overrides, ...flagOverrides(flags)]);
   const checked = clusterSchema.safeParse(reading.put(written));
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((issue) => reading.showIssue(issue)));
@@ -49,7 +55,8 @@ function flagOverrides({ storage }: Overrides): readonly Override[] {
 function resolve(reading: Reading, written: ClusterFile): ClusterConfig {
   const folder = path.dirname(path.resolve(reading.file));
   const servers = written.servers.map((server) => ({ ...server, dataDir: path.resolve(folder, server.dataDir) }));
-  const broken = brokenRelations({ ...written, servers });
+  const balancers = balancersOf(reading, written);
+  const broken = brokenRelations({ ...written, servers, balancers, isShort: !written.balancers });
   if (broken.length > 0) {
     throw new ConfigError(broken.map(({ path, found, allowed }) => showProblem(reading.nameOf(path), found, allowed)));
   }
@@ -57,13 +64,20 @@ function resolve(reading: Reading, written: ClusterFile): ClusterConfig {
     file: reading.file,
     cluster: written.cluster,
     servers: [...servers].sort((a, b) => a.id - b.id),
-    balancer: written.balancer,
+    balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),
     access: { mode: written.access, ...written.people },
     timeouts: written.timeouts,
     limits: limitsOf(written.timeouts, written.limits),
   };
+}
+
+function balancersOf({ file }: Reading, { balancer, balancers }: ClusterFile): ClusterConfig['balancers'] {
+  if (balancer && balancers) throw new ConfigError([`${file}: has both balancer and balancers; keep only the list`]);
+  const [first, ...others] = balancer ? [{ id: 1, ...balancer }] : (balancers ?? []);
+  if (!first) throw new ConfigError([showProblem(`${file}: balancers`, undefined, BALANCERS.error)]);
+  return [first, ...others];
 }
 
 function readJson(file: string): unknown {

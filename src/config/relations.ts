@@ -16,7 +16,9 @@ export interface BrokenRelation {
 export interface Settings {
   /** In the order in which the file has them. */
   readonly servers: readonly ServerConfig[];
-  readonly balancer: BalancerConfig;
+  readonly balancers: readonly BalancerConfig[];
+  /** Whether the file has `balancer` in place of the list. */
+  readonly isShort?: boolean;
   readonly timeouts: Timeouts;
   readonly limits: LimitSettings;
 }
@@ -27,10 +29,9 @@ const HEARTBEATS_PER_ELECTION = 4;
 const LEAST_DEAD_AFTER_MS = 400;
 
 export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
-  const { servers, balancer, timeouts, limits } = settings;
+  const { servers, balancers, timeouts, limits } = settings;
   const sharedAddresses = repeats('an address of its own', [
-    { path: ['balancer', 'clients'], value: balancer.clients },
-    { path: ['balancer', 'servers'], value: balancer.servers },
+    ...addressesOfBalancers(settings).flat(),
     ...servers.flatMap(({ pub, rep }, index) => [
       { path: ['servers', index, 'pub'], value: pub },
       { path: ['servers', index, 'rep'], value: rep },
@@ -41,6 +42,10 @@ export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
       'an id of its own',
       servers.map(({ id }, index) => ({ path: ['servers', index, 'id'], value: id })),
     ),
+    ...repeats(
+      'an id of its own',
+      balancers.map(({ id }, index) => ({ path: ['balancers', index, 'id'], value: id })),
+    ),
     ...(sharedAddresses.length > 0 ? sharedAddresses : sharedPorts(settings)),
     ...sharedFolders(servers),
     ...tooSmall(timeouts, limits),
@@ -50,6 +55,16 @@ export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
 interface Entry {
   readonly path: KeyPath;
   readonly value: unknown;
+}
+
+/** The two addresses of each balancer. */
+function addressesOfBalancers({ balancers, isShort }: Settings) {
+  return balancers.map((balancer, at) =>
+    (['clients', 'servers'] as const).map((key) => ({
+      path: isShort ? ['balancer', key] : ['balancers', at, key],
+      value: balancer[key],
+    })),
+  );
 }
 
 function repeats(what: string, entries: readonly Entry[]): readonly BrokenRelation[] {
@@ -63,11 +78,12 @@ function repeats(what: string, entries: readonly Entry[]): readonly BrokenRelati
 }
 
 /** Finds processes whose two ports are the same. Processes on different hosts may use the same port. */
-function sharedPorts({ balancer, servers }: Settings): readonly BrokenRelation[] {
-  const listening = listeningAddresses({ balancer, servers });
+function sharedPorts(settings: Settings): readonly BrokenRelation[] {
+  const { servers } = settings;
+  const listening = listeningAddresses(settings);
   const port = (address: string, ...path: KeyPath) => ({ path, value: listening.get(address) });
   return [
-    [port(balancer.clients, 'balancer', 'clients'), port(balancer.servers, 'balancer', 'servers')],
+    ...addressesOfBalancers(settings).map((both) => both.map(({ path, value }) => port(value, ...path))),
     ...servers.map(({ pub, rep }, at) => [port(pub, 'servers', at, 'pub'), port(rep, 'servers', at, 'rep')]),
   ].flatMap((ports) => repeats('a port of its own to listen on', ports));
 }

@@ -7,6 +7,8 @@ import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS, type Timeo
 /** The possible numbers of servers: 2f+1 for f = 0, 1, 2, 3. */
 export const CLUSTER_SIZES: readonly number[] = [1, 3, 5, 7];
 
+export const MAX_BALANCERS = 7;
+
 const MAX_ID = 65_535;
 const MAX_PORT = 65_535;
 /** A name, an IPv4 address, or an IPv6 address in brackets. Not `*`, because others connect to it. */
@@ -87,6 +89,13 @@ const balancer = z.strictObject(
   { error: 'an object with the addresses clients and servers' },
 );
 
+const listedBalancer = z.strictObject(
+  { id: wholeNumber(1, MAX_ID), ...balancer.shape },
+  { error: 'an object with id and the addresses clients and servers' },
+);
+
+export const BALANCERS = { error: `a list of 1 to ${MAX_BALANCERS} balancers` };
+
 /** A section with numbers. @param table their names and values */
 function section<Table extends Readonly<Record<string, Setting>>>(table: Table) {
   const numbers = Object.entries(table).map(([name, [least, most, fallback]]) => {
@@ -106,7 +115,9 @@ export const clusterSchema = z.strictObject(
   {
     cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
     servers: z.array(server, SIZES).refine((servers) => CLUSTER_SIZES.includes(servers.length), SIZES),
-    balancer,
+    balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
+    /** Short for a list of one, with the id 1. */
+    balancer: balancer.optional(),
     storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
     keys: folder.default('keys'),
     access: z.enum(['open', 'listed'], { error: '"open" or "listed"' }).default('open'),
@@ -114,7 +125,7 @@ export const clusterSchema = z.strictObject(
     timeouts: timeouts.prefault({}),
     limits: limits.prefault({}),
   },
-  { error: 'an object with cluster, servers and balancer' },
+  { error: 'an object with cluster, servers and balancers' },
 );
 
 /** The keys of each section. */
@@ -139,7 +150,8 @@ export const VALUE_PATHS: readonly (readonly string[])[] = [
 /** The keys that are allowed at a path. */
 export function keysAt(path: readonly PropertyKey[]): readonly string[] {
   const [section] = path;
-  if (path.at(-1) === 'listen') return Object.keys((section === 'balancer' ? balancerListen : serverListen).shape);
+  if (path.at(-1) === 'listen') return Object.keys((section === 'servers' ? serverListen : balancerListen).shape);
+  if (section === 'balancers') return Object.keys(listedBalancer.shape);
   if (section === 'people') return Object.keys(people.shape);
   if (section === 'servers') return Object.keys(server.shape);
   if (section === 'balancer' || section === 'timeouts' || section === 'limits') return SECTIONS[section];
@@ -161,8 +173,9 @@ export interface ServerConfig {
   readonly listen?: { readonly pub?: string | undefined; readonly rep?: string | undefined } | undefined;
 }
 
-/** The balancer. `listen` is the same as for a server. */
+/** One balancer. `listen` is the same as for a server. */
 export interface BalancerConfig {
+  readonly id: number;
   /** The addresses where clients and servers connect. */
   readonly clients: string;
   readonly servers: string;
@@ -176,7 +189,8 @@ export interface ClusterConfig {
   readonly cluster: string;
   /** In the order of their ids. */
   readonly servers: readonly ServerConfig[];
-  readonly balancer: BalancerConfig;
+  /** In the order of the file. */
+  readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
   readonly storage: 'disk' | 'memory';
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */
   readonly keys: string;
@@ -184,6 +198,11 @@ export interface ClusterConfig {
   readonly access: AccessRules;
   readonly timeouts: Timeouts;
   readonly limits: Limits;
+}
+
+/** The addresses to which clients connect. */
+export function endpointsOf({ balancers }: Pick<ClusterConfig, 'balancers'>): readonly string[] {
+  return balancers.map(({ clients }) => clients);
 }
 
 const IP_OR_LOCALHOST = /^tcp:\/\/(?:\[.*\]|\d+\.\d+\.\d+\.\d+|localhost):\d+$/;
@@ -194,13 +213,14 @@ const IP_OR_LOCALHOST = /^tcp:\/\/(?:\[.*\]|\d+\.\d+\.\d+\.\d+|localhost):\d+$/;
  * another address, such as 127.0.1.1 on Debian or that of a container.
  */
 export function listeningAddresses(config: {
-  readonly balancer: BalancerConfig;
+  readonly balancers: readonly BalancerConfig[];
   readonly servers: readonly ServerConfig[];
 }): ReadonlyMap<string, string> {
-  const { clients, servers, listen } = config.balancer;
   return new Map([
-    [clients, listen?.clients ?? defaultListenAddress(clients)],
-    [servers, listen?.servers ?? defaultListenAddress(servers)],
+    ...config.balancers.flatMap(({ clients, servers, listen }) => [
+      [clients, listen?.clients ?? defaultListenAddress(clients)] as const,
+      [servers, listen?.servers ?? defaultListenAddress(servers)] as const,
+    ]),
     ...config.servers.flatMap(({ pub, rep, listen }) => [
       [pub, listen?.pub ?? defaultListenAddress(pub)] as const,
       [rep, listen?.rep ?? defaultListenAddress(rep)] as const,

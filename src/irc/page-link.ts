@@ -2,11 +2,12 @@
  * The connection of a page (src/page). The page is a whole client, so the door only passes on its messages. But the door lends it a key of
  * the cluster, and so lets in only devices that the chat knows or has invited. docs/PROTOCOL.md has the lines.
  */
+
+import { type Balancers, balancerKeyOf, connectBalancers } from '../client/session/balancers';
 import type { ClientLimits } from '../client/session/limits';
-import type { Clock } from '../lib/machine';
 import { TokenBucket } from '../lib/rate';
 import { keyText } from '../lib/signer';
-import type { ClientTransport, Dealer, Frames } from '../transport/transport';
+import type { Dealer, Frames } from '../transport/transport';
 import { createClientCodec } from '../wire/client';
 import { decodeClient, decodeToClient, encodeClient } from '../wire/frames';
 import { remember } from './here';
@@ -20,12 +21,9 @@ export interface Greeting {
 }
 
 /** What the connections of all pages share. */
-export interface PageDoor extends Omit<Greeting, 'balancerKey'> {
-  readonly transport: ClientTransport;
-  readonly endpoint: string;
+export interface PageDoor extends Omit<Greeting, 'balancerKey'>, Balancers {
   /** A larger frame would close the connection that other clients use, too. */
   readonly frameBytes: number;
-  readonly clock: Clock;
   readonly strangers: Strangers;
 }
 
@@ -70,14 +68,15 @@ export class PageLink {
     private readonly address: string,
     readonly output: Output,
   ) {
-    const { transport, endpoint, cluster, limits, clock } = door;
-    this.heardMs = clock.monotonicMs();
-    this.dealer = transport.connectDealer(
-      endpoint,
+    const { endpoints, cluster, limits, machine } = door;
+    this.heardMs = machine.clock.monotonicMs();
+    this.dealer = connectBalancers(
+      door,
       (frames) => this.toPage(frames),
       (state) => {
-        const greeting: Greeting = { cluster, balancerKey: transport.keyAt(endpoint), limits };
+        const greeting: Greeting = { cluster, balancerKey: balancerKeyOf(door), limits };
         if (state === 'up') output.send(JSON.stringify(greeting));
+        else if (endpoints.length > 1) this.attachment = undefined;
         else if (this.attachment !== undefined) this.onClose();
       },
     );
@@ -89,7 +88,7 @@ export class PageLink {
     const frame = route && decodeClient(route);
     if (!frame || frame.type === 'info-request' || !payload || payload.length > this.door.frameBytes)
       return this.onClose();
-    if (this.isIn && !this.output.isFull) this.heardMs = this.door.clock.monotonicMs();
+    if (this.isIn && !this.output.isFull) this.heardMs = this.door.machine.clock.monotonicMs();
     const passed = frame.type === 'data' ? frame.attachment === this.attachment && this.allowed(payload) : payload;
     if (passed) this.dealer.send([route, passed]);
   }
@@ -99,9 +98,9 @@ export class PageLink {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
     if (request.type !== 'open') return this.isIn || request.type === 'greet' ? payload : undefined;
-    const { strangers, clock } = this.door;
+    const { strangers, machine } = this.door;
     this.key ||= keyText(request.key);
-    if (this.key !== keyText(request.key) || !strangers.mayTry(this.key, this.address, clock.monotonicMs()))
+    if (this.key !== keyText(request.key) || !strangers.mayTry(this.key, this.address, machine.clock.monotonicMs()))
       return undefined;
     this.isOpening = true;
     // Without a nick, nobody becomes a new person.
@@ -131,7 +130,7 @@ export class PageLink {
 
   /** To be called every second. The empty line wakes the page: browsers slow down the timers of hidden ones. */
   tick(): void {
-    if (this.door.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
+    if (this.door.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
     else this.output.send('');
   }
 

@@ -8,6 +8,7 @@ import type { Domain } from '../transport/security';
 
 export type Role = 'balancer' | 'server' | 'client';
 
+/** All balancers share this key. */
 export const BALANCER = 'balancer';
 /** The client key that `synod init` creates. */
 export const CLIENT = 'client';

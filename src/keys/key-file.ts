@@ -1,6 +1,7 @@
 /** Key files. Each contains the secret key of one holder, and only its owner may read it. */
 import { z } from 'zod';
 import { ConfigError } from '../config/problems';
+import { isAddress, MAX_BALANCERS } from '../config/schema';
 import { InvariantError } from '../lib/assert';
 import { isZ85Key } from '../lib/z85';
 import type { KeyPair, Security } from '../transport/security';
@@ -8,14 +9,15 @@ import { roleOf } from './holders';
 import { OWNER_ONLY, parsed, refuseOthers, textOf, writeWhole } from './text-file';
 
 const key = z.string().refine(isZ85Key);
+const others = z.array(z.string().refine(isAddress)).max(MAX_BALANCERS - 1);
 
 const schema = z.strictObject({
   cluster: z.string(),
   holder: z.string().refine((text) => roleOf(text) !== undefined),
   publicKey: key,
   secretKey: key,
-  /** Only for clients: the address of the balancer, and its public key. */
-  balancer: z.strictObject({ address: z.string(), publicKey: key }).optional(),
+  /** Only for clients: the address of the first balancer, those of the others if there are any, and their public key. */
+  balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
 });
 
 /** The content of a key file: everything that its holder needs to connect. */
@@ -40,8 +42,8 @@ export function pairOf({ publicKey, secretKey }: KeyFile): KeyPair {
 // ---- clients that have a key file but no configuration --------------------------------------------------------------
 
 export interface KeyTarget {
-  /** The balancer's address for clients. */
-  readonly endpoint: string;
+  /** The balancers' addresses for clients. */
+  readonly endpoints: readonly string[];
   readonly cluster: string;
   readonly security: Security;
 }
@@ -60,7 +62,7 @@ export function targetOfKey(file: string): KeyTarget {
     admits: () => false,
     onChange: () => {},
   };
-  return { endpoint: balancer.address, cluster, security };
+  return { endpoints: [balancer.address, ...(balancer.others ?? [])], cluster, security };
 }
 
 /** @throws ConfigError if it is not the key of a client */

@@ -118,10 +118,11 @@ export class Keyring implements Security {
   }
 }
 
-function portsOf({ balancer, servers }: ClusterConfig): ReadonlyMap<string, Port> {
+function portsOf({ balancers, servers }: ClusterConfig): ReadonlyMap<string, Port> {
   return new Map<string, Port>([
-    [balancer.clients, { holder: BALANCER, domain: 'clients' }],
-    [balancer.servers, { holder: BALANCER, domain: 'servers' }],
+    ...balancers.flatMap((balancer) =>
+      DOMAINS.map((domain) => [balancer[domain], { holder: BALANCER, domain }] as const),
+    ),
     ...servers.flatMap(({ id, pub, rep }) => {
       const port: Port = { holder: serverHolder(id), domain: 'servers' };
       return [[pub, port] as const, [rep, port] as const];

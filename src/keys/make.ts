@@ -108,16 +108,26 @@ function newKeyFiles(
 ): readonly (readonly [holder: string, file: KeyFile])[] {
   const pairs = holders.map((holder) => ({ holder, pair: newKeyPair() }));
   const balancerKey = pairs.find(({ holder }) => holder === BALANCER)?.pair.publicKey ?? known.get(BALANCER) ?? '';
-  const balancer = { address: config.balancer.clients, publicKey: balancerKey };
+  const balancer = wayIn(config, balancerKey);
   return pairs.map(({ holder, pair }) => {
     const file = { cluster: config.cluster, holder, ...pair };
     return [holder, roleOf(holder) === 'client' ? { ...file, balancer } : file];
   });
 }
 
-/** Writes the balancer's new public key into the clients' key files on this host. */
+/** What a client's key file says about the balancers. */
+function wayIn({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string): KeyFile['balancer'] {
+  return { address: first.clients, ...(rest.length > 0 && { others: rest.map(({ clients }) => clients) }), publicKey };
+}
+
+/** Brings the clients' key files on this host up to date after the list of balancers has changed. @throws ConfigError */
+export function updateAddresses(config: ClusterConfig): Promise<void> {
+  return locked(config, () => tellClients(config, readPublicKeys(config, [BALANCER])));
+}
+
+/** Writes the balancers' addresses and public key into the clients' key files on this host. */
 async function tellClients(config: ClusterConfig, keys: PublicKeys): Promise<void> {
-  const balancer = { address: config.balancer.clients, publicKey: keys.get(BALANCER) ?? '' };
+  const balancer = wayIn(config, keys.get(BALANCER) ?? '');
   for (const holder of keys.keys()) {
     const file = keyFileOf(config, holder);
     if (roleOf(holder) !== 'client' || !existsSync(file)) continue;

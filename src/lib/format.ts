@@ -24,3 +24,8 @@ export function hexOf(bytes: Uint8Array): string {
 export function counted(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
+
+/** What people call a balancer. @param balancers how many there are */
+export function balancerName(id: number, balancers: number): string {
+  return balancers === 1 ? 'the balancer' : `balancer ${id}`;
+}

@@ -223,8 +223,8 @@ class OpenChat implements Chat {
   }
 
   private onUnreachable(): void {
-    const { endpoint, timeoutMs } = this.options;
-    const why = this.client.refusal || `none answered at ${endpoint} in ${timeoutMs / 1000} s`;
+    const { endpoints, timeoutMs } = this.options;
+    const why = this.client.refusal || `none answered at ${endpoints.join(' or ')} in ${timeoutMs / 1000} s`;
     this.refuse(new SynodError('unreachable', `no server reachable: ${why}`));
   }
 

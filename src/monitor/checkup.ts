@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import type { ClusterConfig } from '../config/schema';
 import { readPublicKeys } from '../keys/public-keys';
 import { errorCode } from '../lib/files';
+import { balancerName } from '../lib/format';
 import { VERSION } from '../lib/version';
 import type { Domain, RefusalReason } from '../transport/security';
 import type { OnLink, Transport } from '../transport/transport';
@@ -36,14 +37,19 @@ export interface Port {
 }
 
 /** All ports of a cluster. */
-export function portsOf({ servers, balancer }: ClusterConfig): readonly Port[] {
+export function portsOf({ servers, balancers }: ClusterConfig): readonly Port[] {
   return [
     ...servers.flatMap(({ id, pub, rep }): Port[] => [
       { owner: `server ${id}`, address: pub, domain: 'servers', publishes: true },
       { owner: `server ${id}`, address: rep, domain: 'servers' },
     ]),
-    { owner: 'the balancer', address: balancer.clients, domain: 'clients' },
-    { owner: 'the balancer', address: balancer.servers, domain: 'servers' },
+    ...balancers.flatMap((balancer) =>
+      (['clients', 'servers'] as const).map((domain) => ({
+        owner: balancerName(balancer.id, balancers.length),
+        address: balancer[domain],
+        domain,
+      })),
+    ),
   ];
 }
 

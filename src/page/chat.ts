@@ -157,7 +157,7 @@ export class Chat {
     const device = `${/Android|iPhone|iPad|Mac|Windows/.exec(navigator.userAgent) ?? 'web'}-browser`;
     const { machine } = transport;
     return new Client({
-      endpoint: location.host,
+      endpoints: [location.host],
       cluster,
       nick: '',
       signer,

@@ -87,6 +87,8 @@ export class DoorSocket implements ClientTransport {
     if (line === '') return this.onBeat();
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
     const greeting: Greeting = JSON.parse(line);
+    // The door greets again when it has gone to another balancer.
+    if (this.greeting) this.onLink('down');
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;
     this.onLink('up');

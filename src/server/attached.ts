@@ -1,7 +1,24 @@
-/** The clients that the balancer attached to this server, by attachment, session and person. */
+/** The clients that balancers attached to this server, by attachment, session and person. */
 import type { PersonKey, SessionId } from '../chat/commands';
 import type { TokenBucket } from '../lib/rate';
 import type { Addressee, Attachment } from '../wire/frames';
+
+/** Each balancer numbers its attachments by itself, below this number. */
+const PER_BALANCER = 2 ** 32;
+
+/** Within a server, the number of an attachment also says whose it is. @param balancer its place in the list, from 0 */
+export function attachmentOf(balancer: number, onWire: Attachment): Attachment {
+  return balancer * PER_BALANCER + onWire;
+}
+
+export function balancerOf(attachment: Attachment): number {
+  return Math.floor(attachment / PER_BALANCER);
+}
+
+/** The number by which its balancer knows an attachment. */
+export function onWire(attachment: Attachment): Attachment {
+  return attachment % PER_BALANCER;
+}
 
 export interface AttachedClient {
   readonly attachment: Attachment;

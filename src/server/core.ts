@@ -19,10 +19,11 @@ import { Replica } from '../paxos/replica';
 import type { StorageError } from '../storage/storage';
 import { encodeBatch } from '../wire/batch';
 import type { ClientRequest } from '../wire/client';
-import { type Attachment, REFUSAL_WORDS, type ToServerFrame } from '../wire/frames';
+import type { Attachment, ToServerFrame } from '../wire/frames';
 import type { RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
 import { Applier } from './applier';
-import { AttachedClients } from './attached';
+import { AttachedClients, attachmentOf } from './attached';
+import { Balancers } from './balancers';
 import { Checkpoints } from './checkpoints';
 import { ClientRequests } from './client-requests';
 import { Divergence } from './divergence';
@@ -57,6 +58,7 @@ export class ServerCore {
   private readonly applier: Applier;
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
+  private readonly balancers: Balancers;
   private readonly foreignLogs: ForeignLogs;
   private readonly divergence: Divergence;
   private out: ServerEffect[] = [];
@@ -112,6 +114,7 @@ export class ServerCore {
     this.applier = new Applier(this.parts, this.checkpoints, this.presence, stored.snapshot?.round ?? 0);
     this.requests = new ClientRequests(this.parts);
     this.housekeeping = new Housekeeping(this.parts);
+    this.balancers = new Balancers(this.parts, this.housekeeping);
     this.divergence = new Divergence(this.parts);
     this.fileSender = new FileSender(this.parts, this.checkpoints, (file) => this.restoring.mend(file));
     this.restoring = new Restoring(this.parts, this.checkpoints);
@@ -189,31 +192,27 @@ export class ServerCore {
     return this.take();
   }
 
-  /** The connection to the balancer is back. */
-  onBalancerBack(): readonly ServerEffect[] {
-    this.housekeeping.onBalancerBack();
+  /** The connection to a balancer is back. @param balancer its place in the list, from 0 */
+  onBalancerBack(balancer: number): readonly ServerEffect[] {
+    this.balancers.onBack(balancer, this.nowMs());
     return this.take();
   }
 
-  /** A routing frame from the balancer, other than `data`. */
-  onBalancer(frame: ToServerFrame): readonly ServerEffect[] {
+  /** A routing frame from a balancer, other than `data`. */
+  onBalancer(frame: ToServerFrame, balancer = 0): readonly ServerEffect[] {
     switch (frame.type) {
       case 'beat':
-        this.housekeeping.onBalancerBeat(frame.instance);
+        this.balancers.onBeat(balancer, frame.instance, this.nowMs());
         break;
       case 'attach':
-        this.clients.attach(frame.attachment);
-        this.housekeeping.onAttached(frame.attachment);
+        this.clients.attach(attachmentOf(balancer, frame.attachment));
+        this.housekeeping.onAttached(attachmentOf(balancer, frame.attachment));
         break;
       case 'gone':
-        this.housekeeping.onGone(frame.attachment);
+        this.housekeeping.onGone(attachmentOf(balancer, frame.attachment));
         break;
       case 'refused':
-        this.out.push({
-          type: 'stop',
-          status: EXIT.refused,
-          reason: `the balancer refused this server: ${REFUSAL_WORDS[frame.reason]}`,
-        });
+        this.balancers.onRefused(balancer, frame.reason);
         break;
       case 'data':
         break;
@@ -233,6 +232,7 @@ export class ServerCore {
   tick(): readonly ServerEffect[] {
     this.carry(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
+    this.balancers.tick(this.nowMs());
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.requests.tick();
     this.presence.tick(this.nowMs());
@@ -248,7 +248,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Call this before a clean end. It tells the balancer to move the clients. */
+  /** Call this before a clean end. It tells the balancers to move the clients. */
   leave(): readonly ServerEffect[] {
     this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
     return this.take();

@@ -1,6 +1,6 @@
 /**
- * What a server does regularly, without being asked. It tells the balancer that it is alive, keeps its sessions alive
- * in the log, and tells its clients whether there is a majority. The leader also gives a new log its birth id, puts the
+ * What a server does regularly, without being asked. It keeps its sessions alive in the log,
+ * and tells its clients whether there is a majority. The leader also gives a new log its birth id, puts the
  * configured limits into the log, and ends sessions that expired.
  */
 import { differingLimits } from '../chat/limits';
@@ -9,7 +9,7 @@ import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../wire/batch';
 import type { ServerMessage } from '../wire/client';
-import { type Attachment, PROTOCOL_VERSION } from '../wire/frames';
+import type { Attachment } from '../wire/frames';
 import { address } from './attached';
 import type { ServerParts } from './parts';
 
@@ -18,21 +18,11 @@ const TOUCH_SESSIONS = 1000;
 
 const NO_MAJORITY = 'too few servers; what you post waits';
 const NO_LEADER = 'this server cannot reach the leader; what you post waits';
-/**
- * The balancer answers each beat. After this many without an answer, this server probably does not get its clients'
- * messages either.
- */
-const UNANSWERED_BEATS = 8;
 
 export class Housekeeping {
-  private beatDueMs = Number.NEGATIVE_INFINITY;
-  private wasServing = false;
   private touchDueMs: number;
   /** When the current leader was elected. */
   private leaderSinceMs = Number.NEGATIVE_INFINITY;
-  private balancer = '';
-  /** When the balancer last answered; undefined if it never did. */
-  private balancerHeardMs: number | undefined;
   /** The problem that the clients were told about; '' if there is none. */
   private told = '';
   private lostMajorityAtMs: number | undefined;
@@ -47,8 +37,6 @@ export class Housekeeping {
     const now = this.nowMs();
     this.parts.logClock.tick();
     this.watchMajority(now);
-    // The balancer should know at once when this server starts or stops being able to serve.
-    if (now >= this.beatDueMs || this.takesClients(now) !== this.wasServing) this.beat(now);
     if (now >= this.touchDueMs) this.touch(now);
     this.detachVanished(now);
   }
@@ -88,24 +76,6 @@ export class Housekeeping {
     propose([encodeEntry({ type: 'limits', limits })]);
   }
 
-  /** A restarted balancer numbers its attachments anew, so the old ones are void. */
-  onBalancerBeat(instance: string): void {
-    this.balancerHeardMs = this.nowMs();
-    if (instance === this.balancer) return;
-    const restarted = this.balancer !== '';
-    this.balancer = instance;
-    if (restarted) for (const attachment of this.parts.clients.attachments()) this.onGone(attachment);
-  }
-
-  /**
-   * Messages may have been lost with the old connection. Sends each client one more: its number shows the client whether it
-   * missed any.
-   */
-  onBalancerBack(): void {
-    this.beat(this.nowMs());
-    this.tellAll({ type: 'alive' });
-  }
-
   /** Without a majority a new client gets no session. Tells it why. */
   onAttached(attachment: Attachment): void {
     const client = this.parts.clients.get(attachment);
@@ -121,28 +91,6 @@ export class Housekeeping {
     this.vanished.set(client.openId, { session: client.session, dueMs });
   }
 
-  private beat(now: number): void {
-    const { options, clients, send } = this.parts;
-    const view = this.parts.view();
-    this.beatDueMs = now + options.limits.server.beatMs;
-    this.wasServing = this.takesClients(now);
-    send({
-      type: 'toBalancer',
-      frame: {
-        type: 'beat',
-        version: PROTOCOL_VERSION,
-        cluster: options.cluster,
-        server: options.id,
-        instance: options.instance,
-        serving: this.wasServing,
-        leads: view.leader === options.id,
-        majority: view.majority,
-        established: this.parts.chat.birth !== '',
-        clients: clients.size,
-      },
-    });
-  }
-
   /**
    * Whether this server can serve clients: there is a leader, this server has caught up, and the log has a birth id.
    */
@@ -150,12 +98,6 @@ export class Housekeeping {
     const { majority, behind } = this.parts.view();
     const { servingLagRounds } = this.parts.options.limits.server;
     return majority && behind <= servingLagRounds && this.parts.chat.birth !== '';
-  }
-
-  /** Whether the balancer may leave clients on this server and add more. */
-  private takesClients(now: number): boolean {
-    const unheardMs = now - (this.balancerHeardMs ?? now);
-    return this.serving() && unheardMs < UNANSWERED_BEATS * this.parts.options.limits.server.beatMs;
   }
 
   private touch(now: number): void {

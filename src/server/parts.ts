@@ -37,7 +37,9 @@ export interface ServerCoreOptions {
   readonly random: Random;
   /** Cryptographically random bytes. */
   readonly randomBytes: (count: number) => Uint8Array;
-  /** The balancer's public key, in Z85; '' without encryption. It may change. */
+  /** What the log calls each balancer. */
+  readonly balancers: readonly string[];
+  /** The balancers' public key, in Z85; '' without encryption. It may change. */
   readonly balancerKey: () => string;
   /** Who may do what. The leader puts this into the log. */
   readonly access: AccessRules;
@@ -88,9 +90,10 @@ export type ServerEffect =
       readonly question: QuestionId;
       readonly message: Answer | RestoreMessage;
     }
-  /** One message for all of these clients, which the balancer gets only once. */
+  /** One message for all of these clients, which each balancer gets only once. */
   | { readonly type: 'toClients'; readonly to: readonly Addressee[]; readonly message: ServerMessage }
-  | { readonly type: 'toBalancer'; readonly frame: ServerFrame }
+  /** A `detach` goes to the balancer of its attachment. Any other frame goes to `balancer`, or else to all. */
+  | { readonly type: 'toBalancer'; readonly frame: ServerFrame; readonly balancer?: number }
   /** Call `ServerCore.wake` after this time. */
   | { readonly type: 'wake'; readonly afterMs: number }
   | { readonly type: 'log'; readonly level: 'info' | 'warn'; readonly text: string }

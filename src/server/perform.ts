@@ -5,8 +5,9 @@ import { isDamagedFile, type Storage, StorageError } from '../storage/storage';
 import { carryOut, type FileTask } from '../storage/work';
 import type { Dealer, Publisher, Requester } from '../transport/transport';
 import type { ClientCodec } from '../wire/client';
-import { encodeServer } from '../wire/frames';
+import { type Addressee, encodeServer, type ServerFrame } from '../wire/frames';
 import type { PeerCodec, PeerEnvelope } from '../wire/peer';
+import { balancerOf, onWire } from './attached';
 import type { ServerCore } from './core';
 import type { GroupCommit } from './group-commit';
 import type { ServerEffect } from './parts';
@@ -20,7 +21,7 @@ export const MAX_QUESTION = 2 ** 31;
 export interface ServerSockets {
   readonly publisher: Publisher;
   readonly requesters: ReadonlyMap<number, Requester>;
-  readonly balancer: Dealer;
+  readonly balancers: readonly Dealer[];
 }
 
 export interface PerformOptions {
@@ -78,13 +79,11 @@ export class Performer {
       case 'reply':
         this.options.questions.answer(effect.to, effect.question, (number) => this.encode(effect.message, number));
         break;
-      case 'toClients': {
-        const route = encodeServer({ type: 'data', to: effect.to });
-        sockets.balancer.send([route, clientCodec.encodeMessage(effect.message)]);
+      case 'toClients':
+        this.toClients(effect.to, clientCodec.encodeMessage(effect.message));
         break;
-      }
       case 'toBalancer':
-        sockets.balancer.send([encodeServer(effect.frame), NO_PAYLOAD]);
+        this.toBalancer(effect.frame, effect.balancer);
         break;
       case 'wake':
         this.options.onWake(effect.afterMs);
@@ -98,6 +97,23 @@ export class Performer {
       case 'stop':
         this.options.onStop(effect.status, effect.reason);
         break;
+    }
+  }
+
+  private toClients(all: readonly Addressee[], payload: Uint8Array): void {
+    const { balancers } = this.options.sockets;
+    for (const [at, balancer] of balancers.entries()) {
+      const to = balancers.length === 1 ? all : addresseesAt(at, all);
+      if (to.length > 0) balancer.send([encodeServer({ type: 'data', to }), payload]);
+    }
+  }
+
+  private toBalancer(frame: ServerFrame, named: number | undefined): void {
+    const isDetach = frame.type === 'detach';
+    const only = isDetach ? balancerOf(frame.attachment) : named;
+    const route = encodeServer(isDetach ? { ...frame, attachment: onWire(frame.attachment) } : frame);
+    for (const [at, balancer] of this.options.sockets.balancers.entries()) {
+      if (only === undefined || only === at) balancer.send([route, NO_PAYLOAD]);
     }
   }
 
@@ -139,6 +155,12 @@ export class Performer {
     this.latest.set(kind, { message, question: this.question });
     return this.question;
   }
+}
+
+function addresseesAt(balancer: number, all: readonly Addressee[]): readonly Addressee[] {
+  return all
+    .filter(({ attachment }) => balancerOf(attachment) === balancer)
+    .map(({ attachment, number }) => ({ attachment: onWire(attachment), number }));
 }
 
 function kindOf(to: number, { type }: PeerEnvelope['message']): string {

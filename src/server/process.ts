@@ -1,9 +1,10 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
-import type { ClusterConfig, ServerConfig } from '../config/schema';
+import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
 import { HistoryError } from '../history/bytes';
 import { invariant } from '../lib/assert';
 import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
+import { balancerName } from '../lib/format';
 import type { Logger } from '../lib/log';
 import type { Cancel, Clock, Machine } from '../lib/machine';
 import { settledWithin } from '../lib/machine';
@@ -11,10 +12,11 @@ import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { type Storage, StorageError } from '../storage/storage';
 import type { RefusalReason } from '../transport/security';
-import type { Closable, Frames, LinkState, Requester, Transport } from '../transport/transport';
+import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../transport/transport';
 import { createClientCodec } from '../wire/client';
 import { decodeToServer } from '../wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope } from '../wire/peer';
+import { attachmentOf } from './attached';
 import { ServerCore } from './core';
 import type { ServerFigures } from './figures';
 import { GroupCommit } from './group-commit';
@@ -106,16 +108,7 @@ class ServerProcess implements RunningServer {
     this.core = core;
     const requesters = new Map<number, Requester>();
     for (const peer of this.peers) requesters.set(peer.id, transport.connectRequester(peer.rep));
-    const balancer = transport.connectDealer(
-      config.balancer.servers,
-      (frames) => this.onBalancer(frames),
-      (state) => {
-        if (state !== 'up') return;
-        this.unreached.delete('the balancer');
-        this.perform(core.onBalancerBack());
-      },
-    );
-    this.unreached.set('the balancer', config.balancer.servers);
+    const balancers = config.balancers.map((balancer, at) => this.connectBalancer(balancer, at));
     this.commit = new GroupCommit(
       timed(storage, this.options.machine.clock, core.counters.syncs),
       config.limits.server,
@@ -125,7 +118,7 @@ class ServerProcess implements RunningServer {
     this.performer = new Performer({
       id: this.self.id,
       core,
-      sockets: { publisher, requesters, balancer },
+      sockets: { publisher, requesters, balancers },
       commit: this.commit,
       storage,
       dataDir: this.self.dataDir,
@@ -144,7 +137,7 @@ class ServerProcess implements RunningServer {
     });
     const replier = await transport.bindReplier(this.self.rep, (question, answer) => this.onQuestion(question, answer));
     for (const peer of this.peers) this.sockets.push(this.subscribe(peer));
-    this.sockets.push(publisher, replier, balancer, ...requesters.values());
+    this.sockets.push(publisher, replier, ...balancers, ...requesters.values());
     this.perform(core.start());
     const { timers } = this.options.machine;
     this.timers = [
@@ -180,7 +173,8 @@ class ServerProcess implements RunningServer {
         clock: machine.clock,
         random,
         randomBytes: (count) => machine.randomBytes(count),
-        balancerKey: () => this.options.transport.keyAt(config.balancer.servers),
+        balancers: config.balancers.map(({ id }) => balancerName(id, config.balancers.length)),
+        balancerKey: () => this.options.transport.keyAt(config.balancers[0].servers),
         access: config.access,
         limits: { paxos: config.limits.paxos, chat: config.limits.chat, server: config.limits.server },
       },
@@ -263,15 +257,31 @@ class ServerProcess implements RunningServer {
     return this.peerCodec.encodePeer({ from: this.self.id, birth, question, wallMs: logClock.wallMs, message });
   }
 
-  private onBalancer(frames: Frames): void {
+  /** Nothing is queued while there is no connection: a balancer may stay away for days. `onBalancerBack` makes up for it. */
+  private connectBalancer({ id, servers: address }: BalancerConfig, at: number): Dealer {
+    const { config, transport } = this.options;
+    const name = balancerName(id, config.balancers.length);
+    let isUp = false;
+    const onLink = (state: LinkState) => {
+      isUp = state === 'up';
+      if (!isUp || !this.core) return;
+      this.unreached.delete(name);
+      this.perform(this.core.onBalancerBack(at));
+    };
+    this.unreached.set(name, address);
+    const dealer = transport.connectDealer(address, (frames) => this.onBalancer(at, name, frames), onLink);
+    return { send: (frames) => isUp && dealer.send(frames), close: () => dealer.close() };
+  }
+
+  private onBalancer(at: number, name: string, frames: Frames): void {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToServer(route) : undefined;
-    if (!frame || !payload) return this.onBadInput('the balancer', 'it cannot be decoded');
+    if (!frame || !payload) return this.onBadInput(name, 'it cannot be decoded');
     if (!this.core) return;
-    if (frame.type !== 'data') return this.perform(this.core.onBalancer(frame));
+    if (frame.type !== 'data') return this.perform(this.core.onBalancer(frame, at));
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);
-    this.perform(this.core.onClient(frame.attachment, request));
+    this.perform(this.core.onClient(attachmentOf(at, frame.attachment), request));
   }
 
   /** Drops bad input. Logs it at most once a second, with a count. */

@@ -63,7 +63,7 @@ describe('the balancer on sockets', () => {
       readonly instance: string,
     ) {
       this.dealer = createTransport().connectDealer(
-        config.balancer.servers,
+        config.balancers[0].servers,
         (frames) => this.onFrames(frames),
         () => {},
       );
@@ -121,7 +121,7 @@ describe('the balancer on sockets', () => {
 
     constructor(limits: Partial<TransportLimits> = {}) {
       this.dealer = createTransport(limits).connectDealer(
-        config.balancer.clients,
+        config.balancers[0].clients,
         (frames) => {
           this.onFrames(frames);
           return this.busy;
@@ -191,7 +191,7 @@ describe('the balancer on sockets', () => {
       file: 'none',
       cluster: 'test',
       servers: [1, 2, 3].map((id) => ({ id, pub: '', rep: '', dataDir: '' })),
-      balancer: { clients: await freeAddress(), servers: await freeAddress() },
+      balancers: [{ id: 1, clients: await freeAddress(), servers: await freeAddress() }],
       storage: 'memory',
       keys: '',
       access: OPEN_TO_ALL,
@@ -232,7 +232,7 @@ describe('the balancer on sockets', () => {
     const bindRouter = transport.bindRouter.bind(transport);
     let heard = false;
     transport.bindRouter = async (address, handlers) => {
-      if (address === config.balancer.servers) await until('the client was heard', () => heard);
+      if (address === config.balancers[0].servers) await until('the client was heard', () => heard);
       return bindRouter(address, {
         ...handlers,
         onMessage: (peer, frames) => {
@@ -251,7 +251,7 @@ describe('the balancer on sockets', () => {
     await startBalancer();
     const answers: (ToClientFrame | undefined)[] = [];
     const stranger = createTransport().connectDealer(
-      config.balancer.clients,
+      config.balancers[0].clients,
       ([route]) => void answers.push(decodeToClient(route as Uint8Array)),
       () => {},
     );

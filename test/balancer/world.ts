@@ -87,18 +87,20 @@ export class World {
   readonly effects: BalancerEffect[] = [];
   private readonly ids: readonly number[];
   private readonly limits: BalancerLimits;
+  private readonly hasSiblings: boolean;
   private peers = 0;
   private instances = 0;
   private tokens = 0;
 
-  constructor(options: { servers?: number; limits?: Partial<BalancerLimits> } = {}) {
+  constructor(options: { servers?: number; hasSiblings?: boolean; limits?: Partial<BalancerLimits> } = {}) {
     this.ids = Array.from({ length: options.servers ?? 3 }, (_, index) => index + 1);
+    this.hasSiblings = options.hasSiblings ?? false;
     this.limits = { ...LIMITS, ...options.limits };
     this.balancer = this.create();
   }
 
   /** All servers can serve, and clients can connect. */
-  static open(options: { servers?: number; limits?: Partial<BalancerLimits> } = {}): World {
+  static open(options: { servers?: number; hasSiblings?: boolean; limits?: Partial<BalancerLimits> } = {}): World {
     const world = new World(options);
     for (const id of world.ids) world.startServer(id);
     return world;
@@ -358,9 +360,9 @@ export class World {
   private create(): Balancer {
     this.instances += 1;
     const instance = `${String(this.instances).padStart(8, '0')}${(this.instances * 4096).toString(16).padStart(8, '0')}`;
-    const { ids: serverIds, limits } = this;
+    const { ids: serverIds, hasSiblings, limits } = this;
     return new Balancer(
-      { cluster: 'test', serverIds, instance, pid: 7, limits, newToken: () => this.newToken() },
+      { cluster: 'test', serverIds, hasSiblings, instance, pid: 7, limits, newToken: () => this.newToken() },
       this.nowMs,
     );
   }

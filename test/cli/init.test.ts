@@ -5,6 +5,7 @@ import path from 'node:path';
 import { identityOf } from '../../src/cli/folders';
 import { init } from '../../src/cli/init';
 import { loadConfig } from '../../src/config/load';
+import { targetOfKey } from '../../src/keys/key-file';
 import { ExitError } from '../../src/lib/exit';
 import { openStorage } from '../../src/storage/server-storage';
 
@@ -33,7 +34,7 @@ test.each([1, 3, 5, 7])('a new cluster of %i can be loaded, and its data folders
   const file = path.join(out, 'cluster.json');
   const config = loadConfig(file, {}, {});
   expect(config.cluster).toBe(`synod-${servers}`);
-  expect(config.balancer).toEqual({ clients: 'tcp://127.0.0.1:40000', servers: 'tcp://127.0.0.1:40001' });
+  expect(config.balancers).toEqual([{ id: 1, clients: 'tcp://127.0.0.1:40000', servers: 'tcp://127.0.0.1:40001' }]);
   const ports = config.servers.flatMap(({ pub, rep }) => [pub, rep]).map((address) => Number(address.split(':')[2]));
   expect(ports).toEqual(Array.from({ length: 2 * servers }, (_, index) => 40_002 + index));
   for (const { id, dataDir } of config.servers) {
@@ -114,8 +115,12 @@ describe('on several hosts', () => {
     const out = next();
     const told = await init({ hosts: 'node1, Node2,2001:db8::3', basePort: 7400, out });
     const file = path.join(out, 'cluster.json');
-    const { balancer, servers } = loadConfig(file, {}, {});
-    expect(balancer).toEqual({ clients: 'tcp://node1:7400', servers: 'tcp://node1:7401' });
+    const { balancers, servers } = loadConfig(file, {}, {});
+    expect(balancers).toEqual([
+      { id: 1, clients: 'tcp://node1:7400', servers: 'tcp://node1:7401' },
+      { id: 2, clients: 'tcp://Node2:7408', servers: 'tcp://Node2:7409' },
+    ]);
+    expect(targetOfKey(path.join(out, 'keys/client.key')).endpoints).toEqual(['tcp://node1:7400', 'tcp://Node2:7408']);
     expect(servers.map(({ pub, rep }) => [pub, rep])).toEqual([
       ['tcp://node1:7402', 'tcp://node1:7403'],
       ['tcp://Node2:7404', 'tcp://Node2:7405'],
@@ -123,7 +128,7 @@ describe('on several hosts', () => {
     ]);
     const needed = {
       node1: ['balancer.key', 'client.key', 'public.json', 'server-1.key'],
-      node2: ['client.key', 'public.json', 'server-2.key'],
+      node2: ['balancer.key', 'client.key', 'public.json', 'server-2.key'],
       '2001-db8--3': ['client.key', 'public.json', 'server-3.key'],
     };
     for (const [host, keys] of Object.entries(needed)) {
@@ -139,7 +144,8 @@ describe('on several hosts', () => {
     expect(readdirSync(out).sort()).toEqual([...Object.keys(needed), 'cluster.json', 'keys'].sort());
     expect(told).toContain(`scp -r ${path.join(out, 'node2')} Node2:\n`);
     expect(told).toContain(`scp -r ${path.join(out, '2001-db8--3')} '[2001:db8::3]:'\n`);
-    expect(told).toContain('\n  npx synod balancer --config node1/cluster.json\n');
+    expect(told).toContain('\n  npx synod balancer --config node1/cluster.json --id 1\n');
+    expect(told).toContain('\n  npx synod balancer --config node2/cluster.json --id 2\n');
     expect(told).toContain('\n  npx synod server --config node2/cluster.json --id 2\n');
   });
 
@@ -166,6 +172,11 @@ describe('on several hosts', () => {
       /found 3 hosts, allowed: 5, one for each server$/,
     );
     expect((await failure(init(flags))).message).toBe('--servers or --hosts: one of them is required');
+  });
+
+  test('a host has at most one balancer', async () => {
+    const { status, message } = await failure(init({ hosts: 'a,b,c', balancers: 4, basePort: 7400, out: next() }));
+    expect([status, message]).toEqual([2, '--balancers 4: allowed: at most 3, one on each host']);
   });
 
   test('an existing folder of a host is not overwritten', async () => {

@@ -6,7 +6,8 @@ import type { Dealer, Frames, Requester, Transport } from '../../src/transport/t
 import { type BalancerInfo, encodeToClient } from '../../src/wire/frames';
 import type { ServerStatus } from '../../src/wire/peer';
 
-const config = loadConfig(path.resolve(__dirname, '../../config/cluster-3.json'), {}, {});
+const ofTwo = loadConfig(path.resolve(__dirname, '../../config/cluster-3.json'), {}, {});
+const config = { ...ofTwo, balancers: [ofTwo.balancers[0]] as const };
 const INFO: BalancerInfo = {
   cluster: config.cluster,
   pid: 7,
@@ -28,13 +29,18 @@ function answering(info: BalancerInfo): Transport {
 
 test('the balancer of the cluster is shown', async () => {
   const report = await look(config, answering(INFO));
-  expect(report.balancer).toEqual(INFO);
+  expect(report.balancer).toEqual({ id: 1, ...INFO });
   expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 1 min   pid 7');
+});
+
+test('several balancers are shown with their ids', async () => {
+  const lines = showReport(await look(ofTwo, answering(INFO)));
+  expect(lines.slice(1, 3).map((line) => line.split('   ')[0])).toEqual(['balancer 1 serving', 'balancer 2 serving']);
 });
 
 test('the balancer of another cluster is reported as such', async () => {
   const report = await look(config, answering({ ...INFO, cluster: 'theirs' }));
-  expect(report.balancer).toEqual({ phase: 'other-cluster', cluster: 'theirs' });
+  expect(report.balancer).toEqual({ id: 1, phase: 'other-cluster', cluster: 'theirs' });
   expect(showReport(report)[1]).toMatch(/^balancer is that of another cluster, theirs;/);
 });
 
@@ -64,11 +70,14 @@ function server(id: number, fields: Partial<ServerStatus> = {}): ServerStatus {
 }
 
 function report(fields: Partial<ClusterReport> = {}, third: Partial<ServerStatus> = {}): ClusterReport {
+  const { balancer = { cluster: 'ours', pid: 7, phase: 'serving', clients: 0, uptimeMs: 1, connected: [1, 2, 3] } } =
+    fields;
   return {
     cluster: 'ours',
     leader: 1,
     servers: [server(1), server(2), server(3, third)],
-    balancer: { cluster: 'ours', pid: 7, phase: 'serving', clients: 0, uptimeMs: 1, connected: [1, 2, 3] },
+    balancer,
+    balancers: [{ id: 1, ...balancer }],
     ...fields,
   };
 }
@@ -97,6 +106,15 @@ const PROBLEMS: readonly (readonly [ClusterReport, string])[] = [
   [report({}, { clockAheadMs: -11_000 }), 'server 3 has a clock that is 11 s behind the others: correct it'],
   [report({}, { leader: 2 }), 'server 3 follows server 2'],
   [report({ servers: [server(1), server(2), { id: 3, state: 'unreachable' }] }), 'server 3 does not answer'],
+  [
+    report({
+      balancers: [
+        { id: 1, ...balancer },
+        { id: 2, phase: 'unreachable' },
+      ],
+    }),
+    'balancer 2 does not answer',
+  ],
   [report({ leader: 0 }), 'no leader has a majority'],
   [report({ balancer: { phase: 'unreachable' } }), 'the balancer does not answer'],
   [report({ balancer: { phase: 'not-asked' } }), 'the balancer was not asked, because no client key is on this host'],

@@ -38,12 +38,12 @@ const BOUNDS = {
 } as const satisfies Record<keyof LimitSettings, readonly [number, number]>;
 const NAMES = Object.keys(BOUNDS) as (keyof LimitSettings)[];
 const limits = mapLimits(([min, max]) => fc.integer({ min, max }));
-const balancer = { clients: 'tcp://127.0.0.1:1', servers: 'tcp://127.0.0.1:2' };
+const balancers = [{ id: 1, clients: 'tcp://127.0.0.1:1', servers: 'tcp://127.0.0.1:2' }];
 
 test('every valid configuration gives consistent limits above 0', () => {
   fc.assert(
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
-      if (brokenRelations({ servers: [], balancer, timeouts, limits }).length > 0) return;
+      if (brokenRelations({ servers: [], balancers, timeouts, limits }).length > 0) return;
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) expect([name, value > 0]).toEqual([name, true]);
       }
@@ -52,7 +52,7 @@ test('every valid configuration gives consistent limits above 0', () => {
 });
 
 test('the defaults are valid, and are those of a client without a configuration', () => {
-  expect(brokenRelations({ servers: [], balancer, timeouts: DEFAULT_TIMEOUTS, limits: DEFAULT_LIMITS })).toEqual([]);
+  expect(brokenRelations({ servers: [], balancers, timeouts: DEFAULT_TIMEOUTS, limits: DEFAULT_LIMITS })).toEqual([]);
   expect(defaultLimits()).toEqual(limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS));
   expect(defaultLimits().paxos).toEqual(DEFAULT_PAXOS_LIMITS);
   const { timeouts, limits } = clusterSchema.shape;
@@ -62,7 +62,7 @@ test('the defaults are valid, and are those of a client without a configuration'
 test('the lowest and the highest settings give consistent limits', () => {
   const least = { heartbeatMs: 5, electionTimeoutMs: 20, retransmitMs: 5, questionTimeoutMs: 5, deadAfterMs: 400 };
   const most = mapLimits(([, max]) => max);
-  expect(brokenRelations({ servers: [], balancer, timeouts: least, limits: most })).toEqual([]);
+  expect(brokenRelations({ servers: [], balancers, timeouts: least, limits: most })).toEqual([]);
   expect(limitsOf(least, most).server.beatMs).toBeLessThanOrEqual(least.deadAfterMs / 2);
 });
 

@@ -16,9 +16,11 @@ interface Written {
   balancer: Record<string, unknown>;
 }
 
-/** The configuration of three servers, with a change. */
+/** The configuration of three servers and a single balancer, with a change. */
 function written(change: (config: Written) => void = () => {}): string {
   const config = JSON.parse(readFileSync(path.join(CONFIGS, 'cluster-3.json'), 'utf8')) as Written;
+  delete config.balancers;
+  config.balancer = { clients: 'tcp://127.0.0.1:7300', servers: 'tcp://127.0.0.1:7301' };
   change(config);
   return JSON.stringify(config);
 }
@@ -51,12 +53,12 @@ describe('a configuration is accepted', () => {
 
   test('for all clusters of the repository at the same time', () => {
     const configs = readdirSync(CONFIGS).map((name) => loadConfig(path.join(CONFIGS, name), {}, {}));
-    const addresses = configs.flatMap(({ balancer, servers }) => [
-      ...Object.values(balancer),
+    const addresses = configs.flatMap(({ balancers, servers }) => [
+      ...balancers.flatMap((one) => [one.clients, one.servers]),
       ...servers.flatMap(({ pub, rep }) => [pub, rep]),
     ]);
     const folders = configs.flatMap(({ servers }) => servers.map(({ dataDir }) => dataDir));
-    expect(new Set(addresses).size).toBe(2 * configs.length + 2 * folders.length);
+    expect(new Set(addresses).size).toBe(addresses.length);
     expect(new Set(folders).size).toBe(folders.length);
     expect(new Set(configs.map(({ cluster }) => cluster)).size).toBe(configs.length);
   });
@@ -132,7 +134,7 @@ describe('the environment and flags', () => {
       800,
       'from-outside',
     ]);
-    expect([config.limits.balancer.clients, config.balancer.clients]).toEqual([7, 'tcp://127.0.0.1:9999']);
+    expect([config.limits.balancer.clients, config.balancers[0].clients]).toEqual([7, 'tcp://127.0.0.1:9999']);
     expect(load(written(), environment, { storage: 'disk' }).storage).toBe('disk');
   });
 
@@ -211,7 +213,7 @@ describe('the address where a process listens', () => {
   const listening = (change: (config: Written) => void, environment: NodeJS.ProcessEnv = {}) => {
     const config = load(written(change), environment);
     const { pub, rep } = config.servers[0] ?? { pub: '', rep: '' };
-    return [config.balancer.clients, pub, rep].map((address) => listeningAddresses(config).get(address));
+    return [config.balancers[0].clients, pub, rep].map((address) => listeningAddresses(config).get(address));
   };
 
   test.each([
@@ -293,7 +295,7 @@ describe('a configuration is refused with', () => {
     [
       'a part that is missing',
       (config) => delete (config as Partial<Written>).balancer,
-      'balancer: found nothing, allowed: an object with the addresses clients and servers',
+      'balancers: found nothing, allowed: a list of 1 to 7 balancers',
     ],
     [
       'a key that nobody knows',
@@ -307,7 +309,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, balancer, storage, keys, access, people, timeouts, limits',
+      'colour: unknown key, allowed: cluster, servers, balancers, balancer, storage, keys, access, people, timeouts, limits',
     ],
     [
       'a timeout that nobody knows',
@@ -410,7 +412,7 @@ describe('a configuration is refused with', () => {
       const text = written((config) => {
         config.balancer.servers = address;
       });
-      expect(load(text).balancer.servers).toBe(address);
+      expect(load(text).balancers[0].servers).toBe(address);
     },
   );
 
@@ -476,5 +478,42 @@ describe('a file that cannot be parsed', () => {
       `${missing}: not found; name a configuration with --config, or create one with synod init`,
     );
     expect(() => loadConfig(folder)).toThrow(/cannot be read \(EISDIR\); name a configuration/);
+  });
+});
+
+describe('a list of balancers', () => {
+  const one = { id: 4, clients: 'tcp://a:1', servers: 'tcp://a:2' };
+  const two = { id: 2, clients: 'tcp://b:1', servers: 'tcp://b:2' };
+  const listing = (...balancers: object[]) =>
+    written((config) => Object.assign(config, { balancer: undefined, balancers }));
+
+  test('keeps its order, and a single balancer is a list of one', () => {
+    expect(load(listing(one, two)).balancers).toEqual([one, two]);
+    expect(load(written()).balancers).toMatchObject([{ id: 1, clients: 'tcp://127.0.0.1:7300' }]);
+  });
+
+  test.each([
+    ['balancers: found a list of 0, allowed: a list of 1 to 7 balancers', listing()],
+    [
+      'balancers[1].id: found 4, allowed: an id of its own; balancers[0].id has the same',
+      listing(one, { ...two, id: 4 }),
+    ],
+    [
+      'balancers[1].clients: found "tcp://a:2", allowed: an address of its own; balancers[0].servers has the same',
+      listing(one, { ...two, clients: one.servers }),
+    ],
+    ['balancers[0].colour: unknown key, allowed: id, clients, servers, listen', listing({ ...one, colour: 1 })],
+    [
+      'has both balancer and balancers; keep only the list',
+      written((config) => Object.assign(config, { balancers: [one] })),
+    ],
+  ])('is refused: %s', (problem, text) => {
+    expect(problems(text)).toEqual([problem]);
+  });
+
+  test('cannot be changed by the variables of a single balancer', () => {
+    expect(problems(listing(one), { SYNOD_BALANCER_CLIENTS: 'tcp://c:1' })).toEqual([
+      expect.stringMatching(/^SYNOD_BALANCER_CLIENTS: is for a single balancer/),
+    ]);
   });
 });

@@ -53,6 +53,7 @@ export interface ServerReport {
 export interface StatusReport {
   readonly leader: number;
   readonly servers: readonly ServerReport[];
+  readonly balancers: readonly StatusReport['balancer'][];
   readonly balancer: {
     readonly phase: string;
     readonly clients: number;
@@ -69,6 +70,7 @@ interface Configuration extends Record<string, unknown> {
 
 export interface ClusterSettings {
   readonly servers?: number;
+  readonly balancers?: number;
   readonly storage?: 'disk' | 'memory';
   /** Without keys. */
   readonly insecure?: boolean;
@@ -95,8 +97,10 @@ export class Cluster {
   static async create(settings: ClusterSettings = {}): Promise<Cluster> {
     const cluster = new Cluster(settings);
     const servers = settings.servers ?? 3;
-    const basePort = await freePorts(2 + 2 * servers);
-    await synod(['init', '--servers', String(servers), '--base-port', String(basePort), '--out', cluster.folder]);
+    const balancers = settings.balancers ?? 1;
+    const basePort = await freePorts(2 * (balancers + servers));
+    const sizes = ['--servers', String(servers), '--balancers', String(balancers)];
+    await synod(['init', ...sizes, '--base-port', String(basePort), '--out', cluster.folder]);
     cluster.configure((written) => {
       written.limits = settings.limited ? {} : { postsPerSecond: 1_000_000, postBurst: 1_000_000 };
     });
@@ -120,12 +124,14 @@ export class Cluster {
   }
 
   startAll(): void {
-    this.startBalancer();
+    for (let id = 1; id <= (this.settings.balancers ?? 1); id += 1) this.startBalancer(id);
     for (const id of this.serverIds) this.startServer(id);
   }
 
-  startBalancer(): void {
-    this.spawn('balancer', ['balancer', '--config', this.config, ...this.security]);
+  /** The first one is called `balancer`, the others `balancer N`. */
+  startBalancer(id = 1): void {
+    const name = id === 1 ? 'balancer' : `balancer ${id}`;
+    this.spawn(name, ['balancer', '--config', this.config, '--id', String(id), ...this.security]);
   }
 
   /** @param config another file than the cluster's */
@@ -233,6 +239,12 @@ export class Cluster {
 
   untilServing(): Promise<StatusReport> {
     return this.until(({ leader, balancer }) => leader !== 0 && balancer.phase === 'serving', 'a serving cluster');
+  }
+
+  /** Starts a balancer and waits until it serves. */
+  async addBalancer(id: number): Promise<void> {
+    this.startBalancer(id);
+    await this.until(({ balancers }) => balancers[id - 1]?.phase === 'serving', `balancer ${id}`);
   }
 
   /** Until every server holds and has applied the same. */

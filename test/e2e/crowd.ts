@@ -16,7 +16,7 @@ export class Crowd {
   /** Connects so many more clients, and waits until they are online. */
   async join(configFile: string, count: number): Promise<void> {
     const config = loadConfig(configFile);
-    const { balancer, cluster, limits } = config;
+    const { balancers, cluster, limits } = config;
     this.transport ??= createZeroMqTransport({
       limits: limits.transport,
       random: seededRandom(count),
@@ -29,9 +29,9 @@ export class Crowd {
           if (event.type === 'status' && event.state === 'online') resolve();
         };
         const nick = `crowd${this.clients.length}`;
-        const endpoint = balancer.clients;
+        const endpoints = balancers.map(({ clients }) => clients);
         const client = {
-          endpoint,
+          endpoints,
           cluster,
           nick,
           signer: person(this.clients.length),

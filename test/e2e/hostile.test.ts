@@ -118,7 +118,10 @@ class Stranger<Heard extends { readonly type: string }> {
 }
 
 test('without a key: every port closes connections that send nothing, or another protocol', async () => {
-  const { balancer, servers } = config;
+  const {
+    balancers: [balancer],
+    servers,
+  } = config;
   const ports = [balancer.clients, balancer.servers, ...servers.flatMap(({ pub, rep }) => [pub, rep])];
   const texts = [NOTHING, greeting('CURVE').subarray(0, 10), greeting('NULL'), Buffer.from('GET / HTTP/1.1\r\n\r\n')];
   let closed = 0;
@@ -142,7 +145,7 @@ describe("with a client's key", () => {
     encodeClient({ type: 'hello', version: PROTOCOL_VERSION, cluster: config.cluster, previous: 0, ...fields }),
     NOTHING,
   ];
-  const come = () => new Stranger<ToClientFrame>(CLIENT, config.balancer.clients, decodeToClient);
+  const come = () => new Stranger<ToClientFrame>(CLIENT, config.balancers[0].clients, decodeToClient);
   const submit = () => {
     const say = { type: 'say', room: 'lobby', text: 'forged', kind: 'message' } as const;
     const session = '0123456789abcdef';
@@ -235,7 +238,7 @@ describe("with a server's key", () => {
     const whose = { version: PROTOCOL_VERSION, cluster: config.cluster, server };
     return [encodeServer({ type: 'beat', ...whose, ...state, ...fields }), NOTHING];
   };
-  const come = () => new Stranger<ToServerFrame>('server-1', config.balancer.servers, decodeToServer);
+  const come = () => new Stranger<ToServerFrame>('server-1', config.balancers[0].servers, decodeToServer);
 
   test.each([
     ['of a living server', 2, {}, 'duplicate-server'],

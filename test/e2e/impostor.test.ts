@@ -107,7 +107,7 @@ test("an impostor at the balancer's addresses stops no server and no client, and
   const names = cluster.serverIds.map((id) => `server ${id}`);
   await cluster.signal('balancer', 'SIGKILL');
   const watch = logWatch(names);
-  const { clients, servers } = config.balancer;
+  const { clients, servers } = config.balancers[0];
   const all = guises(config, ['client', 'server-1', 'server-2']);
   for (const [guise, keys] of all) {
     const there = await Impostor.ofBalancer(config, keys);

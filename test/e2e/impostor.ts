@@ -54,7 +54,7 @@ export class Impostor {
   }
 
   /** At both addresses of the balancer: tells each who comes to go away for good. */
-  static async ofBalancer({ balancer }: ClusterConfig, keys: KeyPair | undefined): Promise<Impostor> {
+  static async ofBalancer({ balancers: [balancer] }: ClusterConfig, keys: KeyPair | undefined): Promise<Impostor> {
     const [clients, servers] = [balancer.clients, balancer.servers].map((address) => ({
       socket: new zmq.Router({ linger: 0, sendTimeout: 0, ...curve(keys) }),
       address,

@@ -9,7 +9,7 @@ import { CHROMIUM, launchBrowser } from '../../bench/browser';
 import { freePorts } from '../../bench/ports';
 import { until } from '../transport/until';
 import { ChatWindow } from './chat-window';
-import { Cluster, synod } from './cluster';
+import { Cluster, type ClusterSettings, synod } from './cluster';
 import { Conversation, closeAll, closedLater, irssi, testWith } from './programs';
 
 const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
@@ -28,15 +28,18 @@ beforeAll(async () => {
   browser = await launchBrowser();
 }, 120_000);
 afterAll(() => browser?.close());
-beforeEach(async () => {
+
+async function startCluster(settings?: ClusterSettings): Promise<void> {
   offences = [];
-  cluster = await Cluster.create();
+  cluster = await Cluster.create(settings);
   cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
   cluster.startAll();
   await cluster.untilServing();
   const web = await freePorts(1);
   ports = { web, irc: await cluster.startDoor('--web-port', String(web)) };
-}, 120_000);
+}
+
+beforeEach(() => startCluster(), 120_000);
 afterEach(async () => {
   await closeAll();
   await cluster.stop();
@@ -146,6 +149,18 @@ testWith(
     expect([spoken.includes('irs: line-irs-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
   },
 );
+
+testWith(['chromium'], 'a page keeps its connection to the door when that goes to another balancer', async () => {
+  await cluster.stop();
+  await startCluster({ servers: 1, balancers: 2 });
+  await cluster.signal('balancer 2', 'SIGKILL');
+  const page = await enter(await invite('bob'));
+  page.on('websocket', () => offences.push('connected again'));
+  await cluster.addBalancer(2);
+  await cluster.signal('balancer', 'SIGKILL');
+  await synod(['chat', '--plain', '--config', cluster.config], 'by the second one\n');
+  await sees(page, 'by the second one');
+});
 
 testWith(['chromium'], 'a link works once, or for a day, until it is taken back; so does a device', async () => {
   const refused = async (link: string, why: RegExp) => sees(await visit(link), why, 'main');

@@ -37,7 +37,10 @@ async function outcomeOf(socket: zmq.Dealer | zmq.Request | zmq.Subscriber, addr
 
 /** Each port with the kind of socket that connects to it, whose it is and for whom. */
 function portsOf(file: string) {
-  const { balancer, servers } = loadConfig(file, {}, {});
+  const {
+    balancers: [balancer],
+    servers,
+  } = loadConfig(file, {}, {});
   return [
     { name: "the balancer's ROUTER for clients", address: balancer.clients, of: 'balancer', admits: 'client' },
     { name: "the balancer's ROUTER for servers", address: balancer.servers, of: 'balancer', admits: 'server-1' },
@@ -157,9 +160,9 @@ test('a client whose key is taken away, or has never been on the list, is told s
   expect((await synod(['keygen', '--config', cluster.config, '--remove', 'client-alice'])).status).toBe(0);
   await cluster.untilLogged('balancer', /(the keys in [\s\S]*){2}/);
   const refused = await chat('--key', key, '--nick', 'alice');
-  const words = `${config.balancer.clients} does not admit this client's key: is it on the list of this cluster?`;
+  const words = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
   expect([refused.status, refused.stderr]).toEqual([69, `synod: no server reachable: ${words}\n`]);
-  const clear = await chat('--connect', config.balancer.clients, '--insecure');
+  const clear = await chat('--connect', config.balancers[0].clients, '--insecure');
   expect([clear.status, clear.stderr]).toEqual([69, expect.stringContaining('does one of them run with --insecure?')]);
   expect((await chat('--config', cluster.config)).status).toBe(0);
 });
@@ -175,7 +178,7 @@ test('who is connected with a key that is taken away, or replaced, is cut off, a
   const [alice, bob] = [cluster.client('alice', '--key', key), cluster.client('bob')];
   await Promise.all([alice.joined(), bob.joined()]);
   expect((await keygen('--remove', 'client-alice')).status).toBe(0);
-  const words = `${config.balancer.clients} does not admit this client's key: is it on the list of this cluster?`;
+  const words = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
   await alice.until(({ type, reason }) => type === 'status' && reason === words, 'that it is not let in');
   bob.post('still-here', 'still here');
   await bob.allAcked();
@@ -233,7 +236,9 @@ test('--insecure says so loudly, works on one host, and nowhere else', async () 
   await cluster.untilServing();
   expect(cluster.logs.get('server 1')).toContain('INSECURE: nothing is encrypted');
   expect(cluster.logs.get('balancer')).toContain('INSECURE: nothing is encrypted');
-  const { balancer } = loadConfig(cluster.config, {}, {});
+  const {
+    balancers: [balancer],
+  } = loadConfig(cluster.config, {}, {});
   const chat = await synod(['chat', '--plain', '--insecure', '--connect', balancer.clients], 'hello\n');
   expect([chat.status, chat.stderr]).toEqual([0, expect.stringContaining('INSECURE')]);
   const shell = new Shell();
@@ -280,7 +285,9 @@ test('a server that starts while its key is being changed waits for the list', a
 
 test('a client without a key is told what it needs', async () => {
   cluster = await Cluster.create();
-  const { balancer } = loadConfig(cluster.config, {}, {});
+  const {
+    balancers: [balancer],
+  } = loadConfig(cluster.config, {}, {});
   const bare = await synod(['chat', '--plain', '--connect', balancer.clients]);
   expect([bare.status, bare.stderr]).toEqual([
     2,
@@ -322,7 +329,7 @@ test('an address that is not for clients, and keys together with none, are usage
   cluster = await Cluster.create();
   const config = loadConfig(cluster.config, {}, {});
   const flags = ['chat', '--plain', '--config', cluster.config];
-  for (const address of [config.balancer.servers, config.servers[0]?.pub ?? '']) {
+  for (const address of [config.balancers[0].servers, config.servers[0]?.pub ?? '']) {
     const { status, stderr } = await synod([...flags, '--connect', address]);
     expect([status, stderr]).toEqual([
       2,

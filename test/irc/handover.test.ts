@@ -73,7 +73,7 @@ class TestDoor {
   }
 
   private start(): void {
-    const { limits, balancer } = cluster.config;
+    const { limits, balancers } = cluster.config;
     const death = this.deaths.shift();
     const ends: (() => void)[] = [];
     const ending = (end: () => void) => ends[ends.push(end) - 1] as () => void;
@@ -90,7 +90,7 @@ class TestDoor {
     // The connection outlives the worker, so all that it has sent arrives.
     const transport = sharingConnections(this.transport, CHANNELS);
     const fixed = {
-      endpoint: balancer.clients,
+      endpoints: balancers.map(({ clients }) => clients),
       cluster: 'test',
       device: 'irc',
       history: 0,
@@ -119,7 +119,7 @@ class TestDoor {
       machine,
       log: cluster.log,
     };
-    const pages = { ...fixed, transport, frameBytes: 0, clock: machine.clock, strangers: new Strangers() };
+    const pages = { ...fixed, transport, frameBytes: 0, machine, strangers: new Strangers() };
     const worker = new Worker(options, pages, (steps, onSent) => {
       messages += 1;
       const dies = messages === death?.message;

@@ -1,7 +1,9 @@
 /** What the door passes on for a page. */
+
 import { defaultLimits } from '../../src/config/limits';
 import { Output } from '../../src/irc/output';
 import { PageLink, Strangers } from '../../src/irc/page-link';
+import { thisMachine } from '../../src/lib/machine';
 import type { OnFrames } from '../../src/transport/sockets';
 import type { Frames } from '../../src/transport/transport';
 import { type ClientRequest, createClientCodec } from '../../src/wire/client';
@@ -37,11 +39,11 @@ function attached() {
   const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
   const door = {
     transport: { connectDealer, keyAt: () => '' },
-    endpoint: '',
+    endpoints: [''],
     cluster: 'test',
     limits: defaultLimits().client,
     frameBytes: 200,
-    clock,
+    machine: { ...thisMachine, clock },
     strangers: new Strangers(),
   };
   const link = new PageLink(door, '192.0.2.1', new Output(() => {}));

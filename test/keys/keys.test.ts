@@ -17,7 +17,7 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { BALANCER, CLIENT, isAdmitted, keyFileOf, neededBy, roleOf } from '../../src/keys/holders';
 import { pairOf, readKeyFile } from '../../src/keys/key-file';
 import { Keyring } from '../../src/keys/keyring';
-import { makeKeyFor, makeKeys, removeKeyOf } from '../../src/keys/make';
+import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../src/keys/make';
 import { publicKeysFile, readPublicKeys } from '../../src/keys/public-keys';
 import { forbiddenFor } from '../../src/keys/text-file';
 import { newKeyPair } from '../../src/transport/security';
@@ -109,6 +109,14 @@ describe('synod keygen', () => {
     expect(publicKey).toBe(now.get('server-2'));
     expect(secretKey).not.toBe(old.secretKey);
     expect(statSync(keyFileOf(config, 'server-2')).mode & 0o777).toBe(0o600);
+  });
+
+  it("writes the address of another balancer into a client's key file, and keeps its key", async () => {
+    const file = keyFileOf(config, CLIENT);
+    const before = readKeyFile(file);
+    const added = { id: 2, clients: 'tcp://node2:1', servers: 'tcp://node2:2' };
+    await updateAddresses({ ...config, balancers: [...config.balancers, added] });
+    expect(readKeyFile(file)).toEqual({ ...before, balancer: { ...before.balancer, others: [added.clients] } });
   });
 
   it("writes a new balancer's key into the clients' key files on this host", async () => {
@@ -286,11 +294,11 @@ describe('a keyring', () => {
       for (const address of [pub, rep])
         expect(keyring.connecting(address)).toEqual({ own, theirs: known.get(`server-${id}`) });
     }
-    for (const address of Object.values(config.balancer)) {
+    for (const address of config.balancers.flatMap(({ clients, servers }) => [clients, servers])) {
       expect(keyring.connecting(address)).toEqual({ own, theirs: known.get('balancer') });
     }
-    expect(keyring.binding(config.balancer.clients).domain).toBe('clients');
-    expect(keyring.binding(config.balancer.servers).domain).toBe('servers');
+    expect(keyring.binding(config.balancers[0].clients).domain).toBe('clients');
+    expect(keyring.binding(config.balancers[0].servers).domain).toBe('servers');
   });
 
   it('notices a change between reading the list and the first check', async () => {

@@ -43,6 +43,7 @@ export class ServerHarness {
     serverLimits: Partial<ServerLimits> = {},
     randomBytes = (count: number): Uint8Array => new Uint8Array(count).fill(7),
     access = OPEN_TO_ALL,
+    balancers = ['the balancer'],
   ) {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
     const limits = { paxos: LIMITS.paxos, chat: LIMITS.chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
@@ -55,6 +56,7 @@ export class ServerHarness {
       clock,
       random: seededRandom(1),
       randomBytes,
+      balancers,
       balancerKey: () => '',
       access,
       limits,

@@ -41,7 +41,7 @@ export class LocalCluster {
       file: 'test',
       cluster: 'test',
       servers: Array.from({ length: size }, (_, index) => ({ id: index + 1, pub: next(), rep: next(), dataDir: '' })),
-      balancer: { clients: next(), servers: next() },
+      balancers: [{ id: 1, clients: next(), servers: next() }],
       storage: 'memory',
       keys: '',
       access: OPEN_TO_ALL,
@@ -63,7 +63,7 @@ export class LocalCluster {
 
   client(nick: string, onEvent: (event: ClientEvent) => void): Client {
     const client = new Client({
-      endpoint: this.config.balancer.clients,
+      endpoints: this.config.balancers.map(({ clients }) => clients),
       cluster: 'test',
       nick,
       signer: person(this.clients.length),

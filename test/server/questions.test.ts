@@ -20,7 +20,7 @@ const config: ClusterConfig = {
   file: 'test',
   cluster: 'test',
   servers: [1, 2, 3].map((id) => ({ id, pub: `tcp://p:${id}`, rep: `tcp://r:${id}`, dataDir: '' })),
-  balancer: { clients: 'tcp://b:1', servers: 'tcp://b:2' },
+  balancers: [{ id: 1, clients: 'tcp://b:1', servers: 'tcp://b:2' }],
   storage: 'memory',
   keys: '',
   access: OPEN_TO_ALL,

@@ -108,6 +108,7 @@ export class VirtualCluster {
       clock,
       random: seededRandom(this.lives),
       randomBytes: () => NONCE,
+      balancers: ['the balancer'],
       balancerKey: () => '',
       access: { ...OPEN_TO_ALL, operators: [personKey(1)] },
       limits: {

@@ -1,10 +1,10 @@
 /**
- * A cluster on virtual hosts: the real servers, balancer and clients, each in a process of its own, started again after
+ * A cluster on virtual hosts: the real servers, balancers and clients, each in a process of its own, started again after
  * it ended as their supervisor would.
  */
 import { runBalancer } from '../../src/balancer/process';
 import { isDamage, mayRepair } from '../../src/cli/server';
-import type { ClusterConfig } from '../../src/config/schema';
+import type { BalancerConfig, ClusterConfig } from '../../src/config/schema';
 import { InvariantError } from '../../src/lib/assert';
 import { EXIT, ExitError } from '../../src/lib/exit';
 import type { Logger } from '../../src/lib/log';
@@ -49,6 +49,12 @@ const RETURNING = 0.4;
 /** A process that ended by itself is started again after so long. */
 const RESTART_MS = { least: 200, most: 1500 };
 
+export interface BalancerSlot {
+  readonly self: BalancerConfig;
+  readonly host: Host;
+  process?: VirtualProcess;
+}
+
 export class VirtualCluster {
   readonly agenda = new Agenda();
   readonly weather: Weather;
@@ -72,8 +78,7 @@ export class VirtualCluster {
   violation: Violation | undefined;
   /** All servers voted at the same time once: from then on some may forget. */
   isEstablished = false;
-  private readonly balancerHost = new Host('balancer');
-  private balancer: VirtualProcess | undefined;
+  readonly balancers: BalancerSlot[] = [];
   private readonly codec = createPeerCodec('sim');
   private readonly bytes: Random;
   private readonly chance: Random;
@@ -117,7 +122,8 @@ export class VirtualCluster {
   }
 
   start(): void {
-    this.startBalancer();
+    for (const self of this.config.balancers) this.balancers.push({ self, host: new Host(`balancer-${self.id}`) });
+    for (const balancer of this.balancers) this.startBalancer(balancer);
     for (const server of this.servers) this.startServer(server);
     for (let count = 0; count < this.plan.clients; count += 1) this.addMember();
   }
@@ -289,23 +295,26 @@ export class VirtualCluster {
 
   // ---- Balancer, clients --------------------------------------------------------------------------------------------
 
-  startBalancer(): void {
-    if (this.balancer?.isAlive) return;
-    const process = this.process(this.balancerHost);
-    this.balancer = process;
-    this.note('balancer', 'starts');
+  startBalancer(slot: BalancerSlot): void {
+    if (slot.process?.isAlive) return;
+    const { self, host } = slot;
+    const process = this.process(host);
+    slot.process = process;
+    this.note(host.name, 'starts');
     const { config } = this;
-    const options = { config, transport: this.transportOf(process), machine: process, log: this.logOf('balancer') };
-    runBalancer(options).catch((error) => this.fail(process.host.name, error));
+    const options = {
+      config,
+      self,
+      transport: this.transportOf(process),
+      machine: process,
+      log: this.logOf(host.name),
+    };
+    runBalancer(options).catch((error) => this.fail(host.name, error));
   }
 
-  get balancerProcess(): VirtualProcess | undefined {
-    return this.balancer;
-  }
-
-  killBalancer(): void {
-    this.note('balancer', 'is killed');
-    this.balancer?.kill();
+  killBalancer({ host, process }: BalancerSlot): void {
+    this.note(host.name, 'is killed');
+    process?.kill();
   }
 
   addMember(): void {

@@ -2,7 +2,7 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type Limits, limitsOf } from '../../src/config/limits';
-import type { ClusterConfig } from '../../src/config/schema';
+import type { BalancerConfig, ClusterConfig } from '../../src/config/schema';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 
@@ -16,7 +16,7 @@ export function configOf(plan: Plan): ClusterConfig {
       rep: `rep-${at + 1}`,
       dataDir: '',
     })),
-    balancer: { clients: 'clients', servers: 'servers' },
+    balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
     keys: '',
     // The first to come keep order.
@@ -24,6 +24,10 @@ export function configOf(plan: Plan): ClusterConfig {
     timeouts: DEFAULT_TIMEOUTS,
     limits: limits(plan),
   };
+}
+
+function balancerOf(id: number): BalancerConfig {
+  return { id, clients: `clients-${id}`, servers: `servers-${id}` };
 }
 
 function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipelineRounds, roomBytes }: Plan): Limits {

@@ -26,7 +26,7 @@ const POWER_SHARE = 0.4;
 /** How much of a folder is put back: all of it, the journal, else one file of that. */
 const ALL_SHARE = 0.6;
 const JOURNAL_SHARE = 0.8;
-/** Who is paused: a server, the balancer, else a client. */
+/** Who is paused: a server, a balancer, else a client. */
 const PAUSED_SERVERS = 0.7;
 const PAUSED_BALANCER = 0.15;
 
@@ -184,10 +184,12 @@ export class HostTrouble {
     return `${process.host.name} for ${fault.forMs.toFixed(0)} ms`;
   }
 
-  crashBalancer(fault: Fault): string {
-    this.cluster.killBalancer();
-    this.cluster.agenda.after(fault.forMs, () => this.cluster.startBalancer());
-    return 'balancer';
+  crashBalancer(fault: Fault): string | undefined {
+    const slot = pick(this.cluster.balancers, fault.who);
+    if (!slot) return undefined;
+    this.cluster.killBalancer(slot);
+    this.cluster.agenda.after(fault.forMs, () => this.cluster.startBalancer(slot));
+    return slot.host.name;
   }
 
   crashMember(fault: Fault): string | undefined {
@@ -216,7 +218,7 @@ export class HostTrouble {
 
   private paused(fault: Fault): VirtualProcess | undefined {
     if (fault.how < PAUSED_SERVERS) return this.scene.victim(fault).process;
-    if (fault.how < PAUSED_SERVERS + PAUSED_BALANCER) return this.cluster.balancerProcess;
+    if (fault.how < PAUSED_SERVERS + PAUSED_BALANCER) return pick(this.cluster.balancers, fault.whom)?.process;
     return pick(this.cluster.members, fault.whom)?.process;
   }
 

@@ -109,7 +109,7 @@ export class Member {
     this.random = random;
     this.home = ROOMS.slice(0, randomInt(random, 1, ROOMS.length + 1));
     this.client = new Client({
-      endpoint: config.balancer.clients,
+      endpoints: config.balancers.map(({ clients }) => clients),
       cluster: config.cluster,
       nick: person,
       signer,

@@ -18,6 +18,11 @@ export const mutants: readonly Mutant[] = [
     from: "outbox.afterDurable({ type: 'reply', to: from, question, message });",
     to: "outbox.emit({ type: 'reply', to: from, question, message });",
   }),
+  mutant('a-balancer-without-servers-keeps-its-clients', {
+    path: 'src/client/session/balancers.ts',
+    from: "if (this.standing !== 'serves' || this.isSilent) this.look();",
+    to: "if (this.standing === 'unheard' || this.isSilent) this.look();",
+  }),
   mutant('accepted-not-durable', {
     path: 'src/paxos/acceptor.ts',
     from: "this.parts.outbox.afterDurable({ type: 'broadcast', message });",

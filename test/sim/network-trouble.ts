@@ -68,10 +68,13 @@ export class NetworkTrouble {
     if (other === undefined) return undefined;
     const some = subset(others, fault.much);
     switch (PARTITIONS[Math.floor(fault.how * PARTITIONS.length)]) {
-      case 'alone':
+      case 'alone': {
         // With or without its clients.
-        this.apart([from], fault.much < 0.5 ? [...others, 'balancer'] : others, fault);
-        return `${from} from all others${fault.much < 0.5 ? ' and the balancer' : ''}`;
+        const names = this.scene.cluster.balancers.map(({ host }) => host.name);
+        const balancers = fault.much < 0.5 ? subset(names, fault.whom) : [];
+        this.apart([from], [...others, ...balancers], fault);
+        return [`${from} from all others`, ...balancers].join(' and ');
+      }
       case 'halves':
         this.apart([from, ...others.filter((one) => !some.includes(one))], some, fault);
         return `${some.join(' ')} from the others`;
@@ -108,6 +111,23 @@ export class NetworkTrouble {
     for (const other of hit) weather.lose(host.name, other.host.name, channel, Number.POSITIVE_INFINITY);
     cluster.note(host.name, `loses each ${channel} to ${hit.map((one) => one.host.name).join(', ')}`);
     return id;
+  }
+
+  /** A balancer is cut off until all is mended. @returns how */
+  cutOffBalancer(name: string, random: Random): string {
+    const { cluster } = this.scene;
+    const servers = cluster.servers.map(({ host }) => host.name);
+    const forMs = Number.POSITIVE_INFINITY;
+    const how = pick(['reaches nobody', 'reaches no server', 'is heard by no server'], random.next()) as string;
+    if (how === 'is heard by no server') for (const server of servers) this.cut(name, server, forMs);
+    else this.apart([name], servers, { forMs });
+    if (how === 'reaches nobody')
+      this.apart(
+        [name],
+        cluster.members.map((member) => member.name),
+        { forMs },
+      );
+    return how;
   }
 
   reset({ how, whom }: Fault): string | undefined {

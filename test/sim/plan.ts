@@ -77,6 +77,7 @@ export interface Fault {
 export interface Plan {
   readonly seed: number;
   readonly servers: number;
+  readonly balancers: number;
   readonly clients: number;
   readonly storage: 'disk' | 'memory';
   /** How long faults come and clients post, milliseconds. */
@@ -157,6 +158,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const plan: Omit<Plan, 'faults'> = {
     ...size,
     seed,
+    balancers: pick(streamOf(seed, 24), [1, 2]),
     storage: wanted.has('memory') ? 'memory' : 'disk',
     durationMs,
     leastEvents: LEAST_EVENTS,

@@ -89,6 +89,7 @@ class Run {
       await this.goOn(() => this.isEqual());
       calmAfterMs = cluster.nowMs - mendedAtMs;
       for (const lasting of plan.lasting) await this.goOnDespite(lasting);
+      if (plan.balancers > 1) await this.goOnWithoutBalancer();
       // What is on its way to those who listen arrives.
       const isOver = () =>
         this.unheard().length === 0 && this.isEqual() && cluster.checks.filesAreWritten(cluster.running);
@@ -129,6 +130,12 @@ class Run {
     await this.goOn(() => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit)), LASTING_WITHIN_MS);
     trouble.mend();
     await this.goOn(() => this.isEqual());
+  }
+
+  private async goOnWithoutBalancer(): Promise<void> {
+    this.trouble.loseBalancer(this.random);
+    await this.goOn(() => this.isEqual(), LASTING_WITHIN_MS);
+    this.trouble.mend();
   }
 
   /** All servers go on from copies: whoever saw more is told, and what is said from now on is agreed on as ever. */

@@ -14,7 +14,7 @@ export function tell(from: string, to: string, channel: Channel, frames: Frames)
   // Between clients, balancer and servers the first frame says whom it concerns; the second one may be empty.
   const [route = payload] = frames;
   // Requests go from clients over the balancer to servers.
-  const isRequest = to.startsWith('server') || (to === 'balancer' && !from.startsWith('server'));
+  const isRequest = to.startsWith('server') || (to.startsWith('balancer') && !from.startsWith('server'));
   const said =
     payload.length === 0 ? '' : json(isRequest ? clients.decodeRequest(payload) : clients.decodeMessage(payload));
   return `${json(routeOf(from, to, route))} ${said}`;
@@ -23,7 +23,7 @@ export function tell(from: string, to: string, channel: Channel, frames: Frames)
 function routeOf(from: string, to: string, route: Uint8Array): object | undefined {
   if (from.startsWith('server')) return decodeServer(route);
   if (to.startsWith('server')) return decodeToServer(route);
-  return to === 'balancer' ? decodeClient(route) : decodeToClient(route);
+  return to.startsWith('balancer') ? decodeClient(route) : decodeToClient(route);
 }
 
 function messageOf(payload: Uint8Array): object {

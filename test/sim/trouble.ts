@@ -42,7 +42,7 @@ export class Trouble implements Scene {
       slot.disk.mend();
       cluster.startServer(slot);
     }
-    cluster.startBalancer();
+    for (const slot of cluster.balancers) cluster.startBalancer(slot);
     for (const member of cluster.members) member.wake();
   }
 
@@ -58,6 +58,15 @@ export class Trouble implements Scene {
       default:
         return unreachable(lasting);
     }
+  }
+
+  /** One of the balancers is dead or cut off, until all is mended. */
+  loseBalancer(random: Random): void {
+    const { cluster } = this;
+    const slot = pick(cluster.balancers, random.next());
+    if (!slot) return;
+    if (random.next() < 0.25) cluster.killBalancer(slot);
+    else cluster.note(slot.host.name, this.network.cutOffBalancer(slot.host.name, random));
   }
 
   /** One server hears no other any more: the leader if there is one. */

@@ -5,6 +5,7 @@ import type { ClientTransport, Dealer, Frames } from '../../transport/transport'
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../wire/proof';
+import { balancerKeyOf, connectBalancers } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, NO_ORIGIN } from './events';
 import type { Question } from './questions';
@@ -18,9 +19,10 @@ const CODE_CHARS = 8;
 const CODE_ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
 const NO_PAYLOAD = new Uint8Array(0);
 
-export interface ConnectOptions extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox'> {
-  /** The balancer's address for clients. */
-  readonly endpoint: string;
+export interface ConnectOptions
+  extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint'> {
+  /** The balancers' addresses for clients. */
+  readonly endpoints: readonly string[];
   readonly transport: ClientTransport;
   readonly machine: Machine;
   readonly onEvent: (event: ClientEvent) => void;
@@ -47,13 +49,14 @@ export class Client {
   private listening = true;
 
   constructor(private readonly options: ConnectOptions) {
-    const { transport, endpoint, machine } = options;
+    const { endpoints, machine } = options;
+    const endpoint = endpoints.join(' or ');
     const newSalt = () => machine.randomBytes(SALT_BYTES);
-    const balancerKey = () => transport.keyAt(endpoint);
-    this.session = new ClientSession({ ...options, random: freshRandom(machine), newSalt, balancerKey });
+    const balancerKey = () => balancerKeyOf(options);
+    this.session = new ClientSession({ ...options, endpoint, random: freshRandom(machine), newSalt, balancerKey });
     this.codec = createClientCodec(options.cluster);
-    this.dealer = transport.connectDealer(
-      endpoint,
+    this.dealer = connectBalancers(
+      options,
       (frames) => this.onFrames(frames),
       (state, refused) => this.perform(this.session.onSocket(state, this.now(), refused)),
     );

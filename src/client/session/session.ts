@@ -38,7 +38,7 @@ import { type Outbox, type SavedSession, SessionSaver } from './saved-session';
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
   /** The cluster's name; '' for any. */
   readonly cluster: string;
-  /** The balancer's address, for error messages. */
+  /** Where the balancers are, for error messages. */
   readonly endpoint?: string;
   readonly nick: string;
   /** Nicks to try in turn when somebody else has the first one. */

@@ -24,7 +24,7 @@ async function run(
   let out = '';
   const complaints: string[] = [];
   const status = await runHeadless({
-    endpoint: 'tcp://127.0.0.1:7300',
+    endpoints: ['tcp://127.0.0.1:7300'],
     cluster: CLUSTER,
     nick: 'alice',
     signer: person(1),

@@ -1,0 +1,64 @@
+/** A balancer beside others, and with servers that come and go. */
+import { LIMITS, lastOf, World } from './world';
+
+describe('a balancer beside others', () => {
+  test('counts their clients, and its own only once', () => {
+    const world = World.open({ hasSiblings: true });
+    world.beat(world.server(1), { clients: 4 });
+    world.joinMany(8);
+    expect(world.occupancy()).toEqual([0, 4, 4]);
+    for (const id of [1, 2, 3]) world.beat(world.server(id), { clients: 4 });
+    world.joinMany(3, 'later');
+    expect(world.occupancy()).toEqual([1, 5, 5]);
+  });
+
+  test('tells its clients when its servers cannot serve for longer than an election', () => {
+    const world = World.open({ hasSiblings: true });
+    const client = world.join('anna');
+    for (const id of [1, 2, 3]) world.beat(world.server(id), { serving: false });
+    world.pass(LIMITS.deadAfterMs);
+    expect(lastOf(client, 'info')).toBeUndefined();
+    world.pass(1000);
+    expect([lastOf(client, 'info')?.info.phase, client.server]).toEqual(['waiting', 1]);
+  });
+
+  test('answers for ever whoever asks how it is and reads the answers', () => {
+    const world = World.open({ hasSiblings: true });
+    const client = world.join('anna');
+    world.fromClient(client, { type: 'bye', attachment: 0 });
+    for (let time = 0; time < 1000; time += 1) world.fromClient(client, { type: 'info-request' });
+    expect(client.told.filter(({ type }) => type === 'info')).toHaveLength(1000);
+    expect([world.balancer.clientCount, world.balancer.peerCount]).toEqual([0, 1]);
+  });
+});
+
+describe('when the servers change', () => {
+  test('a new one may register, and a removed one loses its clients and is refused', () => {
+    const world = World.open();
+    const clients = world.joinMany(6);
+    expect(lastOf(world.startServer(4), 'refused')?.reason).toBe('unknown-server');
+    world.perform(world.balancer.setServers([4, 2, 3], world.nowMs));
+    expect(clients.map(({ server }) => server).sort()).toEqual([2, 2, 2, 3, 3, 3]);
+    world.startServer(4);
+    world.beat(world.server(1));
+    expect(lastOf(world.server(1), 'refused')?.reason).toBe('unknown-server');
+    expect([world.info().connected, world.join('new').server]).toEqual([[2, 3, 4], 4]);
+  });
+
+  test('a process that waited for a removed id does not get it', () => {
+    const world = World.open();
+    world.startServer(1);
+    world.perform(world.balancer.setServers([2, 3], world.nowMs));
+    expect(world.held(world.server(1), [])).toBeUndefined();
+  });
+
+  test('a restarted balancer needs a server that serves, not a majority of those configured', () => {
+    const world = new World({ servers: 5 });
+    for (const id of [1, 2]) world.startServer(id, { serving: false });
+    const client = world.join('anna');
+    world.pass(2 * LIMITS.deadAfterMs);
+    expect(client.server).toBe(0);
+    world.beat(world.server(2), { serving: true });
+    expect(client.server).toBe(2);
+  });
+});

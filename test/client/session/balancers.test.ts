@@ -1,0 +1,162 @@
+/** When a client goes to another balancer, and when it stays. */
+import { connectBalancers } from '../../../src/client/session/balancers';
+import { thisMachine } from '../../../src/lib/machine';
+import type { OnFrames } from '../../../src/transport/sockets';
+import type { Frames, OnLink } from '../../../src/transport/transport';
+import {
+  type BalancerInfo,
+  decodeClient,
+  encodeClient,
+  encodeToClient,
+  type ToClientFrame,
+} from '../../../src/wire/frames';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+const pass = (ms: number) => jest.advanceTimersByTime(ms);
+
+class Socket {
+  readonly sent: unknown[] = [];
+  isClosed = false;
+
+  constructor(
+    private readonly onFrames: OnFrames,
+    readonly link: OnLink,
+  ) {}
+
+  send([route]: Frames): void {
+    this.sent.push(route && decodeClient(route)?.type);
+  }
+
+  close(): void {
+    this.isClosed = true;
+  }
+
+  says(frame: ToClientFrame): void {
+    void this.onFrames([encodeToClient(frame), new Uint8Array(0)]);
+  }
+
+  is(phase: BalancerInfo['phase'], cluster = 'test'): void {
+    this.says({ type: 'info', info: { cluster, pid: 1, phase, clients: 0, uptimeMs: 0, connected: [] } });
+  }
+}
+
+/** A client of two balancers that has said hello. */
+function starting(onFrames: () => Promise<void> | undefined = () => undefined) {
+  const sockets: Socket[] = [];
+  const told: string[] = [];
+  const connectDealer = (_: string, onMessage: OnFrames, onLink: OnLink) => {
+    const socket = new Socket(onMessage, onLink);
+    sockets.push(socket);
+    return socket;
+  };
+  const balancers = {
+    endpoints: ['a', 'b'],
+    cluster: 'test',
+    transport: { connectDealer, keyAt: () => '' },
+    machine: thisMachine,
+  };
+  const dealer = connectBalancers(balancers, onFrames, (state, refused) => told.push(refused ?? state));
+  dealer.send([encodeClient({ type: 'hello', version: 1, cluster: 'test', previous: 0 })]);
+  const post = () => dealer.send([encodeClient({ type: 'data', attachment: 1 })]);
+  const reachOther = () => {
+    const other = sockets[1] as Socket;
+    other.link('up');
+    return other;
+  };
+  return { dealer, sockets, first: sockets[0] as Socket, told, post, reachOther };
+}
+
+function attached(...args: Parameters<typeof starting>) {
+  const client = starting(...args);
+  client.first.link('up');
+  client.first.says({ type: 'attached', attachment: 1, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' });
+  client.told.length = 0;
+  return client;
+}
+
+test('if the first choice is not there, the hello goes to the other, and no loss is reported', () => {
+  const { first, told, reachOther } = starting();
+  pass(250);
+  const other = reachOther();
+  other.is('starting');
+  expect([first.sent, other.sent, told]).toEqual([[], ['info-request', 'hello'], ['up']]);
+});
+
+test('a closed connection is replaced without waiting, and nothing is queued for it', () => {
+  const { first, told, post, reachOther } = attached();
+  first.link('down');
+  post();
+  const other = reachOther();
+  other.is('serving');
+  post();
+  expect([first.sent, first.isClosed, other.sent, told]).toEqual([
+    ['hello'],
+    true,
+    ['info-request', 'data'],
+    ['down', 'up'],
+  ]);
+});
+
+test('a silent balancer is left after a second, and the next one after two', () => {
+  const { sockets, first, told, post, reachOther } = attached();
+  post();
+  pass(1000);
+  reachOther().is('serving');
+  expect([first.sent.at(-1), told]).toEqual(['bye', ['down', 'up']]);
+  post();
+  pass(1750);
+  expect(sockets).toHaveLength(2);
+  pass(250);
+  expect(sockets).toHaveLength(3);
+});
+
+test('a slow server is no reason to look for another balancer', () => {
+  const { sockets, first, post } = attached();
+  post();
+  pass(500);
+  expect(first.sent.at(-1)).toBe('info-request');
+  first.is('serving');
+  pass(5000);
+  expect(sockets).toHaveLength(1);
+});
+
+test('nor is silence while the client does not read', () => {
+  const { sockets, post } = attached(() => new Promise(() => {}));
+  post();
+  pass(5000);
+  expect(sockets).toHaveLength(1);
+});
+
+test('a balancer that answers before the other keeps the client', () => {
+  const { first, told, post, reachOther } = attached();
+  post();
+  pass(1000);
+  const other = reachOther();
+  first.says({ type: 'pong', token: 1 });
+  other.is('serving');
+  expect([other.isClosed, told]).toEqual([true, []]);
+});
+
+test('a balancer without servers is left only for one of this cluster that has some', () => {
+  const { first, told, reachOther } = attached();
+  first.says({ type: 'wait', reason: 'no-majority', connected: 0, needed: 2 });
+  pass(250);
+  const other = reachOther();
+  other.is('waiting');
+  other.is('serving', 'theirs');
+  other.says({ type: 'check', token: 5 });
+  pass(1000);
+  expect([other.sent, told]).toEqual([['info-request', 'ping', 'info-request'], []]);
+  other.is('serving');
+  expect(told).toEqual(['down', 'up']);
+});
+
+test('a refused key is reported although the first choice is not there', () => {
+  const { dealer, sockets, told } = starting();
+  pass(250);
+  sockets[1]?.link('down', 'key');
+  dealer.close();
+  expect([told, sockets.map(({ isClosed }) => isClosed), jest.getTimerCount()]).toEqual([['key'], [true, true], 0]);
+});

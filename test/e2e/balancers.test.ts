@@ -1,0 +1,45 @@
+/** Two real balancers, which fail in turn. */
+import path from 'node:path';
+import { Cluster, synod } from './cluster';
+import { IrcClient } from './irc-client';
+import { checkTranscripts, Load } from './load';
+
+const anna = new IrcClient('anna');
+let cluster: Cluster;
+afterAll(() => {
+  anna.close();
+  return cluster.stop();
+});
+
+test('nothing is lost and nobody leaves when one balancer is killed, and later the other stands still', async () => {
+  cluster = await Cluster.create({ balancers: 2 });
+  // Everybody begins on the first one.
+  cluster.startBalancer(1);
+  for (const id of cluster.serverIds) cluster.startServer(id);
+  await cluster.untilLogged('balancer', /ready/);
+  await anna.enter(await cluster.startDoor());
+  await anna.does('JOIN #lobby');
+  const load = await Load.start(cluster, 2);
+
+  await cluster.addBalancer(2);
+  await cluster.signal('balancer', 'SIGKILL');
+  await cluster.until(({ balancers }) => balancers[1]?.clients === 3, 'everybody on the second one');
+  await load.acks(50);
+  await cluster.addBalancer(1);
+  await cluster.signal('balancer 2', 'SIGSTOP');
+  await load.acks(200);
+  await load.stop();
+
+  checkTranscripts(load.clients);
+  const texts = load.clients[0]?.transcript().map(({ text }) => text) ?? [];
+  await anna.untilHeard('#lobby', texts.length);
+  expect(anna.heard('#lobby')).toEqual(texts);
+  expect(anna.lines.filter((line) => / (?:QUIT|PART)\b/.test(line))).toEqual([]);
+  expect(load.clients.flatMap(({ events }) => events).filter(({ event }) => event === 'offline')).toEqual([]);
+
+  // A key file alone knows the second one, too.
+  await cluster.signal('balancer 2', 'SIGCONT');
+  await cluster.signal('balancer', 'SIGTERM');
+  const { stdout } = await synod(['history', '--key', path.join(cluster.folder, 'keys/client.key'), '--to', '1']);
+  expect(stdout).toContain(texts[0]);
+}, 180_000);
