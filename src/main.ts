@@ -1,7 +1,7 @@
 /** The `synod` program: reads the command line, runs the command, and exits with its status. */
 import { closeSync, fstatSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
+import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { toExitError } from './cli/errors';
 import { EXIT, ExitError } from './lib/exit';
 import { announce, LOG_FORMATS, setLogFormat, writeError } from './lib/log';
@@ -18,6 +18,12 @@ A window keeps looking for its cluster. --plain and --json exit with
 In every mode:
   78  wrong configuration, or your key cannot be written to your home folder
  129  the terminal has closed
+`;
+const MEMBERS_EXAMPLES = `
+A cluster has 3, 5 or 7 members. A server uses its port and the next one.
+  synod members add 4=node4:7420 5=node5:7422
+  synod members remove 4 5
+  synod members replace 3 6=node6:7424
 `;
 const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
@@ -181,6 +187,21 @@ function commandLine(onEnd: (status: number) => void): Command {
     .option('--cluster <name>', 'the name of the cluster')
     .option('--operator <key>', 'the public key of its operator (default: yours, as synod identity prints it)')
     .action(async (flags) => say(await (await import('./cli/init')).init(flags)));
+  program
+    .command('members')
+    .description('show which servers vote, or change them while the cluster runs')
+    .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
+    .argument('[servers...]', 'the id of each one that leaves, and ID=HOST:PORT of each one that comes')
+    .addOption(config())
+    .option('--json', 'without an action: print one JSON object')
+    .option(
+      '--timeout <seconds>',
+      'exit with 75 after this time; the same command goes on later',
+      wholeNumber(1, 86_400),
+    )
+    .addOption(insecure())
+    .addHelpText('after', MEMBERS_EXAMPLES)
+    .action(async (action, servers, flags) => (await import('./cli/members')).members(action, servers, flags));
   program
     .command('identity')
     .description('print your public key, which identifies you in every cluster')

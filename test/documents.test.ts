@@ -7,7 +7,7 @@ import { parseJsonInput } from '../src/client/commands/input';
 import { EXIT } from '../src/lib/exit';
 import { FORMAT } from '../src/storage/folder';
 import { ClientRequest, ServerMessage } from '../src/wire/client';
-import { FromClient, FromServer, PROTOCOL_VERSION, ToClient, ToServer } from '../src/wire/frames';
+import { FromClient, FromServer, OLDEST_VERSION, PROTOCOL_VERSION, ToClient, ToServer } from '../src/wire/frames';
 import { PeerMessage } from '../src/wire/peer';
 import { tableOf } from './described';
 
@@ -63,8 +63,8 @@ test('docs/PROTOCOL.md has the kinds of events in their order', () => {
 test('the documents have the versions of the protocol and of the data', () => {
   const operations = read('docs/OPERATIONS.md');
   expect(operations).toContain(`protocol (now ${PROTOCOL_VERSION})`);
-  expect(operations).toContain(`than its own (now ${FORMAT})`);
-  expect(read('docs/PROTOCOL.md')).toContain(`\`version\` ${PROTOCOL_VERSION}`);
+  expect(operations).toContain(`data format (now ${FORMAT})`);
+  expect(read('docs/PROTOCOL.md')).toContain(`\`version\` ${OLDEST_VERSION}`);
   expect(read('CHANGELOG.md')).toContain(`Protocol version ${PROTOCOL_VERSION}, data format ${FORMAT}.`);
 });
 

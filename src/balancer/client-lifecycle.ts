@@ -1,6 +1,6 @@
 /** Handles clients that arrive, stay, leave, or stop reading. */
 import type { PeerKey } from '../transport/transport';
-import { type ClientFrame, PROTOCOL_VERSION } from '../wire/frames';
+import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
@@ -116,8 +116,8 @@ export class ClientLifecycle {
   }
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {
-    if (hello.version !== PROTOCOL_VERSION) {
-      return `this cluster speaks protocol version ${PROTOCOL_VERSION}, not ${hello.version}`;
+    if (!isSpoken(hello.version)) {
+      return `this cluster speaks protocol version ${SPOKEN_VERSIONS}, not ${hello.version}`;
     }
     if (hello.cluster !== '' && hello.cluster !== this.cluster) {
       return `this is cluster ${this.cluster}, not ${hello.cluster}`;

@@ -3,7 +3,7 @@
  * accepted, and only one process for each id.
  */
 import type { PeerKey } from '../transport/transport';
-import { PROTOCOL_VERSION, type RefuseReason, type ServerFrame } from '../wire/frames';
+import { isSpoken, type RefuseReason, type ServerFrame } from '../wire/frames';
 import { CLAIM_SETTLES_MS } from './limits';
 
 export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
@@ -73,7 +73,7 @@ export class Servers {
 
   /** Handles a beat. The first one registers the server. */
   onBeat(peer: PeerKey, beat: Beat, nowMs: number): Registration {
-    if (beat.version !== PROTOCOL_VERSION) return { type: 'refused', reason: 'other-version' };
+    if (!isSpoken(beat.version)) return { type: 'refused', reason: 'other-version' };
     if (beat.cluster !== this.cluster) return { type: 'refused', reason: 'other-cluster' };
     if (!this.ids.includes(beat.server)) return { type: 'refused', reason: 'unknown-server' };
     const holder = this.connected.get(beat.server);

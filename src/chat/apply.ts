@@ -2,6 +2,7 @@
 import { unreachable } from '../lib/assert';
 import { applyCommand, applyLines } from './apply-command';
 import { applyOpen } from './apply-open';
+import { withChange, withVersion } from './cluster';
 import {
   type Batch,
   countOf,
@@ -211,6 +212,12 @@ function applyEntry(application: Application, entry: Entry): void {
       return applyGroup(application, entry);
     case 'limits':
       state.limits = entry.limits;
+      return;
+    case 'version':
+      state.cluster = withVersion(state.cluster, entry.version);
+      return;
+    case 'members':
+      state.cluster = withChange(state.cluster, entry.change);
       return;
     case 'access':
       state.setRules(entry.rules);

@@ -267,6 +267,17 @@ export type Touch = Of<typeof Touch>;
 const Detach = typed('detach', { session: SessionId, attachment: text });
 export type Detach = Of<typeof Detach>;
 
+const Unique = textLike(/^[0-9a-f]{16}$/, '16 hexadecimal digits');
+export const Ticket = record({ id: countFrom(1, 65_535), disk: Unique, process: Unique });
+
+/** Who votes from the next round on. paxos/members.ts explains the fields. */
+export const MemberChange = checked(
+  record({ generation: countFrom(1, 65_535), tickets: listOf(Ticket, 7) }),
+  ({ tickets }) => tickets.length % 2 === 1 && tickets.every(({ id }, at) => id > (tickets[at - 1]?.id ?? 0)),
+  'not an odd number of ascending ids',
+);
+export type MemberChange = Of<typeof MemberChange>;
+
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -284,6 +295,9 @@ export const Entry = union(
   typed('limits', { limits: ChatLimits }),
   /** Sets who may do what, from the leader's configuration. */
   typed('access', { rules: AccessRules }),
+  /** Switches on what is new in a version of the protocol. All members speak it. */
+  typed('version', { version: count }),
+  typed('members', { change: MemberChange }),
 );
 export type Entry = Of<typeof Entry>;
 

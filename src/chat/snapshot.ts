@@ -3,7 +3,21 @@
  * continues: a head, then rulings, claims, people, sessions, rooms and read markers in the order in which the state has
  * them, then an end.
  */
-import { count, fromRow, listOf, type Of, oneOf, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
+
+import {
+  added,
+  count,
+  fromRow,
+  listOf,
+  type Of,
+  oneOf,
+  record,
+  type Schema,
+  SchemaError,
+  text,
+  toRow,
+} from '../lib/schema';
+import { ClusterRecord } from './cluster';
 import { ACCESS_MODES, AccessRules, PersonKey } from './commands';
 import { Epoch } from './epochs';
 import { PresentLimits } from './limits';
@@ -35,6 +49,7 @@ const Head = record({
   rules: AccessRules,
   /** The access mode that an operator set; '' for that of the rules. */
   mode: oneOf(['', ...ACCESS_MODES]),
+  cluster: added(ClusterRecord),
 });
 
 /** The whole state of the chat. Lists are in the order in which their items were added or last changed. */

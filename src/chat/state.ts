@@ -6,6 +6,7 @@
 import { invariant } from '../lib/assert';
 import { toRow } from '../lib/schema';
 import { applyBatch } from './apply';
+import { ClusterRecord } from './cluster';
 import type { AccessMode, AccessRules, Batch, PersonKey, RulingKind, SessionId } from './commands';
 import { Digest } from './digest';
 import { Epochs } from './epochs';
@@ -66,6 +67,8 @@ export class ChatState {
   /** The log's steady clock in the last batch. */
   steady = 0;
   limits: ChatLimits = FIRST_LIMITS;
+  /** Undefined until the log switches on a version. */
+  cluster: ClusterRecord | undefined;
   // Change the next four only through the methods of this class, which note each change for the digest.
   /** Who may do what. */
   readonly permissions: Permissions;
@@ -117,6 +120,7 @@ export class ChatState {
     this.steady = image.steady;
     this.chain = image.chain;
     this.limits = image.limits;
+    this.cluster = image.cluster;
     for (const person of image.people) this.addPerson(person);
     for (const session of image.sessions) this.addSession(session);
     const members = membersOf(image.people);
@@ -139,9 +143,9 @@ export class ChatState {
   }
 
   private image(): ChatImage {
-    const { birth, position, time, steady, chain, limits } = this;
+    const { birth, position, time, steady, chain, limits, cluster } = this;
     return {
-      ...{ birth, position, time, steady, chain, limits },
+      ...{ birth, position, time, steady, chain, limits, cluster },
       ...this.permissions.image(),
       epochs: [...this.epochs],
       claims: [...this.claims],
@@ -491,11 +495,12 @@ interface Edited {
  * only the length of their lists: new items of a list are in the events and outcomes.
  */
 function nextChain(
-  { chain, birth, time, steady, position, limits }: ChatState,
+  { chain, birth, time, steady, position, limits, cluster }: ChatState,
   { round, runs, outcomes, closed }: Applied,
   { people, sessions, rooms, notes }: Edited,
 ): string {
   const digest = new Digest().row([chain, birth, time, steady, position, round]).row(toRow(PresentLimits, limits));
+  if (cluster) digest.row(toRow(ClusterRecord, cluster));
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));
   for (const person of people) {

@@ -10,6 +10,7 @@ import { freshRandom, thisMachine } from '../lib/machine';
 import { balancerHealth, balancerMetrics } from '../monitor/metrics';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, transportOf } from './context';
 import { otherMembers } from './folders';
+import { followServers } from './follow-servers';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
@@ -41,11 +42,13 @@ async function started(config: ClusterConfig, flags: BalancerFlags): Promise<Run
   // Only a warning: the balancer has no data that depend on which servers there are.
   const problem = await otherMembers(config);
   if (problem !== undefined) log.warn(problem);
-  const transport = transportOf(config, freshRandom(), await securityOf(config, BALANCER, flags, log));
+  const security = await securityOf(config, BALANCER, flags, log);
+  const transport = transportOf(config, freshRandom(), security);
   const onOpened = () => logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
   const watch = await monitor('balancer', flags, log);
   const running = await runBalancer({ config, self, transport, machine: thisMachine, log, onOpened });
   watch({ health: () => balancerHealth(running.figures()), metrics: async () => balancerMetrics(running.figures()) });
+  followServers(config, security, log, ({ servers }) => running.setServers(servers.map(({ id }) => id)));
   return running;
 }
 

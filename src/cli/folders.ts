@@ -9,12 +9,12 @@ import { FolderDisk } from '../storage/folder-disk';
 import { openStorage } from '../storage/server-storage';
 import type { Storage, StorageIdentity } from '../storage/storage';
 
-export function identityOf({ cluster, servers }: ClusterConfig, { id }: Pick<ServerConfig, 'id'>): StorageIdentity {
-  return { cluster, server: id, members: servers.map((server) => server.id) };
+export function identityOf({ cluster, founders }: ClusterConfig, { id }: Pick<ServerConfig, 'id'>): StorageIdentity {
+  return { cluster, server: id, members: founders };
 }
 
 /**
- * A cluster keeps the servers that it began with, because its data depend on their number and ids. Throws before
+ * Members change only through the log, never by an edit of the configuration. Throws before
  * anything is written if a data folder on this host shows that the configuration has other servers.
  * @throws ConfigError
  */
@@ -33,8 +33,8 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
     if (owner?.cluster !== ours.cluster || owner.state === 'creating') continue;
     if (!isDeepStrictEqual(owner.members, ours.members)) {
       const [found, kept] = [ours, owner].map(({ members }) => members.join(', '));
-      const what = `found the ids ${found}, but ${server.dataDir} is from a cluster with ${kept}, which cannot change`;
-      return `${config.file}: servers: ${what}; put those ids back, or create a new cluster with synod init`;
+      const what = `found the ids ${found}, but ${server.dataDir} is from a cluster with ${kept}`;
+      return `${config.file}: servers: ${what}; put those ids back, and change them with synod members`;
     }
     if (owner.server !== ours.server) {
       const what = `server ${ours.server} has the data folder of server ${owner.server}, ${server.dataDir}`;

@@ -1,5 +1,5 @@
 /** `synod init`: creates the configuration and the keys of a new cluster, on one host or on several. */
-import { constants } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { access, copyFile, readdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
@@ -67,7 +67,9 @@ export async function init(flags: InitFlags): Promise<string> {
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
     const written = loadConfig(file, {}, {});
     await makeKeys(written);
-    if (!isHere) for (const [at, folder] of folders.entries()) await fillHostFolder(written, at, folder);
+    for (const [at, folder] of isHere ? [] : folders.entries()) {
+      await fillHostFolder(written, folder, [serverHolder(at + 1), ...(at < balancers ? [BALANCER] : [])]);
+    }
   } catch (cause) {
     throw cannotWrite(file, cause);
   }
@@ -103,35 +105,39 @@ function checkedHosts(text: string, servers: number | undefined): readonly strin
       throw refuse(host, `name each host once, and none that is called ${KEYS} or ${FILE}`);
     taken.add(folderOf(host));
   }
-  const here = hosts.find((host) => LOOPBACK.test(host));
-  if (here !== undefined && !hosts.every((host) => LOOPBACK.test(host))) {
+  const here = hosts.find(isThisHost);
+  if (here !== undefined && !hosts.every(isThisHost)) {
     throw refuse(here, 'the other hosts cannot reach it by that name; use the name or address that they know');
   }
   return hosts;
 }
 
 /** The name of a host's folder. Without colons, because scp takes what is before a colon for a host. */
-function folderOf(host: string): string {
+export function folderOf(host: string): string {
   return host.toLowerCase().replaceAll(/[[\]]/g, '').replaceAll(':', '-');
 }
 
+export function isThisHost(host: string): boolean {
+  return LOOPBACK.test(host);
+}
+
 /**
- * Copies what a host needs: the configuration, its server's key, a client's key for `synod status`, and the balancers'
- * key if it runs one.
+ * Copies what a host needs: the configuration, the keys of its processes, and a client's key for `synod status`.
+ * @returns the folder
  */
-async function fillHostFolder(config: ClusterConfig, at: number, name: string): Promise<void> {
+export async function fillHostFolder(
+  config: ClusterConfig,
+  name: string,
+  processes: readonly string[],
+): Promise<string> {
   const folder = path.join(path.dirname(config.file), name);
-  const server = config.servers[at];
-  const holders = [
-    ...(server ? [serverHolder(server.id)] : []),
-    CLIENT,
-    ...(at < config.balancers.length ? [BALANCER] : []),
-  ];
+  const holders = [...processes, CLIENT].filter((holder) => existsSync(keyFileOf(config, holder)));
   makeFolder(path.join(folder, KEYS), BY_UMASK);
   await copyFile(config.file, path.join(folder, FILE));
   for (const file of [publicKeysFile(config), ...holders.map((holder) => keyFileOf(config, holder))]) {
     await copyFile(file, path.join(folder, KEYS, path.basename(file)));
   }
+  return folder;
 }
 
 /** The last port that the cluster needs. @throws ExitError if there are not enough ports */

@@ -71,6 +71,10 @@ function entryOf(entry: Entry): string {
       return `detach ${entry.session}`;
     case 'birth':
       return `birth ${entry.id}`;
+    case 'version':
+      return `version ${entry.version}`;
+    case 'members':
+      return `members ${entry.change.tickets.map(({ id }) => id).join(', ')}`;
     case 'sweep':
       return 'sweep';
     case 'access': {

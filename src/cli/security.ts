@@ -132,7 +132,7 @@ function wrongKey(config: ClusterConfig, holder: string): string {
 }
 
 /** @throws ExitError if another host could connect */
-function insecureOn(config: ClusterConfig, warn: (text: string) => void): typeof INSECURE {
+export function insecureOn(config: ClusterConfig, warn: (text: string) => void): typeof INSECURE {
   const addresses = [...endpointsOf(config), ...addressesForServers(config)];
   return insecureAt([...addresses, ...listeningAddresses(config).values()], warn);
 }

@@ -28,6 +28,7 @@ import { StorageError } from '../storage/storage';
 import type { Transport } from '../transport/transport';
 import { type ConfigFlags, configOf, transportOf } from './context';
 import { identityOf, refuseOtherMembers } from './folders';
+import { followServers } from './follow-servers';
 import { keygen } from './keygen';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
@@ -54,16 +55,22 @@ export async function server(flags: ServerFlags): Promise<number> {
   return untilSignal(started(config, self, flags), config.limits.process);
 }
 
-async function started(config: ClusterConfig, self: ServerConfig, flags: ServerFlags): Promise<Running> {
+async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFlags): Promise<Running> {
+  let config = first;
+  let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
   const random = freshRandom();
   const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), flags, log);
+  followServers(config, security, log, (next) => {
+    config = next;
+    running?.setServers(next.servers);
+  });
   const watch = await monitor('server', flags, log);
   const disk = config.storage === 'disk' ? new DiskProbe(self.dataDir) : undefined;
   const start = async (damage?: Error) => {
     const transport = transportOf(config, random, security);
-    const check = (now: ClusterConfig) => checkHost(now, transport, portsUsedBy(self.id, now), disk);
+    const check = () => checkHost(config, transport, portsUsedBy(self.id, config), disk);
     const startOn = (storage: Storage) =>
       runServer({ config, id: self.id, storage, transport, machine: thisMachine, random, log, checkHost: check });
     if (config.storage === 'memory') return startOn(memoryStorage());
@@ -72,7 +79,9 @@ async function started(config: ClusterConfig, self: ServerConfig, flags: ServerF
   };
   return startRepairing(async (damage) => {
     if (damage) watch(STARTING);
-    const running = await start(damage);
+    running = await start(damage);
+    // The file may have changed meanwhile.
+    running.setServers(config.servers);
     watch(watched(running, disk));
     return running;
   });

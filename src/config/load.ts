@@ -27,7 +27,16 @@ export function loadConfig(
   flags: Overrides = {},
   environment: NodeJS.ProcessEnv = process.env,
 ): ClusterConfig {
-  const written = readJson(file);
+  return checkConfig(file, readJson(file), flags, environment);
+}
+
+/** Like `loadConfig`, for content that is not in the file yet. */
+export function checkConfig(
+  file: string,
+  written: unknown,
+  flags: Overrides = {},
+  environment: NodeJS.ProcessEnv = process.env,
+): ClusterConfig {
   const overrides = checkedOverrides(environment);
   const ofSingle = overrides.find(({ path }) => path[0] === 'balancer');
   if (ofSingle && valueAt(written, ['balancers']) !== undefined) {
@@ -64,6 +73,8 @@ function resolve(reading: Reading, written: ClusterFile): ClusterConfig {
     file: reading.file,
     cluster: written.cluster,
     servers: [...servers].sort((a, b) => a.id - b.id),
+    founders: (written.founders ?? servers.map(({ id }) => id)).toSorted((a, b) => a - b),
+    generation: written.founders && written.generation,
     balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),

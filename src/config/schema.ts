@@ -110,23 +110,38 @@ const limits = section(LIMIT_SETTINGS);
 
 const SIZES = { error: `a list of ${CLUSTER_SIZES.slice(0, -1).join(', ')} or ${CLUSTER_SIZES.at(-1)} servers` };
 
+/** While members change, the old ones and the new ones are in the file. */
+const MOST_SERVERS = 14;
+
+function areFounders(ids: readonly number[]): boolean {
+  return CLUSTER_SIZES.includes(ids.length) && new Set(ids).size === ids.length;
+}
+
 /** The content of a configuration file. */
-export const clusterSchema = z.strictObject(
-  {
-    cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
-    servers: z.array(server, SIZES).refine((servers) => CLUSTER_SIZES.includes(servers.length), SIZES),
-    balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
-    /** Short for a list of one, with the id 1. */
-    balancer: balancer.optional(),
-    storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
-    keys: folder.default('keys'),
-    access: z.enum(['open', 'listed'], { error: '"open" or "listed"' }).default('open'),
-    people: people.prefault({}),
-    timeouts: timeouts.prefault({}),
-    limits: limits.prefault({}),
-  },
-  { error: 'an object with cluster, servers and balancers' },
-);
+export const clusterSchema = z
+  .strictObject(
+    {
+      cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
+      servers: z.array(server, SIZES).max(MOST_SERVERS, SIZES),
+      // `synod members` writes these two.
+      founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areFounders, SIZES).optional(),
+      generation: wholeNumber(0, MAX_ID).default(0),
+      balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
+      /** Short for a list of one, with the id 1. */
+      balancer: balancer.optional(),
+      storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
+      keys: folder.default('keys'),
+      access: z.enum(['open', 'listed'], { error: '"open" or "listed"' }).default('open'),
+      people: people.prefault({}),
+      timeouts: timeouts.prefault({}),
+      limits: limits.prefault({}),
+    },
+    { error: 'an object with cluster, servers and balancers' },
+  )
+  .refine(({ servers, founders }) => founders !== undefined || CLUSTER_SIZES.includes(servers.length), {
+    ...SIZES,
+    path: ['servers'],
+  });
 
 /** The keys of each section. */
 const SECTIONS = {
@@ -187,8 +202,12 @@ export interface ClusterConfig {
   /** The file that it comes from. */
   readonly file: string;
   readonly cluster: string;
-  /** In the order of their ids. */
+  /** The servers that may connect, in the order of their ids. The log says which of them vote. */
   readonly servers: readonly ServerConfig[];
+  /** The ids that the cluster began with, ascending. */
+  readonly founders: readonly number[];
+  /** How many changes of members are complete; undefined: none was ever begun. */
+  readonly generation?: number | undefined;
   /** In the order of the file. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
   readonly storage: 'disk' | 'memory';

@@ -17,7 +17,7 @@ const HOLDER = /^(?:(balancer)|(server)-[1-9]\d{0,4}|(client)(?:-\w[\w.-]{0,63})
 export const HOLDERS = 'balancer, server-N, client or client-NAME';
 
 /** The role that may connect to the ports of each domain. */
-const ADMITTED_ROLE: Readonly<Record<Domain, Role>> = { servers: 'server', clients: 'client' };
+export const ADMITTED_ROLE: Readonly<Record<Domain, Role>> = { servers: 'server', clients: 'client' };
 
 export function serverHolder(id: number): string {
   return `server-${id}`;

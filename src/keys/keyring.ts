@@ -6,7 +6,7 @@ import type { ClusterConfig } from '../config/schema';
 import { invariant } from '../lib/assert';
 import type { Logger } from '../lib/log';
 import { DOMAINS, type Domain, type KeyPair, type Security } from '../transport/security';
-import { BALANCER, isAdmitted, partsOf, serverHolder } from './holders';
+import { ADMITTED_ROLE, BALANCER, isAdmitted, partsOf, roleOf, serverHolder } from './holders';
 import { type PublicKeys, publicKeysFile, readPublicKeys } from './public-keys';
 
 /** How often to check whether the list of public keys has changed, milliseconds. */
@@ -19,7 +19,7 @@ interface Port {
 }
 
 export class Keyring implements Security {
-  private readonly ports: ReadonlyMap<string, Port>;
+  private ports: ReadonlyMap<string, Port>;
   private readonly onChanges: ((revoked: readonly Domain[]) => void)[] = [];
   private checking: NodeJS.Timeout | undefined;
   /** Identifies the version of the file that was read last. */
@@ -31,10 +31,10 @@ export class Keyring implements Security {
    * @param needed holders that must be in each later version of the list as well
    */
   constructor(
-    private readonly config: ClusterConfig,
+    private config: ClusterConfig,
     private known: PublicKeys,
     private readonly own: Readonly<Partial<Record<Domain, KeyPair>>>,
-    private readonly needed: readonly string[] = partsOf(config),
+    private needed: readonly string[] = partsOf(config),
   ) {
     this.ports = portsOf(config);
   }
@@ -43,6 +43,21 @@ export class Keyring implements Security {
   holderOf(publicKey: string): string | undefined {
     for (const [holder, key] of this.known) if (key === publicKey) return holder;
     return undefined;
+  }
+
+  /**
+   * The configuration has other servers. One that is gone cannot connect again. Its open connections end when its key is removed.
+   * @throws ConfigError if one has no key; then nothing has changed
+   */
+  setServers(config: ClusterConfig): void {
+    const fresh = readPublicKeys(config);
+    // Only adds keys. `follow` sees to those that are gone or replaced.
+    this.known = new Map([...fresh, ...this.known]);
+    this.lastRead = '';
+    this.needed = partsOf(config);
+    this.config = config;
+    // A server that is just starting may still connect to one that is gone.
+    this.ports = new Map([...this.ports, ...portsOf(config)]);
   }
 
   binding(address: string): { readonly own: KeyPair; readonly domain: Domain } {
@@ -100,7 +115,10 @@ export class Keyring implements Security {
     if (isDeepStrictEqual(before, this.known)) return;
     log.info(`the keys in ${publicKeysFile(this.config)} have changed`);
     const revoked = DOMAINS.filter((domain) =>
-      [...before].some(([holder, key]) => isAdmitted(this.config, holder, domain) && !this.admits(domain, key)),
+      [...before].some(
+        ([holder, key]) =>
+          roleOf(holder) === ADMITTED_ROLE[domain] && this.known.get(holder) !== key && !this.admits(domain, key),
+      ),
     );
     for (const act of this.onChanges) act(revoked);
   }

@@ -27,6 +27,8 @@ export class SchemaError extends Error {
 export interface Schema<Value> {
   /** How many values of a row this takes up. */
   readonly width: number;
+  /** How many of them may be missing at the end of a row (`added`). */
+  readonly added?: number;
   readonly holds: Holds;
   write(value: Value, row: unknown[]): void;
   /** @param at where in the row the value begins @param name of the field, for messages @throws SchemaError */
@@ -76,7 +78,9 @@ export function toRow<Value>(schema: Schema<Value>, value: Value): unknown[] {
 /** @param name what the row is, for error messages @throws SchemaError also if the row is too long or too short */
 export function fromRow<Value>(schema: Schema<Value>, row: unknown, name: string): Value {
   if (!Array.isArray(row)) throw new SchemaError(`${name}: not a list`);
-  if (row.length !== schema.width) throw new SchemaError(`${name}: ${row.length} values, not ${schema.width}`);
+  const { width, added = 0 } = schema;
+  if (row.length !== width && row.length !== width - added)
+    throw new SchemaError(`${name}: ${row.length} values, not ${schema.width}`);
   return schema.read(row, 0, name);
 }
 
@@ -219,6 +223,7 @@ function recordWith(fields: Fields, always: object): Schema<{ readonly [name: st
   const template = { ...always, ...Object.fromEntries(parts.map(({ name }) => [name, undefined])) };
   return {
     width,
+    added: parts.at(-1)?.schema.added ?? 0,
     holds: { kind: 'record', fields },
     write: (value, row) => {
       for (const { name, schema } of parts) schema.write(value[name], row);
@@ -270,6 +275,17 @@ export function optional<Value>(schema: Schema<Value>): Schema<Value | undefined
     ([value]) => value,
     (value) => (value === undefined ? [] : [value]),
   );
+}
+
+/** The last field of a row, which a later version added. While it is undefined, the row is as the version before writes it. */
+export function added<Value>(schema: Schema<Value>): Schema<Value | undefined> {
+  const field = optional(schema);
+  return {
+    ...field,
+    added: 1,
+    write: (value, row) => (value === undefined ? undefined : field.write(value, row)),
+    read: (row, at, name) => (at < row.length ? field.read(row, at, name) : undefined),
+  };
 }
 
 // ---- Other descriptions -------------------------------------------------------------------------------------------

@@ -30,7 +30,24 @@ export function sameBallot(a: Ballot, b: Ballot): boolean {
   return a.counter === b.counter && a.server === b.server;
 }
 
-/** As logs show it: `4.2` is counter 4 of server 2. */
-export function showBallot(ballot: Ballot): string {
-  return `${ballot.counter}.${ballot.server}`;
+/**
+ * Each generation of members (members.ts) has a range of its own for the counters of ballots and for incarnations. So a message
+ * shows which generation it belongs to.
+ */
+const GENERATION_SPAN = 2 ** 32;
+
+/** The generation of a ballot's counter, or of an incarnation. */
+export function generationOf(counter: number): number {
+  return Math.floor(counter / GENERATION_SPAN);
+}
+
+/** Below all ballots of a generation, and above those of earlier ones. For the founders this is NO_BALLOT. */
+export function floorOf(generation: number): Ballot {
+  return { counter: generation * GENERATION_SPAN, server: 0 };
+}
+
+/** As logs show it: `4.2` is counter 4 of server 2, and `1:4.2` the same after one change of members. */
+export function showBallot({ counter, server }: Ballot): string {
+  const generation = generationOf(counter);
+  return `${generation > 0 ? `${generation}:` : ''}${counter % GENERATION_SPAN}.${server}`;
 }

@@ -55,6 +55,10 @@ export class PreVotes {
     this.askAgainMs.set(from, this.parts.nowMs + this.parts.limits.heartbeatMs);
   }
 
+  askAgain(peer: ServerId): void {
+    if (!this.granted.has(peer)) this.ask(peer);
+  }
+
   tick(): void {
     for (const [peer, dueMs] of this.askAgainMs) if (this.parts.nowMs >= dueMs) this.ask(peer);
   }

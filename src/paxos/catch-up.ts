@@ -119,7 +119,7 @@ export class CatchUp {
   private nextPeer(): ServerId | undefined {
     const { membership, memory, peers } = this.parts;
     const leader = this.leader();
-    const ahead = membership.peers.filter((id) => peers.get(id).committed > memory.committed);
+    const ahead = peers.having(memory.committed);
     const able = ahead.length > 0 ? ahead : membership.peers;
     const order = able.includes(leader) ? [leader, ...able.filter((id) => id !== leader)] : able;
     return order[this.failures % order.length];

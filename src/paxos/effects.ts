@@ -3,6 +3,7 @@
  * call.
  */
 import type { Ballot, Round, ServerId } from './ballot';
+import type { Ticket } from './members';
 import type { AcceptedValue, Answer, BroadcastMessage, CrashVector, Question, Spoken, Standing } from './messages';
 
 /** What must survive a crash, besides the accepted values. */
@@ -17,6 +18,8 @@ export interface HardState {
   readonly vector: CrashVector;
   /** What each server has said in the incarnation that the vector has of it. In the vector's order. */
   readonly spoken: readonly Spoken[];
+  /** Missing until this server issues a ticket or enters a later generation. `disk` is that of its tickets, or ''. */
+  readonly members?: { readonly generation: number; readonly servers: readonly ServerId[]; readonly disk: string };
 }
 
 /** One durable write, with the fields that changed. After a crash either all of it must be there, or nothing of it. */
@@ -53,6 +56,7 @@ export type RoleReason =
   | 'no heartbeat for an election timeout'
   | 'the connection to the leader closed'
   | 'the leader stepped down'
+  | 'the members changed'
   | 'another server stands for election'
   // It does not lead any more, or was not elected:
   | 'a higher ballot was seen'
@@ -87,6 +91,10 @@ export type Effect =
    * Commands that are not committed yet may be lost: when there is a leader, propose them again.
    */
   | { readonly type: 'role'; readonly role: Role; readonly leader: Ballot; readonly reason: RoleReason }
+  /** The answer to `issueTicket`. */
+  | { readonly type: 'ticket'; readonly ticket: Ticket }
+  /** These servers vote from the next round on. If this one is not among them, it only catches up and lets others do so. */
+  | { readonly type: 'members'; readonly servers: readonly ServerId[] }
   /**
    * The peer has cut off rounds that this server lacks; its log starts at `first`. Get a snapshot, make it durable,
    * then call `install`. The replica keeps asking other peers for the rounds meanwhile. Comes again after progress, or

@@ -11,7 +11,7 @@
  * Always holds: a ballot is raised only after a majority said that it has no leader either. One rule here matters for safety: a
  * leader or candidate that has promised a higher ballot steps down. Everything else only affects how soon there is a leader.
  */
-import { type Ballot, compareBallots, NO_BALLOT, type ServerId, sameBallot } from './ballot';
+import { type Ballot, compareBallots, floorOf, NO_BALLOT, type ServerId, sameBallot } from './ballot';
 import { CandidateTime, PhaseOne, PreVotes } from './candidacy';
 import type { QuestionId, Role, RoleReason } from './effects';
 import { Heartbeats } from './heartbeats';
@@ -92,6 +92,12 @@ export class Election {
     if (this.role !== 'follower') this.becomeFollower('a snapshot was installed', NO_BALLOT, RETRY_SHARE);
   }
 
+  /** A peer has entered this generation. It could not answer what it was asked before. */
+  onArrived(peer: ServerId): void {
+    this.preVotes?.askAgain(peer);
+    this.phaseOne?.onRefused(peer);
+  }
+
   /** The connection to a peer closed. If that was the leader, there is no need to wait for the election timeout. */
   onLinkDown(peer: ServerId): void {
     if (this.role !== 'follower' || this.leader.server !== peer) return;
@@ -164,7 +170,7 @@ export class Election {
     if (!followed && !this.isStuck) return undefined;
     const voted = followed ? ballot : memory.promised;
     // A server that may not vote is alive, but must not count towards the leader's majority.
-    const counted = memory.standing === 'voter' ? voted : NO_BALLOT;
+    const counted = memory.standing === 'voter' ? voted : floorOf(memory.generation);
     return { type: 'Alive', ballot: counted, committed: memory.committed, beat, clients: options.clients?.() ?? 0 };
   }
 
@@ -181,7 +187,7 @@ export class Election {
   // ---- pre-votes ----------------------------------------------------------------------------------------------------
 
   /** Stands for election: asks for pre-votes in a ballot above all that it has seen. */
-  private stand(reason: RoleReason): void {
+  stand(reason: RoleReason): void {
     const { memory, me } = this.parts;
     this.becomeFollower(reason, this.role === 'follower' ? this.leader : NO_BALLOT);
     this.role = 'candidate';

@@ -57,7 +57,7 @@ export class Identity {
   start(): void {
     const { memory, membership, nowMs } = this.parts;
     this.startedMs = nowMs;
-    if (membership.peers.length === 0) this.becomeVoter();
+    if (membership.peers.length === 0 && memory.standing !== 'recovering') this.becomeVoter();
     else if (memory.incarnation === 0 || this.isOver) this.beginAnew();
     else if (memory.standing === 'starting') this.questions.askAll();
     else this.recovery = new Recovery(this.parts, this.behind);
@@ -135,7 +135,7 @@ export class Identity {
   }
 
   /** A peer is there, and may not have answered yet. */
-  private onSign(peer: ServerId): void {
+  onSign(peer: ServerId): void {
     if (this.recovery) this.recovery.onSign(peer);
     else if (!this.mayVote && !this.answers.has(peer)) this.questions.askSoon(peer);
   }
@@ -156,7 +156,9 @@ export class Identity {
       return this.becomeVoter();
     }
     const voters = answers.filter(({ standing }) => standing === 'voter');
-    const known = Math.max(this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
+    // Whoever knows that it lost its memory is not new, even if all who answer have lost theirs.
+    const least = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
+    const known = Math.max(least, this.parts.incarnationOf(me), ...answers.map((answer) => answer.known));
     if (known > 0 && (all || voters.length >= membership.majority)) this.startAs(this.becoming, known + 1);
     else if (known === 0 && all) this.startAs('new', 1);
   }

@@ -34,6 +34,14 @@
  * Messages are plain data: numbers, texts, lists and Uint8Arrays. Send them as you like. They may get lost, arrive
  * late, twice, or in another order. `examples/replicas.ts` is a whole cluster in one process.
  *
+ * ## Changing the members
+ *
+ *   1. Start the newcomers with the founders as `servers`, and with `generation`. They catch up, and do not vote.
+ *   2. Call `issueTicket` on each future member, and collect the tickets.
+ *   3. Propose a command of yours with the `Change`. Your `changeIn` finds it in its value. Keep it in your snapshots, for
+ *      `install`.
+ *   4. Stop those who left once the new members have a leader.
+ *
  * ## Words
  *
  *   round         one slot of the log: 0, 1, 2, …
@@ -47,6 +55,7 @@
  *   incarnation   the life of a server between two losses of its memory
  *   crash vector  the highest known incarnation of each server
  *   cut           to drop the log below a round, because a snapshot replaces it. `first` is the lowest round left
+ *   generation    the members between two changes: 0, 1, 2, …
  *   standing      whether a server may vote: new, starting, outdated, recovering, voter
  *
  * ## Messages
@@ -80,6 +89,7 @@
  *   heartbeats   whether a majority still answers the leader
  *   identity     who am I: does this server remember everything that it said?
  *   recovery     what did I miss: what a server that forgot something learns before it votes
+ *   members      how the members change, and why that is safe
  *   forwarder    sends a follower's commands to the leader
  *   backlog      commands that wait
  *   memory, log  what must survive a crash, and the rounds in it
@@ -102,6 +112,7 @@ export {
 export type { DurableWrite, Effect, HardState, QuestionId, Role, RoleReason, StoredState } from './effects';
 export { PaxosError } from './error';
 export { checkReplica } from './invariants';
+export type { Change, Ticket } from './members';
 export type * from './messages';
 export { DEFAULT_PAXOS_LIMITS, type PaxosLimits, type ReplicaOptions } from './options';
 export { Replica } from './replica';

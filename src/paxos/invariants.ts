@@ -53,7 +53,7 @@ function checkStanding({ parts: { memory, me, membership }, election }: Replica)
   const { standing, incarnation, vector } = memory;
   if (standing !== 'voter') invariant(election.role === 'follower', `server ${me}: ${standing}, yet ${election.role}`);
   else invariant(incarnation > 0, `server ${me}: votes without an incarnation`);
-  const known = vector[membership.position(me)] ?? 0;
+  const known = vector[membership.servers.indexOf(me)] ?? 0;
   const isLatest = standing !== 'voter' || known === incarnation;
   invariant(isLatest, `server ${me}: votes as ${incarnation}, its vector says ${known}`);
 }

@@ -15,6 +15,7 @@
 import { invariant } from '../lib/assert';
 import { isSame } from './acceptor';
 import { type Ballot, compareBallots, type Round, type ServerId, sameBallot } from './ballot';
+import type { Change } from './members';
 import type { Accepted, AcceptedValue, CrashVector, RoundRange } from './messages';
 import { ROUNDS_AHEAD } from './options';
 import type { Parts } from './parts';
@@ -28,6 +29,8 @@ interface Tally {
 
 export class Learner {
   private readonly tallies = new Map<Round, Tally>();
+  /** The last committed value ended this generation. Nothing after it is committed here. */
+  change: Change | undefined;
 
   constructor(private readonly parts: Parts) {}
 
@@ -57,7 +60,7 @@ export class Learner {
   /** The leader of this ballot says that all rounds below `committed` are chosen. */
   onLeaderCommitted(ballot: Ballot, committed: Round): void {
     const { memory } = this.parts;
-    while (memory.committed < committed) {
+    while (memory.committed < committed && !this.change) {
       const held = memory.log.get(memory.committed);
       // A value of another ballot may not be the chosen one. Catch-up fetches that.
       if (!held || !sameBallot(held.ballot, ballot)) break;
@@ -70,7 +73,7 @@ export class Learner {
   onValues(values: readonly AcceptedValue[]): void {
     for (const value of values) {
       const { memory } = this.parts;
-      if (value.round > memory.committed) break;
+      if (value.round > memory.committed || this.change) break;
       if (value.round < memory.committed) continue;
       const held = memory.log.get(value.round);
       if (!held || compareBallots(held.ballot, value.ballot) < 0 || !isSame(held, value)) memory.hold(value);
@@ -124,7 +127,7 @@ export class Learner {
   }
 
   private commitChosen(): void {
-    for (;;) {
+    while (!this.change) {
       const { memory } = this.parts;
       const tally = this.tallies.get(memory.committed);
       if (!tally?.voters.reached) return;
@@ -135,7 +138,9 @@ export class Learner {
   }
 
   private commitNext(): void {
-    const entry = this.parts.memory.commitNext();
+    const { memory, options } = this.parts;
+    const entry = memory.commitNext();
+    this.change = options.changeIn?.(entry.value, memory.generation + 1);
     this.tallies.delete(entry.round);
     this.parts.outbox.emit({ type: 'commit', round: entry.round, ballot: entry.ballot, value: entry.value });
   }

@@ -84,6 +84,11 @@ export class Log {
     this.committedRounds = first;
   }
 
+  /** Drops what is accepted and not committed. */
+  dropOpen(): void {
+    this.entries.length = this.committedRounds - this.firstRound;
+  }
+
   /** One page of what is held from a round on. */
   page(from: Round, limits: PaxosLimits): Page {
     return this.pageBelow(from, this.end, limits);

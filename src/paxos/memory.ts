@@ -2,10 +2,19 @@
  * What must survive a crash: promise, incarnation, standing, crash vector, what the peers said, and the log. Collects
  * the changes, so that each call makes at most one write.
  *
- * Always holds: promise and incarnation only grow, and no value is held in a ballot above the promise.
+ * Always holds: promise and incarnation only grow within a generation, and no value is held in a ballot above the promise.
  */
 import { invariant } from '../lib/assert';
-import { type Ballot, compareBallots, NO_BALLOT, type Round, showBallot } from './ballot';
+import {
+  type Ballot,
+  compareBallots,
+  floorOf,
+  generationOf,
+  NO_BALLOT,
+  type Round,
+  type ServerId,
+  showBallot,
+} from './ballot';
 import type { DurableWrite, HardState, StoredState } from './effects';
 import { PaxosError } from './error';
 import { Log } from './log';
@@ -20,7 +29,8 @@ export class Memory {
   private ownStanding: Standing = 'new';
   private incarnations: CrashVector;
   /** In the order of the crash vector. */
-  private readonly spoken: Spoken[];
+  private spoken: Spoken[];
+  private members: HardState['members'];
 
   private unsavedValues: AcceptedValue[] = [];
   private unsavedCut: Round | undefined;
@@ -29,9 +39,9 @@ export class Memory {
   /** Something changed that can wait for the next write: how far rounds are committed, what the peers said. */
   private hintsChanged = false;
 
-  /** @param position this server's place in the crash vector */
+  /** @param position this server's place in the crash vector; -1: it is no member */
   constructor(
-    private readonly position: number,
+    private position: number,
     servers: number,
     stored: StoredState | undefined,
   ) {
@@ -61,6 +71,38 @@ export class Memory {
 
   get committed(): Round {
     return this.log.committed;
+  }
+
+  get generation(): number {
+    return this.members?.generation ?? 0;
+  }
+
+  /** The incarnation in which each member begins this generation. */
+  get firstIncarnation(): number {
+    return floorOf(this.generation).counter + 1;
+  }
+
+  /** What the tickets of this server call its disk; '' if it has issued none. */
+  get disk(): string {
+    return this.members?.disk ?? '';
+  }
+
+  /** @param servers the present members */
+  nameDisk(disk: string, servers: readonly ServerId[]): void {
+    this.members = { generation: this.generation, servers, disk };
+    this.mustWrite = true;
+  }
+
+  /** Begins a generation, in which nobody has promised or accepted anything. Only the committed rounds stay. */
+  enter(generation: number, servers: readonly ServerId[], me: ServerId, standing: Standing): void {
+    this.members = { generation, servers, disk: this.disk };
+    this.position = servers.indexOf(me);
+    this.log.dropOpen();
+    this.promise(floorOf(generation));
+    this.ownStanding = standing;
+    this.ownIncarnation = standing === 'recovering' ? 0 : this.firstIncarnation;
+    this.incarnations = servers.map(() => this.ownIncarnation);
+    this.spoken = servers.map(() => NOTHING_SPOKEN);
   }
 
   promise(ballot: Ballot): void {
@@ -184,6 +226,7 @@ export class Memory {
       standing: this.ownStanding,
       vector: this.incarnations,
       spoken: [...this.spoken],
+      ...(this.members && { members: this.members }),
     };
   }
 
@@ -199,7 +242,11 @@ export class Memory {
     this.ownStanding = state.standing === 'voter' ? 'starting' : state.standing;
     this.incarnations = state.vector;
     for (const [position, spoken] of state.spoken.entries()) this.spoken[position] = spoken;
-    for (const entry of accepted) this.log.set(entry);
+    this.members = state.members;
+    for (const entry of accepted) {
+      const isVoid = entry.round >= state.committed && generationOf(entry.ballot.counter) < this.generation;
+      if (!isVoid) this.log.set(entry);
+    }
     while (this.log.committed < state.committed) this.log.commitNext();
   }
 }

@@ -77,9 +77,9 @@ export const Heartbeat = typed('Heartbeat', {
 });
 export type Heartbeat = Of<typeof Heartbeat>;
 
-/** A follower's answer to a heartbeat. */
+/** A follower's answer to a heartbeat. After a change of members, a server without a leader sends it unasked. */
 export const Alive = typed('Alive', {
-  /** The ballot of the leader that it follows; NO_BALLOT if it may not vote. */
+  /** The ballot of the leader that it follows; the floor of its generation if it may not vote. */
   ballot: Ballot,
   committed: count,
   beat: count,

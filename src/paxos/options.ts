@@ -2,6 +2,7 @@
 import type { Random } from '../lib/prng';
 import type { Round, ServerId } from './ballot';
 import { PaxosError } from './error';
+import type { Change } from './members';
 
 /** How long a replica waits for what, and how much it keeps. */
 export interface PaxosLimits {
@@ -49,10 +50,20 @@ export const DEFAULT_PAXOS_LIMITS: PaxosLimits = {
 };
 
 export interface ReplicaOptions {
-  /** The id of this server, one of `servers`. */
+  /** The id of this server, one of `servers` unless it joins later. */
   readonly me: ServerId;
-  /** The ids of all servers, ascending. There must be an odd number of them. */
+  /** The ids of the servers that the cluster began with, ascending. There must be an odd number of them. */
   readonly servers: readonly ServerId[];
+  /**
+   * Set this before the first change of members: the cluster exists, and has reached this generation or a later one. So a server
+   * with an empty or old disk neither founds it again, nor votes with members of the past.
+   */
+  readonly generation?: number | undefined;
+  /**
+   * The first change to this generation that a committed value has, if any. Without this option the members never change. With
+   * it, any server that you let connect may fetch committed values.
+   */
+  changeIn?(value: Uint8Array, generation: number): Change | undefined;
   /**
    * Varies the timers, so that servers do not act at the same time: `seededRandom(seed)`, with another seed on each
    * server.
@@ -81,9 +92,9 @@ export const HINT_WRITE_MS = 1_000;
 export const RETRY_SHARE = 0.25;
 
 /** @throws PaxosError `bad-options` */
-export function checkOptions({ me, servers, limits }: ReplicaOptions): void {
+export function checkOptions({ me, servers, generation, limits }: ReplicaOptions): void {
   check(servers.length % 2 === 1, `a cluster must have an odd number of servers, not ${servers.length}`);
-  check(servers.includes(me), `server ${me} is not one of ${servers.join(', ')}`);
+  check(servers.includes(me) || generation !== undefined, `server ${me} is not one of ${servers.join(', ')}`);
   check(
     servers.every((id, index) => Number.isInteger(id) && id > (servers[index - 1] ?? 0)),
     'the ids of the servers must be whole numbers from 1 on, ascending',

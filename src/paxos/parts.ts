@@ -2,17 +2,17 @@
  * What the roles of one replica share: its memory, what is known of its peers, the effects of the current call, and the
  * time.
  */
-import { invariant } from '../lib/assert';
 import type { Round, ServerId } from './ballot';
 import type { Effect, QuestionId, StoredState } from './effects';
 import { Memory } from './memory';
-import type { Answer, BroadcastMessage, Question } from './messages';
+import type { Answer, BroadcastMessage, Question, Standing } from './messages';
 import type { ReplicaOptions } from './options';
 import { Membership } from './quorum';
 
 /** Why a message was ignored. Each reason is counted, for tests and debugging. */
 export type Ignored =
   | 'unknown sender'
+  | 'other generation'
   | 'no question'
   | 'stale ballot'
   | 'late answer'
@@ -24,7 +24,7 @@ export type Ignored =
   | 'backlog full';
 
 export class Parts {
-  readonly membership: Membership;
+  membership: Membership;
   readonly memory: Memory;
   readonly outbox = new Outbox();
   readonly peers: Peers;
@@ -36,9 +36,23 @@ export class Parts {
     readonly options: ReplicaOptions,
     stored: StoredState | undefined,
   ) {
-    this.membership = new Membership(options.me, options.servers);
-    this.memory = new Memory(this.membership.position(options.me), options.servers.length, stored);
+    const servers = stored?.state.members?.servers ?? options.servers;
+    this.membership = new Membership(options.me, servers);
+    this.memory = new Memory(servers.indexOf(options.me), servers.length, stored);
     this.peers = new Peers(this.membership);
+    if (this.memory.incarnation === 0 && options.generation !== undefined) this.memory.become('recovering', 0);
+  }
+
+  /** Begins a generation (members.ts). */
+  enter(generation: number, servers: readonly ServerId[], standing: Standing): void {
+    this.membership = new Membership(this.me, servers);
+    this.memory.enter(generation, servers, this.me, standing);
+    this.peers.setMembers(this.membership);
+  }
+
+  /** False: this server only catches up. It is no member, or its generation is known to be over. */
+  get takesPart(): boolean {
+    return this.membership.servers.includes(this.me) && this.memory.generation >= (this.options.generation ?? 0);
   }
 
   get me(): number {
@@ -127,24 +141,35 @@ export interface Peer {
 }
 
 export class Peers {
+  /** The other members, and every other server that was heard of. */
   private readonly peers = new Map<ServerId, Peer>();
+  private members: readonly Peer[] = [];
 
   constructor(membership: Membership) {
-    const never = Number.NEGATIVE_INFINITY;
-    for (const id of membership.peers) {
-      const unheard = { committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, linked: true };
-      this.peers.set(id, { id, ...unheard });
-    }
+    this.setMembers(membership);
+  }
+
+  setMembers({ peers }: Membership): void {
+    this.members = peers.map((id) => this.get(id));
   }
 
   get(id: ServerId): Peer {
-    const peer = this.peers.get(id);
-    invariant(peer, `server ${id} is not a peer`);
+    const known = this.peers.get(id);
+    if (known) return known;
+    const never = Number.NEGATIVE_INFINITY;
+    const peer = { id, committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, linked: true };
+    this.peers.set(id, peer);
     return peer;
   }
 
+  /** The other members. */
   all(): Iterable<Peer> {
-    return this.peers.values();
+    return this.members;
+  }
+
+  /** The servers that have committed this round, members or not. */
+  having(round: Round): readonly ServerId[] {
+    return [...this.peers.values()].filter(({ committed }) => committed > round).map(({ id }) => id);
   }
 
   /** The furthest that any peer had committed when it last said so. */
@@ -157,7 +182,7 @@ export class Peers {
   /** How many peers have answered something that this leader sent since `sinceMs`. */
   answeredSince(sinceMs: number): number {
     let count = 0;
-    for (const peer of this.peers.values()) if (peer.answeredMs >= sinceMs) count += 1;
+    for (const peer of this.members) if (peer.answeredMs >= sinceMs) count += 1;
     return count;
   }
 }

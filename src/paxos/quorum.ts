@@ -8,7 +8,7 @@ import { invariant } from '../lib/assert';
 import type { ServerId } from './ballot';
 import type { CrashVector } from './messages';
 
-/** All servers of the cluster, seen from one of them. */
+/** The members of a generation, seen from one server. */
 export class Membership {
   /** Every server but this one, ascending. */
   readonly peers: readonly ServerId[];

@@ -4,7 +4,7 @@
  */
 import { invariant, unreachable } from '../lib/assert';
 import { Acceptor } from './acceptor';
-import type { Ballot, Round, ServerId } from './ballot';
+import { type Ballot, floorOf, NO_BALLOT, type Round, type ServerId } from './ballot';
 import { CatchUp } from './catch-up';
 import type { Effect, QuestionId, StoredState } from './effects';
 import { Election } from './election';
@@ -12,6 +12,7 @@ import { PaxosError } from './error';
 import { Forwarder } from './forwarder';
 import { Identity } from './identity';
 import { Learner } from './learner';
+import { type Change, senderGeneration, standingOnEntry } from './members';
 import type {
   Accept,
   Accepted,
@@ -45,16 +46,21 @@ export type { ReplicaView } from './view';
 export class Replica {
   // `invariants.ts` and tests read these.
   /** @internal */ readonly parts: Parts;
-  /** @internal */ readonly acceptor: Acceptor;
-  /** @internal */ readonly proposer: Proposer;
-  /** @internal */ readonly learner: Learner;
-  /** @internal */ readonly election: Election;
-  /** @internal */ readonly identity: Identity;
+  /** @internal */ acceptor!: Acceptor;
+  /** @internal */ proposer!: Proposer;
+  /** @internal */ learner!: Learner;
+  /** @internal */ election!: Election;
+  /** @internal */ identity!: Identity;
+  private forwarder!: Forwarder;
   private readonly catchUp: CatchUp;
-  private readonly forwarder: Forwarder;
   /** The leader that commands were last forwarded to, and the crash vector that the roles have last seen. */
-  private followed: Ballot;
-  private knownVector: CrashVector;
+  private followed: Ballot = NO_BALLOT;
+  private knownVector: CrashVector = [];
+  /** What the ticket of this process calls it; '' if it has issued none. */
+  private process = '';
+  /** The members that were not heard in this generation since this server entered it. */
+  private awaited = new Set<ServerId>();
+  private announceDueMs = 0;
   private lastWriteMs = 0;
 
   /**
@@ -64,23 +70,12 @@ export class Replica {
   constructor(options: ReplicaOptions, stored: StoredState | undefined) {
     checkOptions(options);
     this.parts = new Parts(options, stored);
-    this.acceptor = new Acceptor(this.parts);
-    this.proposer = new Proposer(this.parts, this.acceptor);
-    this.learner = new Learner(this.parts);
-    this.election = new Election(this.parts, this.proposer);
-    this.forwarder = new Forwarder(this.parts);
     this.catchUp = new CatchUp(
       this.parts,
       () => this.learner.chosen,
       () => this.election.leader.server,
     );
-    this.identity = new Identity(
-      this.parts,
-      () => this.catchUp.behind,
-      () => this.election.start(),
-    );
-    this.followed = this.election.leader;
-    this.knownVector = this.parts.memory.vector;
+    this.createRoles();
   }
 
   /**
@@ -91,7 +86,7 @@ export class Replica {
     this.parts.nowMs = nowMs;
     this.learner.start();
     this.election.start();
-    this.identity.start();
+    if (this.parts.takesPart) this.identity.start();
     return this.finish();
   }
 
@@ -101,8 +96,9 @@ export class Replica {
    */
   step(from: ServerId, message: PaxosMessage, nowMs: number, question?: QuestionId): Effect[] {
     this.parts.nowMs = nowMs;
-    if (from === this.parts.me && message.type === 'Accepted') this.onAccepted(from, message);
-    else if (!this.parts.membership.peers.includes(from)) this.parts.ignore('unknown sender');
+    if (from === this.parts.me && message.type === 'Accepted') {
+      if (senderGeneration(message) === this.parts.memory.generation) this.onAccepted(from, message);
+    } else if (!this.isPeer(from)) this.parts.ignore('unknown sender');
     else this.onPeer(from, message, question);
     return this.finish();
   }
@@ -135,10 +131,11 @@ export class Replica {
   /** Call this about every 10 ms. Nothing depends on the exact interval. */
   tick(nowMs: number): Effect[] {
     this.parts.nowMs = nowMs;
-    this.identity.tick();
+    if (this.parts.takesPart) this.identity.tick();
     this.election.tick();
     if (this.election.role === 'leader') this.proposer.tick();
     this.catchUp.tick();
+    if (nowMs >= this.announceDueMs) this.announce();
     if (nowMs - this.lastWriteMs >= HINT_WRITE_MS) this.saveHints();
     return this.finish();
   }
@@ -157,11 +154,13 @@ export class Replica {
    * Continues the log from a peer's snapshot, which contains the effect of all rounds below `round`. First make it
    * durable, and replace your state by it: there will be no `commit` effects for these rounds. Does nothing if this
    * server has committed them itself meanwhile.
+   * @param change the last change of members in these rounds, if any
    */
-  install(round: Round, nowMs: number): Effect[] {
+  install(round: Round, nowMs: number, change?: Change): Effect[] {
     this.parts.nowMs = nowMs;
     if (round > this.parts.memory.committed) {
       this.parts.memory.continueFrom(round);
+      if (change && change.generation > this.parts.memory.generation) this.enter(change);
       this.election.onInstalled();
       this.learner.onInstalled();
       this.catchUp.onInstalled();
@@ -169,14 +168,27 @@ export class Replica {
     return this.finish();
   }
 
+  /**
+   * Asks for a `ticket` effect. A change of members needs the ticket of each future member (members.ts).
+   * @param unique a text that no other process has used or will use, such as 16 random hexadecimal digits
+   */
+  issueTicket(unique: string, nowMs: number): Effect[] {
+    const { memory, membership, outbox, me } = this.parts;
+    this.parts.nowMs = nowMs;
+    this.process ||= unique;
+    if (memory.disk === '') memory.nameDisk(unique, membership.servers);
+    outbox.afterDurable({ type: 'ticket', ticket: { id: me, disk: memory.disk, process: this.process } });
+    return this.finish();
+  }
+
   /** Optional: the connection to a peer opened or closed. Makes elections and catching up faster. */
   onLink(id: ServerId, state: 'up' | 'down', nowMs: number): Effect[] {
     this.parts.nowMs = nowMs;
-    if (!this.parts.membership.peers.includes(id)) return [];
+    if (!this.isPeer(id)) return [];
     this.parts.peers.get(id).linked = state === 'up';
     if (state === 'down') this.election.onLinkDown(id);
     else {
-      this.identity.onLinkUp(id);
+      if (this.votesWith(id)) this.identity.onLinkUp(id);
       this.catchUp.check(id);
     }
     return this.finish();
@@ -199,10 +211,87 @@ export class Replica {
     return values;
   }
 
+  // ---- generations (members.ts) -------------------------------------------------------------------------------------
+
+  /** Each generation has roles of its own. */
+  private createRoles(): void {
+    this.acceptor = new Acceptor(this.parts);
+    this.proposer = new Proposer(this.parts, this.acceptor);
+    this.learner = new Learner(this.parts);
+    this.election = new Election(this.parts, this.proposer);
+    this.forwarder = new Forwarder(this.parts);
+    this.identity = new Identity(
+      this.parts,
+      () => this.catchUp.behind,
+      () => this.election.start(),
+    );
+    this.followed = this.election.leader;
+    this.knownVector = this.parts.memory.vector;
+  }
+
+  /** Every round before this generation is committed here. */
+  private enter({ generation, tickets }: Change): void {
+    const { memory, outbox, me } = this.parts;
+    const servers = tickets.map(({ id }) => id);
+    const named = tickets.find(({ id }) => id === me);
+    // One member stands at once: the last leader, if it stays.
+    const candidate = servers.includes(memory.promised.server) ? memory.promised.server : servers[0];
+    this.acceptor.sendVotes();
+    this.parts.enter(generation, servers, standingOnEntry(named, memory.disk, this.process));
+    this.createRoles();
+    this.awaited = new Set(servers);
+    outbox.emit({ type: 'members', servers });
+    outbox.emit({ type: 'role', role: 'follower', leader: NO_BALLOT, reason: 'the members changed' });
+    this.announce();
+    this.election.start();
+    if (!this.parts.takesPart) return;
+    if (memory.standing !== 'voter') this.identity.start();
+    else if (candidate === me && this.election.role === 'follower') this.election.stand('the members changed');
+  }
+
+  /** Without a leader nobody else would tell servers of an earlier generation that it is over. */
+  private announce(): void {
+    const { memory, outbox, nowMs, limits, options } = this.parts;
+    const { generation, committed } = memory;
+    this.announceDueMs = nowMs + limits.heartbeatMs;
+    if (generation === 0 || this.election.followed.server !== 0) return;
+    const clients = options.clients?.() ?? 0;
+    outbox.broadcast({ type: 'Alive', ballot: floorOf(generation), committed, beat: 0, clients });
+  }
+
+  private isPeer(id: ServerId): boolean {
+    const { membership, options, me } = this.parts;
+    return options.changeIn ? id !== me : membership.peers.includes(id);
+  }
+
+  private votesWith(peer: ServerId): boolean {
+    return this.parts.takesPart && this.parts.membership.peers.includes(peer);
+  }
+
+  /** The sender is not a member of the same generation. Both only learn how much the other has committed. */
+  private onOutsider(from: ServerId, message: PaxosMessage, question: QuestionId | undefined): void {
+    const { memory, outbox } = this.parts;
+    const { committed, log } = memory;
+    this.parts.ignore('other generation');
+    if ('committed' in message) this.notePeerCommitted(from, message.committed);
+    // The members of the next generation may be waiting for this server.
+    if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
+    if (question === undefined) return;
+    outbox.reply(from, question, { type: 'Values', from: committed, values: [], committed, first: log.first });
+  }
+
   // ---- messages ----------------------------------------------------------------------------------------------------
 
   private onPeer(from: ServerId, message: PaxosMessage, question: QuestionId | undefined): void {
     this.parts.peers.get(from).lastHeardMs = this.parts.nowMs;
+    const generation = senderGeneration(message);
+    const isAlike = generation === undefined || generation === this.parts.memory.generation;
+    const isCatchUp = message.type === 'RequestValue' || message.type === 'Values';
+    if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, question);
+    if (generation !== undefined && this.awaited.delete(from)) {
+      this.election.onArrived(from);
+      this.identity.onSign(from);
+    }
     if (isBroadcast(message)) this.onBroadcast(from, message);
     else if (!isQuestion(message)) this.onAnswer(from, message);
     else if (question === undefined) this.parts.ignore('no question');
@@ -379,6 +468,7 @@ export class Replica {
   /** Ends every call: steps down if necessary, sends what may leave, and returns the effects. */
   private finish(): Effect[] {
     const { memory, outbox } = this.parts;
+    if (this.learner.change) this.enter(this.learner.change);
     this.election.stepDownIfDeposed();
     this.dropForwards();
     const { role, leader } = this.election;

@@ -19,6 +19,9 @@ export interface PeerView {
 }
 
 export interface ReplicaView {
+  /** How often the members have changed, and who they are now. */
+  readonly generation: number;
+  readonly servers: readonly ServerId[];
   readonly role: Role;
   readonly standing: Standing;
   /** The ballot that it stands for, leads in, or follows; NO_BALLOT: none. */
@@ -44,6 +47,8 @@ export function viewOf(parts: Parts, election: Election, reachesLeader: boolean,
   const { memory, peers } = parts;
   const { role, followed } = election;
   return {
+    generation: memory.generation,
+    servers: parts.membership.servers,
     role,
     standing: memory.standing,
     ballot: role === 'candidate' ? election.ballot : followed,

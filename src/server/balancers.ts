@@ -3,7 +3,7 @@
  * A balancer is named by its place in the configuration's list, from 0.
  */
 import { EXIT } from '../lib/exit';
-import { type Attachment, PROTOCOL_VERSION, REFUSAL_WORDS, type RefuseReason } from '../wire/frames';
+import { type Attachment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../wire/frames';
 import { type AttachedClient, address, balancerOf } from './attached';
 import type { Housekeeping } from './housekeeping';
 import type { ServerParts } from './parts';
@@ -81,7 +81,9 @@ export class Balancers {
     const isNews = !balancer.refuses;
     balancer.refuses = true;
     const reason = `${balancer.name} refused this server: ${REFUSAL_WORDS[why]}`;
-    if (why === 'duplicate-server' || this.all.every(({ refuses }) => refuses)) {
+    // A newcomer may start before any balancer has read the new configuration.
+    const mayBeEarly = why === 'unknown-server' && !this.parts.options.servers.includes(this.parts.options.id);
+    if (why === 'duplicate-server' || (!mayBeEarly && this.all.every(({ refuses }) => refuses))) {
       this.parts.send({ type: 'stop', status: EXIT.refused, reason });
     } else if (isNews) this.parts.send({ type: 'log', level: 'warn', text: reason });
   }
@@ -116,7 +118,7 @@ export class Balancers {
       balancer: at,
       frame: {
         type: 'beat',
-        version: PROTOCOL_VERSION,
+        version: OLDEST_VERSION,
         cluster: options.cluster,
         server: options.id,
         instance: options.instance,

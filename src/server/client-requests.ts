@@ -473,7 +473,8 @@ type Known = Pick<Agreement, 'ballot' | 'accepted' | 'repeats' | 'steps'>;
 
 /** How the round of an event was agreed on, as far as this server knows. */
 function agreementOf({ position, round, time }: ChatEvent, parts: ServerParts): Agreement {
-  const { id, servers } = parts.options;
+  const { id } = parts.options;
+  const { servers } = parts.view();
   return { position, round, time, server: id, servers: servers.length, ...knownOf(round, parts) };
 }
 

@@ -14,13 +14,14 @@ import { unreachable } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { showBallot } from '../paxos/ballot';
 import type { Effect, QuestionId } from '../paxos/effects';
+import type { Change } from '../paxos/members';
 import type { PaxosMessage } from '../paxos/messages';
 import { Replica } from '../paxos/replica';
 import type { StorageError } from '../storage/storage';
-import { encodeBatch } from '../wire/batch';
+import { changeIn, encodeBatch } from '../wire/batch';
 import type { ClientRequest } from '../wire/client';
 import type { Attachment, ToServerFrame } from '../wire/frames';
-import type { RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
+import type { MemberReport, RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
 import { Applier } from './applier';
 import { AttachedClients, attachmentOf } from './attached';
 import { Balancers } from './balancers';
@@ -32,6 +33,7 @@ import { FileSender } from './file-sender';
 import { FileWork } from './file-work';
 import { Housekeeping } from './housekeeping';
 import { LogClock } from './log-clock';
+import { Members } from './members';
 import type { ServerCoreOptions, ServerEffect, ServerParts } from './parts';
 import { Pending } from './pending';
 import { PresenceNews } from './presence-news';
@@ -46,6 +48,7 @@ import type { StoredServer } from './stored';
 export class ServerCore {
   readonly logClock: LogClock;
   readonly counters = new Counters();
+  readonly members: Members;
   private readonly replica: Replica;
   private readonly parts: ServerParts;
   private readonly clients = new AttachedClients();
@@ -79,6 +82,8 @@ export class ServerCore {
       {
         me: options.id,
         servers: options.servers,
+        generation: options.generation,
+        changeIn,
         random: options.random,
         limits: limits.paxos,
         assemble: (commands) => encodeBatch(this.logClock.now, commands),
@@ -86,7 +91,9 @@ export class ServerCore {
       },
       stored.log,
     );
-    this.foreignLogs = new ForeignLogs(options.servers.length, send);
+    const { servers } = this.replica.view();
+    this.logClock.members = servers.length;
+    this.foreignLogs = new ForeignLogs(() => this.replica.view().servers.length, send);
     this.files = new FileWork(send, limits.server, (file) => this.mend(file));
     this.parts = {
       options,
@@ -96,7 +103,7 @@ export class ServerCore {
       questions: new QuestionQueue(limits.server),
       clients: this.clients,
       pending: this.pending,
-      trace: new RoundTrace(options.id, options.servers),
+      trace: new RoundTrace(options.id, servers),
       logClock: this.logClock,
       counters: this.counters,
       startedAtMs: clock.monotonicMs(),
@@ -115,6 +122,7 @@ export class ServerCore {
     this.requests = new ClientRequests(this.parts);
     this.housekeeping = new Housekeeping(this.parts);
     this.balancers = new Balancers(this.parts, this.housekeeping);
+    this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
     this.divergence = new Divergence(this.parts);
     this.fileSender = new FileSender(this.parts, this.checkpoints, (file) => this.restoring.mend(file));
     this.restoring = new Restoring(this.parts, this.checkpoints);
@@ -128,7 +136,7 @@ export class ServerCore {
     this.carry(this.replica.start(this.nowMs()));
     // The server stopped after it had stored a peer's snapshot, but before the replica continued from it.
     const { snapshot, missing } = this.stored;
-    if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs()));
+    if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster?.change));
     // What was applied again is not new.
     this.counters.posts = 0;
     for (const file of missing) this.restoring.mend(file);
@@ -170,8 +178,25 @@ export class ServerCore {
 
   /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
   onLink(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
+    this.members.onLink(peer, state);
     this.carry(this.replica.onLink(peer, state, this.nowMs()));
     return this.take();
+  }
+
+  /** The other servers that this one is connected to, whether they vote or not. At first these are the founders. */
+  setPeers(peers: readonly number[]): void {
+    this.restoring.sources.set(peers);
+    this.divergence.setPeers(peers);
+  }
+
+  /** An operator wants other members. */
+  proposeChange(change: Change): readonly ServerEffect[] {
+    this.members.propose(change);
+    return this.take();
+  }
+
+  memberReport(): MemberReport {
+    return this.members.report(this.restoring.permille);
   }
 
   /** A write is durable. Carries out what waited for it. */
@@ -233,6 +258,7 @@ export class ServerCore {
     this.carry(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
     this.balancers.tick(this.nowMs());
+    this.members.tick(this.nowMs());
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.requests.tick();
     this.presence.tick(this.nowMs());
@@ -360,6 +386,12 @@ export class ServerCore {
       case 'role':
         this.onRole(effect);
         break;
+      case 'ticket':
+        this.members.ticket = effect.ticket;
+        break;
+      case 'members':
+        this.onMembers(effect.servers);
+        break;
       case 'behind':
         this.restoring.start(effect.peer);
         break;
@@ -396,8 +428,18 @@ export class ServerCore {
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
     this.out.push({ type: 'log', level: 'info', text: `continues from the snapshot at round ${round}` });
-    this.carry(this.replica.install(round, this.nowMs()));
+    this.carry(this.replica.install(round, this.nowMs(), chat.cluster?.change));
     this.parts.trace.begin(this.replica.view().committed);
+  }
+
+  private onMembers(servers: readonly number[]): void {
+    const { id } = this.options;
+    this.logClock.members = servers.length;
+    this.parts.trace = new RoundTrace(id, servers);
+    this.parts.trace.begin(this.applier.applied);
+    const text = `the members are ${servers.join(', ')} from round ${this.applier.applied} on`;
+    this.out.push({ type: 'log', level: 'info', text });
+    if (!servers.includes(id)) this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
   }
 
   /** Commands proposed under the last leader may be lost. Proposes them again, in order for each session. */
@@ -423,7 +465,7 @@ class ForeignLogs {
 
   constructor(
     /** The number of servers in the cluster. */
-    private readonly servers: number,
+    private readonly servers: () => number,
     private readonly send: (effect: ServerEffect) => void,
   ) {}
 
@@ -443,7 +485,7 @@ class ForeignLogs {
     }
     this.claimed.set(from, birth);
     const agreeing = [...this.claimed.values()].filter((other) => other === birth).length;
-    if (agreeing > this.servers / 2) {
+    if (agreeing > this.servers() / 2) {
       this.send({ type: 'damaged', reason: `the log here is not that of the cluster (birth ${own}, there ${birth})` });
     }
     return true;

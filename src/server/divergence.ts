@@ -56,6 +56,13 @@ export class Divergence {
     this.parts.send({ type: 'broadcast', message });
   }
 
+  /** Forgets all other servers. */
+  setPeers(peers: readonly ServerId[]): void {
+    for (const known of [this.waiting, this.equalAt, this.differsAt]) {
+      for (const id of known.keys()) if (!peers.includes(id)) known.delete(id);
+    }
+  }
+
   /** The servers whose state differs, ascending. */
   get differing(): readonly ServerId[] {
     return [...this.differsAt.keys()].sort((a, b) => a - b);
@@ -73,9 +80,11 @@ export class Divergence {
     if (!this.differsAt.has(from)) this.warnOf(from, round);
     const since = Math.min(this.differsAt.get(from) ?? round, round);
     this.differsAt.set(from, since);
-    const { id, servers } = this.parts.options;
+    const { id } = this.parts.options;
+    const { servers } = this.parts.view();
     const alike = equal.filter((one) => one.server !== id && one.round >= since).map(({ server }) => server);
-    if (1 + alike.length > servers.length / 2) this.leave([from, ...alike], since);
+    const voters = [from, ...alike].filter((server) => servers.includes(server));
+    if (voters.length > servers.length / 2) this.leave(voters, since);
   }
 
   private warnOf(peer: ServerId, round: Round): void {

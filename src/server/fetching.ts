@@ -230,10 +230,14 @@ export class Fetching {
 /** Chooses the peer to ask next. Each gets a pause after it answered, and a longer one after it did not. */
 export class Sources {
   /** When each may be asked again, on the monotonic clock. Whoever was asked longest ago comes first. */
-  private readonly freeAtMs = new Map<number, number>();
+  private freeAtMs = new Map<number, number>();
 
   constructor(peers: readonly number[]) {
-    for (const peer of peers) this.freeAtMs.set(peer, 0);
+    this.set(peers);
+  }
+
+  set(peers: readonly number[]): void {
+    this.freeAtMs = new Map(peers.map((peer) => [peer, this.freeAtMs.get(peer) ?? 0]));
   }
 
   /** The number of peers. */
@@ -253,7 +257,6 @@ export class Sources {
 
   /** Does not ask this peer for `ms` milliseconds. */
   rest(peer: number, nowMs: number, ms: number): void {
-    this.freeAtMs.delete(peer);
-    this.freeAtMs.set(peer, nowMs + ms);
+    if (this.freeAtMs.delete(peer)) this.freeAtMs.set(peer, nowMs + ms);
   }
 }

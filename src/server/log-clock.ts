@@ -50,11 +50,15 @@ export class LogClock {
    * @param last the times of the last batch here; 0 if there is none
    * @param warn logs a problem with the clocks
    */
+  /** How many servers vote. */
+  members: number;
+
   constructor(
     private readonly options: Pick<ServerCoreOptions, 'id' | 'servers' | 'clock'>,
     last: LogTime,
     private readonly warn: (text: string) => void,
   ) {
+    this.members = options.servers.length;
     this.onApplied(last);
   }
 
@@ -120,7 +124,7 @@ export class LogClock {
     this.compareDueMs = nowMs + COMPARE_MS;
     const clocks = this.clocks(nowMs);
     // A server that hears few others cannot lead, and its own clock may be the wrong one.
-    if (clocks.size < majorityOf(this.options.servers.length)) return 0;
+    if (clocks.size < majorityOf(this.members)) return 0;
     const passedMs = nowMs - this.atMs;
     const expected = this.time + passedMs;
     const time = median([...clocks.values()], expected);

@@ -28,8 +28,10 @@ import type { Snapshot } from './snapshot-file';
 export interface ServerCoreOptions {
   readonly id: number;
   readonly cluster: string;
-  /** All servers of the cluster, ascending. */
+  /** The servers that the cluster began with, ascending. `view()` has the present members. */
   readonly servers: readonly number[];
+  /** See `ReplicaOptions`. */
+  readonly generation?: number | undefined;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
   readonly pid: number;
@@ -56,7 +58,8 @@ export interface ServerParts {
   readonly questions: QuestionQueue;
   readonly clients: AttachedClients;
   readonly pending: Pending;
-  readonly trace: RoundTrace;
+  /** Replaced when the members change. */
+  trace: RoundTrace;
   readonly counters: Counters;
   readonly logClock: LogClock;
   /** On the monotonic clock. */

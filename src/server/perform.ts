@@ -5,7 +5,7 @@ import { isDamagedFile, type Storage, StorageError } from '../storage/storage';
 import { carryOut, type FileTask } from '../storage/work';
 import type { Dealer, Publisher, Requester } from '../transport/transport';
 import type { ClientCodec } from '../wire/client';
-import { type Addressee, encodeServer, type ServerFrame } from '../wire/frames';
+import { type Addressee, encodeServer, PROTOCOL_VERSION, type ServerFrame } from '../wire/frames';
 import type { PeerCodec, PeerEnvelope } from '../wire/peer';
 import { balancerOf, onWire } from './attached';
 import type { ServerCore } from './core';
@@ -71,7 +71,7 @@ export class Performer {
         void this.work(effect.id, effect.task);
         break;
       case 'broadcast':
-        sockets.publisher.publish(this.encode(effect.message, 0));
+        sockets.publisher.publish(this.encode(effect.message, PROTOCOL_VERSION));
         break;
       case 'ask':
         void this.ask(effect.to, effect.message);
@@ -128,7 +128,8 @@ export class Performer {
 
   private encode(message: PeerEnvelope['message'], question: number): Uint8Array {
     const { id: from, core, peerCodec } = this.options;
-    return peerCodec.encodePeer({ from, birth: core.birth, question, wallMs: core.logClock.wallMs, message });
+    const envelope = { from, birth: core.birth, question, wallMs: core.logClock.wallMs, message };
+    return peerCodec.encodePeer(envelope, core.members.version);
   }
 
   /** If no answer comes, nothing happens. The core asks again if it needs to. */

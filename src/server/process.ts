@@ -10,6 +10,7 @@ import type { Cancel, Clock, Machine } from '../lib/machine';
 import { settledWithin } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
+import { senderGeneration } from '../paxos/members';
 import { type Storage, StorageError } from '../storage/storage';
 import type { RefusalReason } from '../transport/security';
 import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../transport/transport';
@@ -44,13 +45,15 @@ export interface RunServerOptions {
   readonly random: Random;
   readonly log: Logger;
   /** Examines this host for `synod doctor`. Never rejects. */
-  readonly checkHost?: (config: ClusterConfig) => Promise<Checkup>;
+  readonly checkHost?: () => Promise<Checkup>;
 }
 
 export interface RunningServer {
   /** Resolves with the error that ended the server. It never resolves after `close`. */
   readonly failed: Promise<ExitError>;
   figures(): ServerFigures;
+  /** The configuration has other servers now. Connects to new ones and leaves the others; ends if this one is missing. */
+  setServers(servers: readonly ServerConfig[]): void;
   /** Ends the server cleanly: tells the balancer, and finishes writing. */
   close(): Promise<void>;
 }
@@ -70,12 +73,14 @@ class ServerProcess implements RunningServer {
   readonly failed: Promise<ExitError>;
   private fail: (error: ExitError) => void = () => {};
   private readonly self: ServerConfig;
-  private readonly peers: readonly ServerConfig[];
+  /** The sockets to each peer. */
+  private readonly requesters = new Map<number, Requester>();
+  private readonly subscribers = new Map<number, Closable>();
   private readonly peerCodec;
   private readonly clientCodec;
   private readonly badInput = new Throttle(1000);
   private readonly questions: PeerQuestions;
-  private readonly tools = new ToolQuestions(() => this.options.checkHost?.(this.options.config));
+  private readonly tools = new ToolQuestions(() => this.options.checkHost?.());
   /** Addresses that were not reached yet, by the name of the process that should be there. */
   private readonly unreached = new Map<string, string>();
   private core: ServerCore | undefined;
@@ -90,7 +95,6 @@ class ServerProcess implements RunningServer {
     const self = config.servers.find((server) => server.id === id);
     if (!self) throw new ExitError(EXIT.config, `server ${id} is not in the configuration`);
     this.self = self;
-    this.peers = config.servers.filter((server) => server.id !== id);
     this.peerCodec = createPeerCodec(config.cluster);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the time that the peer waits, so that it can ask once more before it gives up.
@@ -106,8 +110,6 @@ class ServerProcess implements RunningServer {
     const publisher = await transport.bindPublisher(this.self.pub);
     const core = this.createCore(stored);
     this.core = core;
-    const requesters = new Map<number, Requester>();
-    for (const peer of this.peers) requesters.set(peer.id, transport.connectRequester(peer.rep));
     const balancers = config.balancers.map((balancer, at) => this.connectBalancer(balancer, at));
     this.commit = new GroupCommit(
       timed(storage, this.options.machine.clock, core.counters.syncs),
@@ -118,7 +120,7 @@ class ServerProcess implements RunningServer {
     this.performer = new Performer({
       id: this.self.id,
       core,
-      sockets: { publisher, requesters, balancers },
+      sockets: { publisher, requesters: this.requesters, balancers },
       commit: this.commit,
       storage,
       dataDir: this.self.dataDir,
@@ -136,8 +138,8 @@ class ServerProcess implements RunningServer {
       onStop: (status, reason) => this.stop(status, reason),
     });
     const replier = await transport.bindReplier(this.self.rep, (question, answer) => this.onQuestion(question, answer));
-    for (const peer of this.peers) this.sockets.push(this.subscribe(peer));
-    this.sockets.push(publisher, replier, ...balancers, ...requesters.values());
+    this.setServers(config.servers);
+    this.sockets.push(publisher, replier, ...balancers);
     this.perform(core.start());
     const { timers } = this.options.machine;
     this.timers = [
@@ -155,6 +157,19 @@ class ServerProcess implements RunningServer {
     return this.core.figures();
   }
 
+  setServers(servers: readonly ServerConfig[]): void {
+    if (this.ended) return;
+    const peers = servers.filter(({ id }) => id !== this.self.id);
+    if (peers.length === servers.length) return this.stop(EXIT.refused, 'it was removed from the cluster');
+    const ids = peers.map(({ id }) => id);
+    for (const id of this.requesters.keys()) if (!ids.includes(id)) this.disconnect(id);
+    for (const peer of peers.filter(({ id }) => !this.requesters.has(id))) {
+      this.requesters.set(peer.id, this.options.transport.connectRequester(peer.rep));
+      this.subscribers.set(peer.id, this.subscribe(peer));
+    }
+    this.core?.setPeers(ids);
+  }
+
   async close(): Promise<void> {
     if (this.ended) return;
     if (this.core) this.perform(this.core.leave());
@@ -167,7 +182,8 @@ class ServerProcess implements RunningServer {
       {
         id: this.self.id,
         cluster: config.cluster,
-        servers: config.servers.map((server) => server.id).sort((a, b) => a - b),
+        servers: config.founders,
+        generation: config.generation,
         instance: Buffer.from(machine.randomBytes(8)).toString('hex'),
         pid: machine.pid,
         clock: machine.clock,
@@ -193,6 +209,15 @@ class ServerProcess implements RunningServer {
     return this.options.transport.connectSubscriber(peer.pub, onMessage, onLink);
   }
 
+  private disconnect(peer: number): void {
+    for (const sockets of [this.requesters, this.subscribers]) {
+      sockets.get(peer)?.close();
+      sockets.delete(peer);
+    }
+    this.unreached.delete(`server ${peer}`);
+    if (this.core) this.perform(this.core.onLink(peer, 'down'));
+  }
+
   /** Helps people to find a wrong address when they start a cluster for the first time. */
   private tellUnreached(): void {
     if (this.unreached.size === 0) return;
@@ -209,6 +234,7 @@ class ServerProcess implements RunningServer {
     if ('bad' in envelope) return this.onBadInput(`PUB of server ${from}`, envelope.bad);
     if (envelope.from !== from)
       return this.onBadInput(`PUB of server ${from}`, `it says that it is server ${envelope.from}`);
+    this.core?.members.onSpeaks(from, envelope.question);
     this.toCore(envelope);
   }
 
@@ -229,7 +255,7 @@ class ServerProcess implements RunningServer {
       return answer(NO_ANSWER);
     }
     if (isOfTools(envelope.message)) return answer(this.toTool(envelope));
-    if (!this.peers.some((peer) => peer.id === envelope.from)) {
+    if (!this.requesters.has(envelope.from)) {
       this.onBadInput('a question', `server ${envelope.from} is not a peer`);
       return answer(NO_ANSWER);
     }
@@ -239,8 +265,8 @@ class ServerProcess implements RunningServer {
 
   private toCore({ from, birth, wallMs, message }: PeerEnvelope, question?: number): void {
     if (!this.core || this.ended || isOfTools(message)) return;
-    const { servers } = this.options.config;
-    if ('vector' in message && message.vector.length !== servers.length) {
+    const servers = this.options.config.founders;
+    if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
       // With another number of servers the peer has another majority. A server without a data folder cannot notice that
       // when it starts.
       const why = `its configuration has ${message.vector.length} servers, ours ${servers.length}: give both the same one`;
@@ -251,6 +277,8 @@ class ServerProcess implements RunningServer {
   }
 
   private toTool({ question, message: asked }: PeerEnvelope): Uint8Array {
+    if (this.core && asked.type === 'MembersRequest' && asked.change)
+      this.perform(this.core.proposeChange(asked.change));
     const message = this.core && this.tools.answer(asked, this.core);
     if (!this.core || !message) return NO_ANSWER;
     const { birth, logClock } = this.core;
@@ -312,7 +340,7 @@ class ServerProcess implements RunningServer {
     this.ended = true;
     for (const cancel of this.timers) cancel();
     await this.commit?.idle();
-    for (const socket of this.sockets) socket.close();
+    for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);
     await this.options.storage.close();
   }

@@ -46,7 +46,7 @@ interface Damage {
 
 export class Restoring {
   private job: Job | undefined;
-  private readonly sources: Sources;
+  readonly sources: Sources;
   private readonly fetching: Fetching;
   /** By the names of the files. */
   private readonly damaged = new Map<string, Damage>();

@@ -50,6 +50,8 @@ function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: Ser
 /** The state of this server. @param permille how much is restored; undefined if nothing is being restored */
 export function ownState(view: ReplicaView, permille: number | undefined, serving: boolean): ServerStatus['state'] {
   if (permille !== undefined) return 'restoring';
+  // It is no member.
+  if (view.peers.length === view.servers.length) return 'new';
   if (view.standing !== 'voter') return view.standing;
   return view.role === 'follower' && !serving ? 'catching-up' : view.role;
 }

@@ -11,6 +11,8 @@ const OF_TOOLS = [
   'TrafficReply',
   'CheckupRequest',
   'CheckupReply',
+  'MembersRequest',
+  'MembersReply',
 ] as const;
 
 /** Whether it is a question of a tool, or the answer to one. */
@@ -26,7 +28,7 @@ export class ToolQuestions {
   constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
 
   /** @returns undefined if this is not a question of a tool */
-  answer(question: Message, core: Pick<ServerCore, 'status' | 'counters'>): Message | undefined {
+  answer(question: Message, core: Pick<ServerCore, 'status' | 'counters' | 'memberReport'>): Message | undefined {
     switch (question.type) {
       case 'StatusRequest':
         return { type: 'StatusReply', status: core.status() };
@@ -39,6 +41,8 @@ export class ToolQuestions {
       case 'CheckupRequest':
         if (question.begin && !this.isChecking) void this.check();
         return { type: 'CheckupReply', checkup: this.checkup };
+      case 'MembersRequest':
+        return { type: 'MembersReply', report: core.memberReport() };
       default:
         return undefined;
     }

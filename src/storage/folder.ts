@@ -16,7 +16,9 @@ import { failure, systemFailure } from './failures';
 import type { StorageIdentity } from './storage';
 
 /** Raised when the layout of the folder changes, or of the values in the log. */
-export const FORMAT = 13;
+export const FORMAT = 14;
+/** Folders of every format from this one on open. One keeps its format until the log switches on what is new. */
+const OLDEST_FORMAT = 13;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';
@@ -97,8 +99,12 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
   try {
     const content = await using(await disk.open(OWNER, false), async (file) => file.read(0, await file.size()));
     const { format, cluster, server, members, state } = JSON.parse(String(content));
-    if (Number.isSafeInteger(format) && format !== FORMAT) {
-      throw failure('foreign', place, `holds data of format ${format}, and this version of Synod reads ${FORMAT} only`);
+    if (Number.isSafeInteger(format) && (format < OLDEST_FORMAT || format > FORMAT)) {
+      throw failure(
+        'foreign',
+        place,
+        `holds data of format ${format}, and this version of Synod reads ${OLDEST_FORMAT} to ${FORMAT}`,
+      );
     }
     const isNumbered = Array.isArray(members) && [format, server, ...members].every(Number.isSafeInteger);
     if (isNumbered && typeof cluster === 'string' && (state === 'creating' || state === 'ready')) {

@@ -16,12 +16,13 @@
  */
 import { crc32 } from 'node:zlib';
 import { invariant } from '../lib/assert';
-import { count, fromRow, listOf, type Of, record, toRow } from '../lib/schema';
-import { Ballot } from '../paxos/ballot';
+import { added, count, fromRow, listOf, type Of, record, text, toRow } from '../lib/schema';
+import { Ballot, ServerId } from '../paxos/ballot';
 import type { DurableWrite, StoredState } from '../paxos/effects';
 import { type AcceptedValue, CrashVector, Spoken, Standing } from '../paxos/messages';
 import type { Disk, DiskFile } from './disk';
 import { failure } from './failures';
+import { writeOwner } from './folder';
 import type { StorageError, StorageIdentity } from './storage';
 import { Witness } from './witness';
 
@@ -50,6 +51,8 @@ const Facts = record({
   first: count,
   /** The first frame that is still needed. */
   oldest: count,
+  /** Part of the state, since format 14. */
+  members: added(record({ generation: count, servers: listOf(ServerId), disk: text })),
 });
 type Facts = Of<typeof Facts>;
 
@@ -142,7 +145,11 @@ export class Journal {
   async write(writes: readonly DurableWrite[]): Promise<void> {
     const accepted = writes.flatMap((write) => write.accepted ?? []);
     const values = accepted.flatMap((value) => [headOf(value), value.value]);
-    const state = writes.findLast((write) => write.state)?.state ?? this.facts.state;
+    const newest = writes.findLast((write) => write.state)?.state;
+    const state = newest ?? this.facts.state;
+    const { members } = newest ?? this.facts;
+    // Until now the version before could read this folder. From now on it has to refuse it.
+    if (members && !this.facts.members) await writeOwner(this.disk, this.options.place, this.options.identity, 'ready');
     invariant(state, 'nothing is accepted before there is a state');
     const first = Math.max(this.facts.first, ...writes.map(({ cut = 0 }) => cut));
     const number = this.number + 1;
@@ -151,7 +158,7 @@ export class Journal {
     const isFull = !current || current.end + lengthOf(values) > this.options.journalFileBytes;
     const part = isFull ? await this.nextPart(number) : current;
     const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
-    const facts = { state, first, oldest: (this.parts[needed] as Part).first };
+    const facts = { state, members, first, oldest: (this.parts[needed] as Part).first };
     const pieces = frameOf(part, number, facts, values);
     const end = part.end + lengthOf(pieces);
     if (end > part.size) {
@@ -317,10 +324,10 @@ function factsOf({ bytes, last }: FoundPart): Facts {
   return fromRow(Facts, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');
 }
 
-function storedIn(parts: readonly FoundPart[], { state, first }: Facts): StoredState {
+function storedIn(parts: readonly FoundPart[], { state, first, members }: Facts): StoredState {
   const latest = new Map(parts.flatMap(({ values }) => values.map((value) => [value.round, value])));
   const accepted = [...latest.values()].filter(({ round }) => round >= first).sort((a, b) => a.round - b.round);
-  return { state, first, accepted };
+  return { state: { ...state, ...(members && { members }) }, first, accepted };
 }
 
 /** The values are views of the bytes that were read. */

@@ -2,7 +2,7 @@
  * The value of a round is a batch: the log's time in 16 bytes, then the entries (chat/commands.ts), each preceded by its length
  * in four bytes. What Paxos calls a *command* is the bytes of one entry. The leader copies entries without decoding them.
  */
-import { type Batch, Entry, type Group, type LogTime } from '../chat/commands';
+import { type Batch, Entry, type Group, type LogTime, type MemberChange } from '../chat/commands';
 import { invariant } from '../lib/assert';
 import { fromRow, isCount, toRow } from '../lib/schema';
 import { readU32, writeU32 } from './bytes';
@@ -12,6 +12,7 @@ import { type Bad, pack, unpack } from './msgpack';
 const ENTRY_BOUNDS = { bytes: MAX_PAYLOAD_BYTES, values: MAX_ENTRY_VALUES };
 const TIMES_BYTES = 16;
 const LENGTH_BYTES = 4;
+const MEMBERS_KIND = Entry.members.findIndex(({ type }) => type === 'members');
 
 /** A decoded batch. Every server skips the same entries: those that cannot be decoded. */
 export interface DecodedBatch extends Batch {
@@ -49,8 +50,21 @@ export function encodeBatch({ time, steady }: LogTime, commands: readonly Uint8A
   return bytes;
 }
 
-/** Never throws. The texts of the entries are views of `bytes`. */
-export function decodeBatch(bytes: Uint8Array): DecodedBatch | Bad {
+/** The first change of members to this generation in the value of a round. Paxos asks this of every value. */
+export function changeIn(value: Uint8Array, generation: number): MemberChange | undefined {
+  // Only servers write such entries: the head of a short array, then the kind.
+  const batch = decodeBatch(value, (start) => value[start + 1] === MEMBERS_KIND);
+  for (const entry of 'bad' in batch ? [] : batch.entries) {
+    if (entry.type === 'members' && entry.change.generation === generation) return entry.change;
+  }
+  return undefined;
+}
+
+/**
+ * Never throws. The texts of the entries are views of `bytes`.
+ * @param isWanted whether to decode the entry that starts at this byte. By default all
+ */
+export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boolean): DecodedBatch | Bad {
   if (bytes.length < TIMES_BYTES) return { bad: 'truncated' };
   const times = new DataView(bytes.buffer, bytes.byteOffset, TIMES_BYTES);
   const [time, steady] = [times.getFloat64(0), times.getFloat64(TIMES_BYTES / 2)];
@@ -62,10 +76,11 @@ export function decodeBatch(bytes: Uint8Array): DecodedBatch | Bad {
     const start = at + LENGTH_BYTES;
     const end = start > bytes.length ? start : start + readU32(bytes, at);
     if (end > bytes.length) return { bad: 'truncated' };
+    at = end;
+    if (isWanted && !isWanted(start)) continue;
     const entry = decodeEntry(bytes.subarray(start, end));
     if ('bad' in entry) passedOver += 1;
     else entries.push(entry);
-    at = end;
   }
   return { time, steady, entries, passedOver };
 }

@@ -37,7 +37,7 @@ import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 
-export type { Ballot, WireEvent, WireRun };
+export type { WireEvent, WireRun };
 
 /** The birth id of a log: empty where there is none yet. */
 export const BirthId = textLike(/^([0-9a-f]{16})?$/, 'a birth id');

@@ -30,8 +30,17 @@ import { MAX_SERVERS, ServerId } from '../paxos/ballot';
 import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
-/** The version of the routing frames and of the payloads. */
-export const PROTOCOL_VERSION = 12;
+/** The newest version of the protocol that this program speaks. Servers use it among themselves once the log switches it on. */
+export const PROTOCOL_VERSION = 13;
+/** The oldest one. Routing frames and the messages of clients have not changed since, so they carry this number. */
+export const OLDEST_VERSION = 12;
+/** The version that brought changes of members. */
+export const MEMBERS_VERSION = 13;
+export const SPOKEN_VERSIONS = `${OLDEST_VERSION} to ${PROTOCOL_VERSION}`;
+
+export function isSpoken(version: number): boolean {
+  return version >= OLDEST_VERSION && version <= PROTOCOL_VERSION;
+}
 
 /** How many clients may share a connection to the balancer (transport/channels.ts). */
 export const CHANNELS = 16;
@@ -179,7 +188,7 @@ export const REFUSAL_WORDS: Readonly<Record<RefuseReason, string>> = {
   'duplicate-server':
     'a server with this id is running already; stop that one first, or start this one with another id',
   'other-cluster': 'it is of another cluster; give balancer and servers the same configuration',
-  'other-version': 'it speaks another version of the protocol; run the same version of synod everywhere',
+  'other-version': 'it speaks another version of the protocol; upgrade one version of synod at a time',
 };
 
 export const ToServer = union(

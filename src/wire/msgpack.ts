@@ -1,7 +1,7 @@
 /** The one place that knows msgpackr: packing arrays, and unpacking only what `scan` let through. */
 import { Packr, Unpackr } from 'msgpackr';
 import { fromRow, isCount, type Schema, SchemaError, toRow } from '../lib/schema';
-import { PROTOCOL_VERSION } from './frames';
+import { isSpoken, OLDEST_VERSION, SPOKEN_VERSIONS } from './frames';
 import { MAX_PAYLOAD_BYTES, MAX_VALUES } from './limits';
 import { scan } from './scan';
 
@@ -51,8 +51,13 @@ export function unpack<Result>(
 // ---- Payloads -----------------------------------------------------------------------------------------------------
 
 /** A payload: the protocol's version and the cluster's name, then the fields of the message. */
-export function packPayload<Value>(cluster: string, schema: Schema<Value>, value: Value): Buffer {
-  return pack([PROTOCOL_VERSION, cluster, ...toRow(schema, value)]);
+export function packPayload<Value>(
+  cluster: string,
+  schema: Schema<Value>,
+  value: Value,
+  version = OLDEST_VERSION,
+): Buffer {
+  return pack([version, cluster, ...toRow(schema, value)]);
 }
 
 /** Never throws. Returns Bad also for another protocol version or another cluster. */
@@ -63,9 +68,8 @@ export function unpackPayload<Value>(
   bounds?: PayloadBounds,
 ): Value | Bad {
   const read = ([version, name, ...row]: readonly unknown[]): Value | Bad => {
-    if (version !== PROTOCOL_VERSION) {
-      return { bad: isCount(version) ? `protocol version ${version}, not ${PROTOCOL_VERSION}` : 'no version' };
-    }
+    if (!isCount(version)) return { bad: 'no version' };
+    if (!isSpoken(version)) return { bad: `protocol version ${version}, not ${SPOKEN_VERSIONS}` };
     return name === cluster ? fromRow(schema, row, 'message') : { bad: 'of another cluster' };
   };
   return unpack(bytes, read, bounds);

@@ -2,6 +2,7 @@
  * The payloads between servers: `[version, cluster, birth, from, question, clock, message]`. A message belongs to Paxos, or it
  * asks for or brings a status, a file of the store or a digest.
  */
+import { MemberChange, Ticket } from '../chat/commands';
 import {
   bytes,
   converted,
@@ -114,6 +115,36 @@ const CheckupRequest = typed('CheckupRequest', { begin: flag });
 
 const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
 
+// ---- Changes of members -------------------------------------------------------------------------------------------
+
+const Ids = listOf(ServerId, MAX_SERVERS);
+
+const MemberReport = record({
+  id: ServerId,
+  /** The newest version that it speaks, and the one that its log has switched on. */
+  speaks: count,
+  version: count,
+  birth: BirthId,
+  generation: count,
+  members: Ids,
+  /** All that have ever been members. */
+  used: listOf(ServerId),
+  /** The servers whose broadcasts it gets. */
+  linked: Ids,
+  committed: count,
+  /** How much of a peer's history it has received, 0 to 1000; undefined: it is not fetching one. */
+  restored: optional(countTo(1000)),
+  votes: flag,
+  leads: flag,
+  ticket: optional(Ticket),
+});
+export type MemberReport = Of<typeof MemberReport>;
+
+/** Sent by `synod members`, with `from` 0. If it has a change, the server proposes it. */
+const MembersRequest = typed('MembersRequest', { change: optional(MemberChange) });
+
+const MembersReply = typed('MembersReply', { report: MemberReport });
+
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
 
 /** The highest round or position. File names have room for 15 digits. */
@@ -172,6 +203,8 @@ export const PeerMessage = union(
   TrafficReply,
   CheckupRequest,
   CheckupReply,
+  MembersRequest,
+  MembersReply,
 );
 
 export const PeerEnvelope = record({
@@ -179,7 +212,10 @@ export const PeerEnvelope = record({
   birth: BirthId,
   /** The id of the sender; 0 if the sender is not a server. */
   from: ServerId,
-  /** On REQ/REP: the number of the question, which its answer repeats. On PUB/SUB: 0. */
+  /**
+   * On REQ/REP: the number of the question, which its answer repeats. On PUB/SUB: the newest version that the sender speaks;
+   * version 12 writes 0.
+   */
   question: count,
   /** The time on the sender's clock, milliseconds since the epoch; 0 if the sender is not a server. */
   wallMs: count,
@@ -188,7 +224,8 @@ export const PeerEnvelope = record({
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
 export interface PeerCodec {
-  encodePeer(envelope: PeerEnvelope): Buffer;
+  /** @param version receivers that do not speak it drop the message. By default the oldest one */
+  encodePeer(envelope: PeerEnvelope, version?: number): Buffer;
   /**
    * Returns Bad for malformed bytes, another protocol version or another cluster. Texts and long binary fields of the result
    * are views of `bytes`.
@@ -198,7 +235,7 @@ export interface PeerCodec {
 
 export function createPeerCodec(cluster: string): PeerCodec {
   return {
-    encodePeer: (envelope) => packPayload(cluster, PeerEnvelope, envelope),
+    encodePeer: (envelope, version) => packPayload(cluster, PeerEnvelope, envelope, version),
     decodePeer: (payload) => unpackPayload(cluster, PeerEnvelope, payload),
   };
 }

@@ -191,6 +191,7 @@ describe('the balancer on sockets', () => {
       file: 'none',
       cluster: 'test',
       servers: [1, 2, 3].map((id) => ({ id, pub: '', rep: '', dataDir: '' })),
+      founders: [1, 2, 3],
       balancers: [{ id: 1, clients: await freeAddress(), servers: await freeAddress() }],
       storage: 'memory',
       keys: '',

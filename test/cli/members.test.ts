@@ -65,14 +65,14 @@ const CHANGES: readonly (readonly [string, number, (servers: Written['servers'])
     'two more servers',
     3,
     (servers) => [...servers, another(4), another(5)],
-    /ids 1, 2, 3, 4, 5, .* is from a cluster with 1, 2, 3, which /,
+    /ids 1, 2, 3, 4, 5, .* is from a cluster with 1, 2, 3; /,
   ],
-  ['two servers fewer', 5, (servers) => servers.slice(0, 3), /ids 1, 2, 3, .* is from a cluster with 1, 2, 3, 4, 5, /],
+  ['two servers fewer', 5, (servers) => servers.slice(0, 3), /ids 1, 2, 3, .* is from a cluster with 1, 2, 3, 4, 5; /],
   [
     'another id',
     3,
     (servers) => servers.map((one) => (one.id === 3 ? { ...one, id: 4 } : one)),
-    /ids 1, 2, 4, .* is from a cluster with 1, 2, 3, which /,
+    /ids 1, 2, 4, .* is from a cluster with 1, 2, 3; /,
   ],
   [
     'two swapped ids',
@@ -117,7 +117,9 @@ test("a host that has only one server's folder notices as well", async () => {
   await begun(3);
   for (const id of [1, 3]) rmSync(path.join(out, `server-${id}`), { recursive: true });
   change((servers) => [...servers, another(4), another(5)]);
-  expect(await otherMembers(loadConfig(config, {}, {}))).toMatch(/put those ids back, or create a new cluster/);
+  expect(await otherMembers(loadConfig(config, {}, {}))).toMatch(
+    /put those ids back, and change them with synod members/,
+  );
 });
 
 test('folders of other clusters, and those without an identity, are ignored', async () => {
@@ -140,6 +142,6 @@ test('keygen creates keys one by one, and names servers without a key and those 
   await (await openStorage(loaded.servers[0]?.dataDir ?? '', identityOf(loaded, { id: 1 }))).close();
   change((servers) => [...servers, another(4), another(5)]);
   expect(await keygen({ config, for: 'server-4' })).toMatch(
-    /^created .*server-4\.key\nIt does not work yet: .*which cannot change; put those ids back, or create a new cluster/,
+    /^created .*server-4\.key\nIt does not work yet: .*; put those ids back, and change them with synod members/,
   );
 });

@@ -83,6 +83,8 @@ export interface ClusterSettings {
 export class Cluster {
   readonly folder = mkdtempSync(path.join(tmpdir(), 'synod-e2e-'));
   readonly config = path.join(this.folder, 'cluster.json');
+  /** The executable of the processes that are started from now on. */
+  bin = BIN;
   private readonly running = new Map<string, ChildProcess>();
   private readonly clients: JsonClient[] = [];
   private readonly disks = new Map<number, FaultyDisk>();
@@ -131,7 +133,13 @@ export class Cluster {
   /** The first one is called `balancer`, the others `balancer N`. */
   startBalancer(id = 1): void {
     const name = id === 1 ? 'balancer' : `balancer ${id}`;
-    this.spawn(name, ['balancer', '--config', this.config, '--id', String(id), ...this.security]);
+    this.spawn(name, [
+      'balancer',
+      '--config',
+      this.config,
+      ...(id === 1 ? [] : ['--id', String(id)]),
+      ...this.security,
+    ]);
   }
 
   /** @param config another file than the cluster's */
@@ -214,7 +222,7 @@ export class Cluster {
   }
 
   client(nick: string, ...flags: string[]): JsonClient {
-    const client = new JsonClient(this.config, nick, [...flags, ...this.security]);
+    const client = new JsonClient(this.config, nick, [...flags, ...this.security], this.bin);
     this.clients.push(client);
     return client;
   }
@@ -282,10 +290,14 @@ export class Cluster {
     const env = { ...childEnv(), ...(disk && { FAULTY_DISK_FILE: disk.file }) };
     const before = disk ? ['--require', FAULTY_DISK] : [];
     const supervise = this.settings.supervised ? ['supervise', '--'] : [];
-    const child = spawn(process.execPath, [...before, BIN, ...supervise, ...args, ...(this.options.get(name) ?? [])], {
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      env,
-    });
+    const child = spawn(
+      process.execPath,
+      [...before, this.bin, ...supervise, ...args, ...(this.options.get(name) ?? [])],
+      {
+        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+        env,
+      },
+    );
     this.running.set(name, child);
     child.stderr?.setEncoding('utf8');
     child.stderr?.on('data', (text: string) => this.logs.set(name, (this.logs.get(name) ?? '') + text));

@@ -41,8 +41,9 @@ export class JsonClient {
     config: string,
     readonly nick: string,
     flags: readonly string[] = [],
+    bin = BIN,
   ) {
-    const args = [BIN, 'chat', '--json', '--config', config, '--nick', nick, ...flags];
+    const args = [bin, 'chat', '--json', '--config', config, '--nick', nick, ...flags];
     this.child = spawn(process.execPath, args, { stdio: 'pipe' });
     this.exited = new Promise((resolve) => {
       this.child.once('close', (code, signal) => resolve(signal ?? code ?? 0));

@@ -4,7 +4,7 @@ import type { Ballot } from '../../src/paxos/ballot';
 import type { Effect, HardState, StoredState } from '../../src/paxos/effects';
 import { checkReplica } from '../../src/paxos/invariants';
 import type { AcceptedValue, CrashVector, PaxosMessage } from '../../src/paxos/messages';
-import type { PaxosLimits } from '../../src/paxos/options';
+import type { PaxosLimits, ReplicaOptions } from '../../src/paxos/options';
 import type { Ignored } from '../../src/paxos/parts';
 import { Replica } from '../../src/paxos/replica';
 import { TEST_LIMITS } from './harness';
@@ -33,6 +33,7 @@ export interface BenchOptions {
   /** No peer has answered its first questions. By default all have, so that a voter may vote. */
   readonly unanswered?: boolean;
   readonly limits?: Partial<PaxosLimits>;
+  readonly options?: Partial<ReplicaOptions>;
 }
 
 /** The answer of a peer that knows nothing about the server that starts. */
@@ -73,6 +74,7 @@ export class Bench {
     empty = false,
     unanswered = false,
     limits = {},
+    options = {},
   }: BenchOptions = {}) {
     const ids = Array.from({ length: servers }, (_, index) => index + 1);
     const before: HardState = {
@@ -94,6 +96,7 @@ export class Bench {
         limits: { ...TEST_LIMITS, ...limits },
         assemble: (commands) => bytes(commands.map((command) => Buffer.from(command).toString()).join(' ')),
         clients: () => 3,
+        ...options,
       },
       empty ? undefined : stored,
     );

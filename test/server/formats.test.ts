@@ -14,22 +14,35 @@ import { loadStored } from '../../src/server/stored';
 import { FORMAT, LOCK } from '../../src/storage/folder';
 import { openStorage } from '../../src/storage/server-storage';
 import { finish } from '../../src/storage/work';
+import { encodeBatch, encodeEntry } from '../../src/wire/batch';
 import { BALLOT, played, roundsOf, STATE } from './rounds';
 
 const KEPT = path.join(__dirname, '../storage/formats');
 const IDENTITY = { cluster: 'test', server: 1, members: [1, 2, 3] };
 const formats = [...new Set([...readdirSync(KEPT), String(FORMAT)])];
-const rounds = roundsOf(60);
+const members = { generation: 1, servers: [1, 2, 4], disk: '0123456789abcdef' };
+
+/** Since format 14 a folder has a version and a change of members. */
+function roundsIn(format: number): readonly Uint8Array[] {
+  const tickets = members.servers.map((id) => ({ id, disk: members.disk, process: members.disk }));
+  const entries = [
+    encodeEntry({ type: 'version', version: 13 }),
+    encodeEntry({ type: 'members', change: { generation: 1, tickets } }),
+  ];
+  return format < 14 ? roundsOf(60) : roundsOf(60).toSpliced(1, 0, encodeBatch({ time: 0, steady: 0 }, entries));
+}
+
 const folder = mkdtempSync(path.join(os.tmpdir(), 'synod-formats-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Writes a folder of the present format. */
 async function write(to: string): Promise<void> {
+  const rounds = roundsIn(FORMAT);
   rmSync(to, { recursive: true, force: true });
   const storage = await openStorage(to, IDENTITY);
   await storage.load();
   const accepted = rounds.slice(20).map((value, at) => ({ round: 20 + at, ballot: BALLOT, value }));
-  await storage.write([{ state: { ...STATE, committed: rounds.length }, accepted, cut: 20 }]);
+  await storage.write([{ state: { ...STATE, members, committed: rounds.length }, accepted, cut: 20 }]);
   const history = new History([], 0);
   const volumes: VolumeInfo[] = [];
   for (const round of [20, 40]) {
@@ -50,12 +63,14 @@ test('there is a folder of the present format', async () => {
 });
 
 test.each(formats)('a folder of format %s has all that was written', async (format) => {
+  const rounds = roundsIn(Number(format));
   const copy = path.join(folder, format);
   cpSync(path.join(KEPT, format), copy, { recursive: true });
   const storage = await openStorage(copy, IDENTITY);
   const { log, snapshot, missing } = await loadStored(storage);
   expect([log?.first, log?.state.committed, snapshot?.round, missing]).toEqual([20, rounds.length, 40, []]);
   expect(log?.accepted.map(({ value }) => Buffer.from(value))).toEqual(rounds.slice(20).map((one) => Buffer.from(one)));
+  expect(log?.state.members).toEqual(Number(format) < 14 ? undefined : members);
   expect(snapshot?.chat.digest()).toBe(played(rounds.slice(0, 40)).chat.digest());
   await storage.close();
   const again = await openStorage(copy, IDENTITY);

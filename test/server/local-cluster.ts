@@ -41,6 +41,7 @@ export class LocalCluster {
       file: 'test',
       cluster: 'test',
       servers: Array.from({ length: size }, (_, index) => ({ id: index + 1, pub: next(), rep: next(), dataDir: '' })),
+      founders: Array.from({ length: size }, (_, index) => index + 1),
       balancers: [{ id: 1, clients: next(), servers: next() }],
       storage: 'memory',
       keys: '',

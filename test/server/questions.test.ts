@@ -20,6 +20,7 @@ const config: ClusterConfig = {
   file: 'test',
   cluster: 'test',
   servers: [1, 2, 3].map((id) => ({ id, pub: `tcp://p:${id}`, rep: `tcp://r:${id}`, dataDir: '' })),
+  founders: [1, 2, 3],
   balancers: [{ id: 1, clients: 'tcp://b:1', servers: 'tcp://b:2' }],
   storage: 'memory',
   keys: '',

@@ -5,14 +5,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { eventsOf, LINES } from '../../src/chat/events';
 import { ChatState } from '../../src/chat/state';
-import { type Ballot, compareBallots, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
+import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';
-import type { Accept, PromiseMessage, RecoverReply } from '../../src/paxos/messages';
+import { type Change, senderGeneration } from '../../src/paxos/members';
+import type { Accept, PaxosMessage, PromiseMessage, RecoverReply } from '../../src/paxos/messages';
 import type { Replica } from '../../src/paxos/replica';
 import type { Applier } from '../../src/server/applier';
 import type { Checkpoints } from '../../src/server/checkpoints';
 import type { ServerCore } from '../../src/server/core';
-import type { ServerParts } from '../../src/server/parts';
+import type { ServerEffect, ServerParts } from '../../src/server/parts';
+import type { RunningServer } from '../../src/server/process';
 import { decodeBatch } from '../../src/wire/batch';
 import type { PeerEnvelope } from '../../src/wire/peer';
 import { checkBounds } from './bounds';
@@ -34,7 +36,8 @@ export interface Opened {
 }
 
 /** The same of what is around it. */
-export interface OpenedShell {
+export interface OpenedShell extends RunningServer {
+  perform(effects: readonly ServerEffect[]): void;
   readonly core: ServerCore;
   readonly commit: { readonly bytes: number; readonly failed: boolean };
 }
@@ -99,6 +102,8 @@ export class Checks {
   private ruled = 0;
   private wholeDigest = '';
   private wholeAt = -1;
+  /** The members of each generation. */
+  private readonly generations: (readonly number[])[];
   made = 0;
 
   /**
@@ -107,6 +112,7 @@ export class Checks {
    */
   constructor(
     private readonly places: readonly Place[],
+    private readonly founders: readonly number[],
     private readonly isLost: (id: number) => boolean,
     /** What a clock shows that is right, milliseconds since the epoch. */
     private readonly wallMs: () => number,
@@ -114,11 +120,21 @@ export class Checks {
   ) {
     this.digests.push(this.reference.digest());
     this.files = new KeptFiles(paths);
+    this.generations = [founders];
+  }
+
+  /** The last change of members that was chosen. */
+  get change(): Change | undefined {
+    return this.reference.cluster?.change;
+  }
+
+  get members(): readonly number[] {
+    return this.generations.at(-1) ?? [];
   }
 
   /** All servers are put back to what they had when so many rounds were committed: what came later is forgotten. */
   asOf(rounds: number): Checks {
-    const earlier = new Checks(this.places, this.isLost, this.wallMs, this.paths);
+    const earlier = new Checks(this.places, this.founders, this.isLost, this.wallMs, this.paths);
     for (let round = 0; round < rounds; round += 1) {
       earlier.choose(0, round, this.chosen[round] as Uint8Array, this.chosenIn[round] as Ballot);
     }
@@ -140,7 +156,8 @@ export class Checks {
     this.paths.watch(core);
     const { memory } = (core as unknown as Opened).replica.parts;
     const state = disk?.durable.state;
-    if (!state) return;
+    // A snapshot of a peer may have brought it into a later generation just now.
+    if (!state || memory.generation > (state.members?.generation ?? 0)) return;
     this.made += 1;
     const isHeard = state.spoken.every(({ ballot, end }, position) => {
       const known = memory.spokenBy(position);
@@ -173,6 +190,7 @@ export class Checks {
       this.made += 1;
       this.mayVote(server);
       const { ballot, rounds } = message;
+      if (this.hasMovedOn(server, message)) return;
       this.keepsPromise(server, ballot);
       // A vote is a promise as well.
       this.promise(server, ballot);
@@ -204,6 +222,11 @@ export class Checks {
     }
   }
 
+  /** Whether the message waited for the disk while its sender entered the next generation. */
+  private hasMovedOn({ core }: Watched, message: PaxosMessage): boolean {
+    return senderGeneration(message) !== (core as unknown as Opened).replica.parts.memory.generation;
+  }
+
   /** What is chosen is proposed again by every later leader. */
   private proposes({ id }: Watched, { ballot, round, value }: Accept): void {
     this.paths.onAccept(showBallot(ballot), round, value);
@@ -233,6 +256,7 @@ export class Checks {
     const { from, next, accepted, committed } = page;
     const { memory } = (core as unknown as Opened).replica.parts;
     const { log } = memory;
+    if (this.hasMovedOn(server, page)) return;
     // Who forgot is told where the log starts if it asks from below; and nothing by those who forgot as well.
     if (page.type === 'RecoverReply' && (page.incarnation === 0 || page.first > from || page.standing !== 'voter'))
       return;
@@ -251,12 +275,20 @@ export class Checks {
   }
 
   /** A server that had forgotten votes again: what was chosen with its help still is known to enough servers. */
-  onVotesAgain(): void {
+  onVotesAgain(server: Watched): void {
+    const life = this.lifeOf(server);
+    const { promised, log } = (server.core as unknown as Opened).replica.parts.memory;
+    if (
+      compareBallots(promised, this.promised.get(life) ?? NO_BALLOT) < 0 ||
+      log.end < (this.acceptedEnd.get(life) ?? 0)
+    ) {
+      throw new Violation('promises', `server ${server.id} votes in a life in which it said more than it knows`);
+    }
     for (let round = Math.max(0, this.chosen.length - REMEMBERED_ROUNDS); round < this.chosen.length; round += 1) {
-      this.isRemembered(round, this.chosen[round] as Uint8Array);
+      this.isRemembered(round, this.chosen[round] as Uint8Array, this.chosenIn[round] as Ballot);
     }
     const knowing = this.places.filter((place) => this.isLost(place.id) || knows(place, this.highestLed));
-    if (this.isQuorum(knowing.length)) return;
+    if (this.isQuorum(knowing, this.highestLed)) return;
     throw new Violation('promises', `only ${knowing.length} servers still know of ${showBallot(this.highestLed)}`);
   }
 
@@ -274,11 +306,12 @@ export class Checks {
 
   /** All other servers vote, and have heard what this one said: they can tell when its disk is put back to an older copy. */
   othersRemember(server: Watched): boolean {
-    const position = this.places.findIndex(({ id }) => id === server.id);
+    const position = this.members.indexOf(server.id);
+    if (!this.isPresent(server)) return false;
     const life = this.lifeOf(server);
     return this.places.every(({ id, watched }) => {
-      if (id === server.id) return true;
-      if (!watched || !this.isVoter(watched)) return false;
+      if (id === server.id || !this.members.includes(id)) return true;
+      if (!watched || !this.isPresent(watched) || !this.isVoter(watched)) return false;
       const { ballot, end } = (watched.core as unknown as Opened).replica.parts.memory.spokenBy(position);
       const isPromiseKnown = compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) >= 0;
       return isPromiseKnown && end >= (this.acceptedEnd.get(life) ?? 0);
@@ -347,9 +380,15 @@ export class Checks {
     return (core as unknown as Opened).replica.parts.memory.standing === 'voter';
   }
 
+  /** Whether it is a member of the latest generation, and has entered it. */
+  private isPresent({ id, core }: Watched): boolean {
+    const { generation } = (core as unknown as Opened).replica.parts.memory;
+    return generation === this.generations.length - 1 && this.members.includes(id);
+  }
+
   /** Whether it would still vote after a crash; one without a disk, whether it votes now. */
   votesDurably(server: Watched): boolean {
-    if (!this.isVoter(server)) return false;
+    if (!this.isVoter(server) || !this.isPresent(server)) return false;
     if (!server.disk) return true;
     const { state } = server.disk.durable;
     const { incarnation } = (server.core as unknown as Opened).replica.parts.memory;
@@ -392,7 +431,7 @@ export class Checks {
       this.made += 1;
       const known = this.chosen[round];
       if (!known) {
-        this.isRemembered(round, value);
+        this.isRemembered(round, value, ballot);
         this.choose(id, round, value, ballot);
       } else if (Buffer.compare(known, value) !== 0) {
         throw new Violation('one value', `server ${id} has another value in the committed round ${round}`);
@@ -405,12 +444,15 @@ export class Checks {
     if (round !== this.chosen.length) {
       throw new Violation('no hole', `server ${id} committed round ${round}, nobody ${this.chosen.length}`);
     }
+    if (generationOf(ballot.counter) !== this.generations.length - 1) {
+      throw new Violation('members', `server ${id} commits in round ${round} what other members chose`);
+    }
     this.chosen.push(Uint8Array.from(value));
     this.chosenIn.push(ballot);
     const batch = value.length > 0 ? decodeBatch(value) : undefined;
     if (batch && 'bad' in batch) throw new Violation('one value', `round ${round} does not decode: ${batch.bad}`);
     this.paths.onChosen(round, batch, this.reference);
-    if (batch && this.places.length > 1 && Math.abs(batch.time - this.wallMs()) > CLOCKS_DIFFER_MS) {
+    if (batch && this.members.length > 1 && Math.abs(batch.time - this.wallMs()) > CLOCKS_DIFFER_MS) {
       throw new Violation(
         'time',
         `round ${round} is of ${new Date(batch.time).toISOString()}, which one clock says only`,
@@ -419,6 +461,7 @@ export class Checks {
     if (batch) {
       const { time } = this.reference;
       const { runs, outcomes } = this.reference.apply(round, batch);
+      if (this.change) this.generations[this.change.generation] = this.change.tickets.map((ticket) => ticket.id);
       const backMs = time - this.reference.time;
       if (backMs > 0 && backMs < LEADERS_DIFFER_MS) {
         throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
@@ -479,10 +522,10 @@ export class Checks {
   }
 
   /** A quorum knows what was chosen: each of them holds it, or forgot it and is told before it votes again. */
-  private isRemembered(round: number, value: Uint8Array): void {
+  private isRemembered(round: number, value: Uint8Array, ballot: Ballot): void {
     this.made += 1;
     const knowing = this.places.filter((place) => this.isLost(place.id) || holds(place, round, value));
-    if (this.isQuorum(knowing.length)) return;
+    if (this.isQuorum(knowing, ballot)) return;
     const ids = knowing.map(({ id }) => id).join(', ') || 'nobody';
     throw new Violation('quorums remember', `of ${this.places.length} servers only ${ids} know what round ${round} is`);
   }
@@ -498,13 +541,15 @@ export class Checks {
     const knowing = this.places.filter((place) => {
       return promisers.has(place.id) && (place.id === id || this.isLost(place.id) || knows(place, ballot));
     });
-    if (this.isQuorum(knowing.length)) return;
+    if (this.isQuorum(knowing, ballot)) return;
     const count = `${promisers.size} promises of ${this.places.length} servers, ${knowing.length} of which are remembered`;
     throw new Violation('promises', `server ${id} leads in ${name} with ${count}`);
   }
 
-  private isQuorum(servers: number): boolean {
-    return 2 * servers > this.places.length;
+  /** Whether these are a majority of the members that this ballot belongs to. */
+  private isQuorum(places: readonly Place[], { counter }: Ballot): boolean {
+    const members = this.generations[generationOf(counter)] ?? [];
+    return 2 * places.filter(({ id }) => members.includes(id)).length > members.length;
   }
 
   private promisersOf(ballot: string): Set<number> {

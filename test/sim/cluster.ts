@@ -2,7 +2,7 @@
  * A cluster on virtual hosts: the real servers, balancers and clients, each in a process of its own, started again after
  * it ended as their supervisor would.
  */
-import { runBalancer } from '../../src/balancer/process';
+import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { isDamage, mayRepair } from '../../src/cli/server';
 import type { BalancerConfig, ClusterConfig } from '../../src/config/schema';
 import { InvariantError } from '../../src/lib/assert';
@@ -18,7 +18,7 @@ import { createPeerCodec } from '../../src/wire/peer';
 import { person } from '../people';
 import { Agenda } from './agenda';
 import { Checks, type OpenedShell, type Watched } from './checks';
-import { configOf } from './config';
+import { configOf, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { Member } from './member';
 import { Network } from './network';
@@ -50,6 +50,7 @@ const RETURNING = 0.4;
 const RESTART_MS = { least: 200, most: 1500 };
 
 export interface BalancerSlot {
+  running?: RunningBalancer;
   readonly self: BalancerConfig;
   readonly host: Host;
   process?: VirtualProcess;
@@ -60,8 +61,13 @@ export class VirtualCluster {
   readonly weather: Weather;
   readonly network: Network;
   checks: Checks;
-  readonly config: ClusterConfig;
-  readonly servers: readonly ServerSlot[];
+  config: ClusterConfig;
+  /** Those in the configuration, and all that there ever were. */
+  servers: readonly ServerSlot[];
+  readonly slots: ServerSlot[] = [];
+  /** The change of members that is under way. Whoever forgets meanwhile may have to recover twice, so it counts until the end. */
+  change: { readonly leavers: readonly ServerSlot[]; readonly f: number; readonly forgot: Set<ServerSlot> } | undefined;
+  private generation = 0;
   readonly members: Member[] = [];
   /** Those that were killed. */
   readonly gone: Member[] = [];
@@ -100,21 +106,13 @@ export class VirtualCluster {
       },
     });
     this.config = configOf(plan);
-    this.servers = this.config.servers.map(({ id }) => ({
-      id,
-      host: new Host(`server-${id}`),
-      disk: new VirtualDisk(this.agenda, streamOf(plan.seed, 100 + id), (what) => this.note(`server-${id}`, what)),
-      process: undefined,
-      watched: undefined,
-      isForgetful: false,
-      isOutdated: false,
-    }));
-    const isLost = (id: number) => this.servers.some((one) => one.id === id && one.isForgetful);
-    this.checks = new Checks(this.servers, isLost, () => EPOCH_MS + this.nowMs);
+    this.servers = this.config.servers.map(() => this.newSlot());
+    const isLost = (id: number) => this.slots.some((one) => one.id === id && one.isForgetful);
+    this.checks = new Checks(this.slots, this.config.founders, isLost, () => EPOCH_MS + this.nowMs);
   }
 
   get f(): number {
-    return (this.servers.length - 1) / 2;
+    return this.change?.f ?? (this.servers.length - 1) / 2;
   }
 
   get nowMs(): number {
@@ -128,10 +126,63 @@ export class VirtualCluster {
     for (let count = 0; count < this.plan.clients; count += 1) this.addMember();
   }
 
+  // ---- Changes of members -------------------------------------------------------------------------------------------
+
+  /** Adds so many servers to the configuration, and starts them. @returns undefined: not now */
+  beginChange(count: number, leavers: readonly ServerSlot[]): readonly ServerSlot[] | undefined {
+    const f = Math.min(this.f, (this.servers.length + count - leavers.length - 1) / 2);
+    const forgot = new Set(this.servers.filter((one) => one.isForgetful));
+    const isBusy = this.servers.some((one) => one.isOutdated || one.disk.damagedFiles.length > 0);
+    if (!this.isEstablished || forgot.size > f || isBusy) return undefined;
+    this.change = { leavers, f, forgot };
+    const newcomers = Array.from({ length: count }, () => this.newSlot());
+    this.configure([...this.servers, ...newcomers], this.config.generation ?? 0);
+    for (const slot of newcomers) this.startServer(slot);
+    return newcomers;
+  }
+
+  endChange(generation: number): void {
+    const leavers = this.change?.leavers ?? [];
+    this.change = undefined;
+    this.checks.paths.take('the members changed');
+    for (const slot of leavers) this.killServer(slot);
+    this.configure(
+      this.servers.filter((one) => !leavers.includes(one)),
+      generation,
+    );
+  }
+
+  private configure(slots: readonly ServerSlot[], generation: number | undefined): void {
+    this.servers = slots;
+    this.config = { ...this.config, servers: slots.map(({ id }) => serverConfigOf(id)), generation };
+    for (const { process, watched } of slots) process?.guard(() => watched?.shell.setServers(this.config.servers))();
+    for (const slot of this.balancers) slot.process?.guard(() => slot.running?.setServers(slots.map(({ id }) => id)))();
+  }
+
+  /** A change is chosen. Whoever does not have the disk of its ticket any more has to recover. */
+  private onGeneration(): void {
+    const { generation = 0, tickets = [] } = this.checks.change ?? {};
+    if (generation === this.generation) return;
+    this.generation = generation;
+    for (const slot of this.change?.forgot ?? []) {
+      const ticket = tickets.find(({ id }) => id === slot.id);
+      if (ticket && ticket.disk !== slot.disk.durable.state?.members?.disk) slot.isForgetful = true;
+    }
+  }
+
+  private newSlot(): ServerSlot {
+    const id = this.slots.length + 1;
+    const host = new Host(`server-${id}`);
+    const disk = new VirtualDisk(this.agenda, streamOf(this.plan.seed, 100 + id), (what) => this.note(host.name, what));
+    const slot = { id, host, disk, process: undefined, watched: undefined, isForgetful: false, isOutdated: false };
+    this.slots.push(slot);
+    return slot;
+  }
+
   // ---- Servers ------------------------------------------------------------------------------------------------------
 
   startServer(slot: ServerSlot): void {
-    if (slot.process?.isAlive) return;
+    if (slot.process?.isAlive || !this.servers.includes(slot)) return;
     const process = this.process(slot.host);
     slot.process = process;
     slot.watched = undefined;
@@ -157,10 +208,13 @@ export class VirtualCluster {
   /** Copies of all folders, made at the same moment. @returns what puts all servers back to them; undefined: not now */
   copyAll(): (() => void) | undefined {
     const rounds = this.checks.chosen.length;
-    if (!this.isEstablished || rounds === 0 || this.servers.some((one) => one.isForgetful)) return undefined;
+    if (!this.isEstablished || this.change || rounds === 0 || this.servers.some((one) => one.isForgetful))
+      return undefined;
     const copies = this.servers.map(({ disk }) => disk.copy());
+    const { servers, config } = this;
     return () => {
       for (const slot of this.servers) this.killServer(slot);
+      this.configure(servers, config.generation);
       this.note('all', `are put back to round ${rounds}`);
       for (const [at, { disk }] of this.servers.entries()) disk.putBack(copies[at] as Copy);
       this.checks = this.checks.asOf(rounds);
@@ -178,7 +232,7 @@ export class VirtualCluster {
     const isNeeded = others.some(({ disk }) => {
       return disk.damagedFiles.some((path) => slot.disk.hasWhole(path) && !this.hasAnother(path, slot));
     });
-    return !isNeeded && others.filter((one) => one.isForgetful).length < this.f;
+    return !isNeeded && others.filter((one) => one.isForgetful || this.change?.forgot.has(one)).length < this.f;
   }
 
   /** Files that never change, and that a server may lose as another one has them. */
@@ -192,7 +246,9 @@ export class VirtualCluster {
   }
 
   private hasAnother(path: string, slot: ServerSlot): boolean {
-    return this.servers.some((one) => one !== slot && !one.isForgetful && one.disk.hasWhole(path));
+    return this.servers.some(
+      (one) => one !== slot && !one.isForgetful && !this.change?.leavers.includes(one) && one.disk.hasWhole(path),
+    );
   }
 
   /** That server, or the first; but one with damage that nobody has read yet if another one less would be one too many. */
@@ -228,6 +284,7 @@ export class VirtualCluster {
       const disk = this.plan.storage === 'memory' ? undefined : slot.disk;
       const watched = { id: slot.id, core: shell.core, shell, disk };
       slot.watched = watched;
+      if (config !== this.config && process.isAlive) running.setServers(this.config.servers);
       this.check(() => this.checks.onStarted(watched));
       void running.failed.then((error) => this.onEnded(slot, process, error));
     } catch (error) {
@@ -246,7 +303,7 @@ export class VirtualCluster {
       return memoryStorage(disk.open(process));
     }
     const storage = await openDisk(disk.open(process), {
-      identity: { cluster: this.config.cluster, server: id, members: this.servers.map((server) => server.id) },
+      identity: { cluster: this.config.cluster, server: id, members: this.config.founders },
       place: host.name,
       journalFileBytes: JOURNAL_FILE_BYTES,
       randomBytes: (length) => process.randomBytes(length),
@@ -285,7 +342,7 @@ export class VirtualCluster {
   /** Like `repair` in src/cli/server.ts. */
   private async repair(slot: ServerSlot, damage: unknown): Promise<void> {
     const voting = this.running.filter((one) => one.id !== slot.id && this.checks.isVoter(one)).length;
-    if (!mayRepair(voting, this.servers.length)) return;
+    if (!mayRepair(voting, this.checks.members.length)) return;
     const isHistoryWrong = !(damage instanceof StorageError && damage.code === 'corrupt');
     this.note(slot.host.name, `puts its ${isHistoryWrong ? 'data' : 'journal'} aside`);
     this.counts.repairs += 1;
@@ -309,7 +366,12 @@ export class VirtualCluster {
       machine: process,
       log: this.logOf(host.name),
     };
-    runBalancer(options).catch((error) => this.fail(host.name, error));
+    runBalancer(options).then(
+      (running) => {
+        slot.running = running;
+      },
+      (error) => this.fail(host.name, error),
+    );
   }
 
   killBalancer({ host, process }: BalancerSlot): void {
@@ -385,10 +447,12 @@ export class VirtualCluster {
     const watched = slot?.watched;
     if (!watched || !process.isAlive) return;
     this.check(() => this.checks.after(watched));
+    this.onGeneration();
     if (slot.isForgetful && this.checks.votesDurably(watched)) {
+      this.change?.forgot.add(slot);
       slot.isForgetful = false;
       slot.isOutdated = false;
-      this.check(() => this.checks.onVotesAgain());
+      this.check(() => this.checks.onVotesAgain(watched));
     }
     if (!this.isEstablished) {
       const { running } = this;

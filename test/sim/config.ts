@@ -2,20 +2,21 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type Limits, limitsOf } from '../../src/config/limits';
-import type { BalancerConfig, ClusterConfig } from '../../src/config/schema';
+import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../src/config/schema';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 
+export function serverConfigOf(id: number): ServerConfig {
+  return { id, pub: `pub-${id}`, rep: `rep-${id}`, dataDir: '' };
+}
+
 export function configOf(plan: Plan): ClusterConfig {
+  const founders = Array.from({ length: plan.servers }, (_, at) => at + 1);
   return {
     file: 'sim',
     cluster: 'sim',
-    servers: Array.from({ length: plan.servers }, (_, at) => ({
-      id: at + 1,
-      pub: `pub-${at + 1}`,
-      rep: `rep-${at + 1}`,
-      dataDir: '',
-    })),
+    servers: founders.map(serverConfigOf),
+    founders,
     balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
     keys: '',

@@ -158,9 +158,9 @@ export class HostTrouble {
   /** One clock is days away from all others, until all is mended. The log has a time by then: of two clocks nobody else could tell. */
   turnClockByDays(fault: Fault): string | undefined {
     const { host } = this.scene.victim(fault);
-    const { servers, isEstablished, checks } = this.cluster;
-    const isOther = servers.some((one) => one.host !== host && Math.abs(one.host.wallShiftMs) > CLOCK_SHIFT_MS);
-    if (!isEstablished || checks.chosen.length === 0 || servers.length < 3 || isOther) return undefined;
+    const { slots, isEstablished, checks } = this.cluster;
+    const isOther = slots.some((one) => one.host !== host && Math.abs(one.host.wallShiftMs) > CLOCK_SHIFT_MS);
+    if (!isEstablished || checks.chosen.length === 0 || this.cluster.f < 1 || isOther) return undefined;
     host.wallShiftMs = (fault.how < 0.5 ? 1 : -1) * (2 + 60 * fault.much) * DAY_MS;
     return `${host.name} is ${(host.wallShiftMs / DAY_MS).toFixed(0)} days off`;
   }

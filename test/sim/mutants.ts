@@ -270,6 +270,36 @@ export const mutants: readonly Mutant[] = [
     from: 'batch.time < state.time - LEADERS_DIFFER_MS ? batch.time : Math.max(state.time, batch.time)',
     to: 'batch.time',
   }),
+  mutant('members-commit-beyond-their-end', {
+    path: 'src/paxos/replica.ts',
+    from: 'if (this.learner.change) this.enter(this.learner.change);',
+    to: "if (this.learner.change && this.election.role !== 'leader') this.enter(this.learner.change);\n    this.learner.change = undefined;",
+  }),
+  mutant('members-of-two-generations-vote-together', {
+    path: 'src/paxos/replica.ts',
+    from: 'generation === undefined || generation === this.parts.memory.generation',
+    to: 'true',
+  }),
+  mutant('members-begin-afresh-with-another-disk', {
+    path: 'src/paxos/members.ts',
+    from: "if (named?.disk !== disk) return 'recovering';",
+    to: "if (named?.disk !== disk) return named ? 'voter' : 'recovering';",
+  }),
+  mutant('members-begin-afresh-with-an-older-copy', {
+    path: 'src/paxos/members.ts',
+    from: "named.process === thisProcess ? 'voter' : 'starting'",
+    to: "'voter'",
+  }),
+  mutant('members-in-a-snapshot-ignored', {
+    path: 'src/paxos/replica.ts',
+    from: 'change && change.generation > this.parts.memory.generation',
+    to: 'change && change.generation < 0',
+  }),
+  mutant('members-keep-the-old-majority', {
+    path: 'src/paxos/parts.ts',
+    from: 'this.membership = new Membership(this.me, servers);',
+    to: 'this.membership = Object.assign(new Membership(this.me, servers), { majority: this.membership.majority });',
+  }),
   // These were real, until the simulator found them.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',

@@ -54,7 +54,7 @@ export const TARGETED: readonly FaultKind[] = [
 /** What lasts when all else is mended: the others go on without whoever it hits. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way'] as const;
 /** What is so for a whole run: answers that pass for later ones, no disks; what lasts at its end, and what comes after it. */
-export const CONDITIONS = ['stale-answers', 'memory', 'all-old-copies', ...LASTING] as const;
+export const CONDITIONS = ['stale-answers', 'memory', 'all-old-copies', ...LASTING, 'members'] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 export type Lasting = (typeof LASTING)[number];
@@ -104,6 +104,8 @@ export interface Plan {
   readonly lasting: readonly Lasting[];
   /** At the end all servers are put back to copies that were made together. */
   readonly allOldCopies: boolean;
+  /** Servers are added, removed and replaced while the faults come. */
+  readonly changesMembers: boolean;
 }
 
 export interface PlanOptions {
@@ -126,6 +128,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   deaf: 0.2,
   'slow-for-minutes': 0.15,
   'one-way': 0.2,
+  members: 0.25,
 };
 
 /** How many rounds a leader has under way. */
@@ -154,7 +157,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     clients: randomInt(random, 2, 6),
     postEveryMs: pick(random, [60, 150, 400, 1000]),
   };
-  const durationMs = Math.min(longestMs, lastingMs(size));
+  const durationMs = Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
   const plan: Omit<Plan, 'faults'> = {
     ...size,
     seed,
@@ -171,6 +174,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     shortLived: pick(random, [0.05, 0.05, 0.7]),
     staleAnswers: wanted.has('stale-answers'),
     allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory'),
+    changesMembers: wanted.has('members'),
     lasting: size.servers > 1 ? LASTING.filter((one) => wanted.has(one)) : [],
   };
   const kinds = FAULT_KINDS.filter((kind) => wanted.has(kind));

@@ -46,6 +46,10 @@ export const RARE_PATHS = [
   'a volume written again without what was deleted',
   'a volume dropped as all of it was deleted',
   'commands out of order refused as a gap',
+  'the members changed',
+  'accepted values void after a change',
+  'a change entered by another process',
+  'a change entered with another disk',
   'a group repeated',
   'a group repeated with more in it',
 ] as const;
@@ -89,12 +93,21 @@ export class RarePaths {
       return effects;
     };
     const { install } = replica;
-    replica.install = (round, nowMs) => {
+    replica.install = (round, nowMs, change) => {
       if (round > replica.parts.memory.committed) {
         this.restoring.delete(core);
         if (replica.election.role !== 'follower') this.take('a leader or candidate that installs a snapshot');
       }
-      return install.call(replica, round, nowMs);
+      return install.call(replica, round, nowMs, change);
+    };
+    const { parts } = replica;
+    const { enter } = parts;
+    parts.enter = (generation, servers, standing) => {
+      this.recovering.delete(core);
+      if (parts.memory.log.end > parts.memory.committed) this.take('accepted values void after a change');
+      if (standing === 'starting') this.take('a change entered by another process');
+      if (standing === 'recovering' && servers.includes(parts.me)) this.take('a change entered with another disk');
+      enter.call(parts, generation, servers, standing);
     };
   }
 

@@ -3,6 +3,7 @@ import { randomInt } from '../../src/lib/prng';
 import { VirtualCluster } from './cluster';
 import { checkHistory, roomFor } from './history';
 import type { Member } from './member';
+import { Operator } from './operator';
 import { type FaultKind, type Lasting, type Plan, streamOf } from './plan';
 import type { RarePath } from './rare-paths';
 import { Trace, Violation } from './trace';
@@ -75,10 +76,13 @@ class Run {
     cluster.start();
     for (const fault of plan.faults) this.trouble.plan(fault);
     this.talk();
+    const operator = new Operator(cluster, plan, this.trouble);
+    if (plan.changesMembers) operator.start();
     if (plan.allOldCopies) cluster.agenda.at(plan.durationMs / 2, () => this.copyAll());
     const isEnough = () => cluster.nowMs >= plan.durationMs && this.trace.events >= plan.leastEvents;
     await this.until(isEnough, LONGEST * plan.durationMs);
     this.isTalking = false;
+    operator.isActive = false;
     if (!cluster.violation && !isEnough()) {
       cluster.violate(new Violation('goes on', `${this.trace.events} events only, in ${cluster.nowMs} ms`));
     }
@@ -204,8 +208,8 @@ class Run {
   }
 
   private isEqual(): boolean {
-    const { running, servers, checks } = this.cluster;
-    return running.length === servers.length && checks.equal(running);
+    const { running, servers, checks, change } = this.cluster;
+    return !change && running.length === servers.length && checks.equal(running);
   }
 
   /** What was said and somebody who is concerned has not seen yet, some of it. */

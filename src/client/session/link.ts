@@ -6,7 +6,7 @@ import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../transport/security';
 import type { LinkState } from '../../transport/transport';
 import type { ClientRequest } from '../../wire/client';
-import { type Attachment, PROTOCOL_VERSION, type ToClientFrame, type Token } from '../../wire/frames';
+import { type Attachment, OLDEST_VERSION, type ToClientFrame, type Token } from '../../wire/frames';
 import { refusalInWords } from '../text/refusal';
 import type { EffectQueue } from './effects';
 import type { ClientLimits } from './limits';
@@ -292,7 +292,7 @@ export class Link {
   private sayHello(nowMs: number): void {
     this.helloMs = nowMs;
     this.pingedMs = nowMs;
-    this.out.send({ type: 'hello', version: PROTOCOL_VERSION, cluster: this.cluster, previous: this.previous });
+    this.out.send({ type: 'hello', version: OLDEST_VERSION, cluster: this.cluster, previous: this.previous });
   }
 
   private detach(phase: 'connecting' | 'waiting'): void {

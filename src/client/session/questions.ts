@@ -5,17 +5,13 @@
  *
  * An answer becomes an event, unless a part of the session asked: then that part gets the answer.
  */
+
 import type { PersonKey } from '../../chat/commands';
 import { eventsOf } from '../../chat/events';
 import { utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
-import {
-  type Ballot,
-  type ClientRequest,
-  type ServerMessage,
-  TOO_MANY_QUESTIONS,
-  type WireEvent,
-} from '../../wire/client';
+import { showBallot } from '../../paxos/ballot';
+import { type ClientRequest, type ServerMessage, TOO_MANY_QUESTIONS, type WireEvent } from '../../wire/client';
 import type { EffectQueue } from './effects';
 import { type ClientEvent, type FoundEvent, idOf, NO_ORIGIN, type Origin } from './events';
 import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
@@ -290,6 +286,3 @@ function nameIn(question: Question): string {
 }
 
 /** `counter.server`; '' for none. */
-function showBallot({ counter, server }: Ballot): string {
-  return server === 0 ? '' : `${counter}.${server}`;
-}

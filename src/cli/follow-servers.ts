@@ -1,0 +1,64 @@
+/** Lets a running server or balancer see which servers `synod members` adds to its configuration or removes from it. */
+import { readFile } from 'node:fs/promises';
+import { loadConfig } from '../config/load';
+import { ConfigError } from '../config/problems';
+import type { ClusterConfig } from '../config/schema';
+import { Keyring } from '../keys/keyring';
+import type { Logger } from '../lib/log';
+import type { SocketSecurity } from '../transport/security';
+import { insecureOn } from './security';
+
+const CHECK_MS = 1000;
+
+/**
+ * Every other change of the file needs a restart. If the file cannot be used, logs why and goes on as before.
+ * @param onChange gets the configuration with the new servers, once the keys know them
+ */
+export function followServers(
+  first: ClusterConfig,
+  security: SocketSecurity,
+  log: Logger,
+  onChange: (config: ClusterConfig) => void,
+): void {
+  let [config, used, warned] = [first, '', ''];
+  const check = async () => {
+    const text = await readFile(config.file, 'utf8').catch(() => used);
+    if (text === used) return;
+    try {
+      const next = withServersOf(loadConfig(config.file), config);
+      if (idsOf(next) !== idsOf(config)) {
+        if (security instanceof Keyring) security.setServers(next);
+        else insecureOn(next, () => {});
+        log.info(`the servers in ${config.file} are now ${idsOf(next)}`);
+      }
+      [config, used, warned] = [next, text, ''];
+    } catch (error) {
+      const problem = error instanceof ConfigError ? error.problems.join('; ') : (error as Error).message;
+      if (problem !== warned) log.warn(`${problem}; still using the earlier configuration`);
+      warned = problem;
+      return;
+    }
+    onChange(config);
+  };
+  setInterval(check, CHECK_MS).unref();
+}
+
+function withServersOf(
+  { cluster, founders, generation, servers }: ClusterConfig,
+  config: ClusterConfig,
+): ClusterConfig {
+  if (cluster !== config.cluster || founders.join() !== config.founders.join()) {
+    throw new ConfigError([
+      `${config.file}: is of another cluster now, or its servers were changed without synod members`,
+    ]);
+  }
+  if ((generation ?? -1) < (config.generation ?? -1)) {
+    throw new ConfigError([`${config.file}: is from before the last change of members`]);
+  }
+  const asBefore = servers.map((server) => config.servers.find(({ id }) => id === server.id) ?? server);
+  return { ...config, generation, servers: asBefore };
+}
+
+function idsOf({ servers }: ClusterConfig): string {
+  return servers.map(({ id }) => id).join(', ');
+}

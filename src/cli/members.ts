@@ -1,0 +1,234 @@
+/**
+ * `synod members`: shows which servers vote, and adds, removes or replaces some while the cluster runs. The log decides who
+ * votes (server/member-change.ts). This command also keeps the configuration, which says who may connect:
+ *
+ *   newcomers go into the file ─▶ the members change through the log ─▶ those who left go out of the file
+ */
+import { readFileSync, realpathSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { table } from '../client/text/cluster';
+import { checkConfig } from '../config/load';
+import { ConfigError } from '../config/problems';
+import { type ClusterConfig, isAddress, type ServerConfig } from '../config/schema';
+import { serverHolder } from '../keys/holders';
+import { makeKeyFor } from '../keys/make';
+import { publicKeysFile, readPublicKeys } from '../keys/public-keys';
+import { writeWhole } from '../keys/text-file';
+import { EXIT, ExitError } from '../lib/exit';
+import { shellWord } from '../lib/format';
+import { freshRandom } from '../lib/machine';
+import type { Change } from '../paxos/members';
+import { ChangeOfMembers, latestOf } from '../server/member-change';
+import type { Transport } from '../transport/transport';
+import type { MemberReport } from '../wire/peer';
+import { askingServer } from './ask';
+import { type ConfigFlags, configOf, tell, transportOf } from './context';
+import { fillHostFolder, folderOf, isThisHost } from './init';
+import { type SecurityFlags, statusKeys } from './security';
+
+/** Between two looks at the servers, milliseconds. */
+const LOOK_MS = 100;
+
+export interface MembersFlags extends ConfigFlags, SecurityFlags {
+  readonly json?: boolean;
+  /** Seconds. */
+  readonly timeout?: number;
+}
+
+interface Newcomer {
+  readonly host: string;
+  readonly server: ServerConfig;
+}
+
+/** @param servers ids of those who leave, `ID=HOST:PORT` of those who come @throws ExitError, ConfigError */
+export async function members(
+  action: 'add' | 'remove' | 'replace' | undefined,
+  servers: readonly string[],
+  flags: MembersFlags,
+): Promise<void> {
+  let config = configOf(flags);
+  if (action === undefined) return show(config, await firstLook(config, flags), flags);
+  const { newcomers, leavers } = parse(action, servers, config);
+  const change = new ChangeOfMembers(
+    newcomers.map(({ server }) => server.id),
+    leavers,
+  );
+  const reports = await firstLook(config, flags);
+  const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
+  const stranger = leavers.find((id) => !known.includes(id));
+  const objection = stranger ? `there is no server ${stranger}; see synod members` : change.objection(reports);
+  if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
+  config = await admit(config, newcomers, flags);
+  const done = await connected(config, flags, (transport) => carryOut(change, config, transport, flags));
+  await rewrite(config, done.generation, (all) => all.filter(({ id }) => !leavers.includes(id)));
+  say(`The members are ${done.members.join(', ')}, and all of them vote.`);
+  if (!isOnOneHost(config)) say(`Copy ${config.file} to all hosts once more.`);
+  if (leavers.length > 0) say('A removed server stops once it has this configuration. Then delete its data folder.');
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function parse(action: string, words: readonly string[], config: ClusterConfig) {
+  const newcomers = words.filter((word) => word.includes('=')).map((word) => newcomerOf(word, config));
+  const leavers = words.filter((word) => !word.includes('=')).map(Number);
+  const ids = [...leavers, ...newcomers.map(({ server }) => server.id)];
+  const [comers, goers] = [newcomers.length, leavers.length];
+  const fits = { add: goers === 0, remove: comers === 0, replace: comers === goers }[action];
+  const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
+  if (fits && areIds && ids.length > 0) return { newcomers, leavers };
+  const example = { add: '4=node4:7420 5=node5:7422', remove: '4 5', replace: '3 4=node4:7420' }[action];
+  throw new ExitError(EXIT.usage, `members ${action}: name each server once, like: synod members ${action} ${example}`);
+}
+
+function newcomerOf(word: string, config: ClusterConfig): Newcomer {
+  const refuse = (why: string) => new ExitError(EXIT.usage, `${word}: ${why}`);
+  const [, digits, host = '', port] = /^(\d+)=([[A-Za-z0-9].*):(\d+)$/.exec(word) ?? [];
+  const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
+  if (!isAddress(pub) || !isAddress(rep)) throw refuse('not ID=HOST:PORT; the server uses that port and the next one');
+  if (isThisHost(host) !== isOnOneHost(config)) {
+    throw refuse(
+      'either all servers have addresses like 127.0.0.1, or none; give all of them names that other hosts know',
+    );
+  }
+  const other = config.servers.find((server) => server.id === id && server.pub !== pub);
+  if (other) throw refuse(`the server at ${other.pub} has this id; take one that was never used`);
+  // Beside the folders of the others.
+  const beside = path.dirname(written(config).servers[0]?.dataDir ?? '');
+  return { host, server: { id, pub, rep, dataDir: path.join(beside, `server-${id}`) } };
+}
+
+function isOnOneHost({ servers }: ClusterConfig): boolean {
+  return servers.every(({ pub }) => isThisHost(new URL(pub).hostname));
+}
+
+// ---- the servers ----------------------------------------------------------------------------------------------------
+
+async function connected<Result>(
+  config: ClusterConfig,
+  flags: MembersFlags,
+  act: (transport: Transport) => Promise<Result>,
+): Promise<Result> {
+  const keys = statusKeys(config, flags, tell);
+  if (!keys.servers) throw new ConfigError([`${config.keys}: has no key of a server; run this on a host that has one`]);
+  const transport = transportOf(config, freshRandom(), keys.security);
+  return act(transport).finally(() => transport.close());
+}
+
+async function ask(config: ClusterConfig, ids: readonly number[], transport: Transport, change?: Change) {
+  const asked = config.servers.filter(({ id }) => ids.includes(id));
+  const question = { type: 'MembersRequest', change } as const;
+  const answers = await Promise.all(
+    asked.map((server) => askingServer(config, server, transport, (send) => send(question))),
+  );
+  return answers.flatMap((answer) =>
+    typeof answer !== 'string' && answer.message.type === 'MembersReply' ? [answer.message.report] : [],
+  );
+}
+
+/** @returns at least one report @throws ExitError */
+async function firstLook(config: ClusterConfig, flags: MembersFlags): Promise<readonly MemberReport[]> {
+  const ids = config.servers.map(({ id }) => id);
+  const reports = await connected(config, flags, (transport) => ask(config, ids, transport));
+  if (reports.length > 0) return reports;
+  throw new ExitError(EXIT.unreachable, `${config.cluster}: no server answers; start them, or upgrade them`);
+}
+
+function show(config: ClusterConfig, reports: readonly MemberReport[], { json }: MembersFlags): void {
+  const { members, generation, version, used } = latestOf(reports) as MemberReport;
+  const servers = [...new Set([...members, ...config.servers.map(({ id }) => id)])].map((id) => {
+    const report = reports.find((one) => one.id === id);
+    const role = members.includes(id) ? 'member' : used.includes(id) ? 'removed' : 'newcomer';
+    const address = config.servers.find((server) => server.id === id)?.pub;
+    return { id, role, address, votes: report?.votes ?? false, speaks: report?.speaks };
+  });
+  if (json) return say(JSON.stringify({ members, generation, version, servers }));
+  say(`cluster ${config.cluster}   protocol version ${version}   changes of members ${generation}\n`);
+  const rows = servers.map(({ id, role, address = 'not in the configuration', votes, speaks }) => {
+    return [id, role, address, ...(speaks ? [votes ? 'yes' : 'no', speaks] : ['-', 'down, or older'])];
+  });
+  for (const line of table(['server', 'role', 'address', 'votes', 'speaks'], rows)) say(line);
+}
+
+/** Says what it waits for whenever that changes. */
+async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
+  const endMs = performance.now() + 1000 * (flags.timeout ?? Number.POSITIVE_INFINITY);
+  let reports: readonly MemberReport[] = [];
+  for (let shown = ''; ; await sleep(LOOK_MS)) {
+    // Those who leave may be dead, and would slow each look down. They matter only if one of them leads.
+    const needsLeavers = !reports.some(({ id, leads }) => leads && !change.remove.includes(id));
+    const ids = config.servers.map(({ id }) => id).filter((id) => needsLeavers || !change.remove.includes(id));
+    reports = await ask(config, ids, transport);
+    const step = change.next(reports);
+    if (step.type === 'done') return step;
+    if (step.type === 'refuse') throw new ExitError(EXIT.failure, `${config.cluster}: ${step.reason}`);
+    if (step.type === 'propose') await ask(config, [step.to], transport, step.change);
+    const progress = step.type === 'wait' ? step.reasons.join('; ') : 'the change is proposed';
+    if (progress !== shown) say(`waiting: ${progress}`);
+    shown = progress;
+    if (performance.now() < endMs) continue;
+    throw new ExitError(EXIT.unconfirmed, `${config.cluster}: ${progress}; run the same command again to go on`);
+  }
+}
+
+// ---- the configuration ----------------------------------------------------------------------------------------------
+
+/** Lets the newcomers connect, and says how to start them. Does nothing twice. */
+async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flags: MembersFlags) {
+  const unknown = newcomers
+    .map(({ server }) => server)
+    .filter(({ id }) => !before.servers.some((one) => one.id === id));
+  // Keys first: no server starts with a configuration that has a server without a key.
+  const config = await rewrite(
+    before,
+    before.generation ?? 0,
+    (all) => [...all, ...unknown],
+    async (next) => {
+      for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
+        if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
+      }
+    },
+  );
+  if (newcomers.length === 0) return config;
+  if (!isOnOneHost(config)) say(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
+  for (const { host, server } of newcomers) {
+    const start = (file: string) => `synod server --config ${shellWord(file)} --id ${server.id}`;
+    if (isThisHost(host)) say(`Start: ${start(config.file)}`);
+    else {
+      const folder = await fillHostFolder(config, folderOf(host), [serverHolder(server.id)]);
+      say(`Copy ${folder} to ${host}, and start there: ${start(folderOf(host))}`);
+    }
+  }
+  return config;
+}
+
+/** The file as it is, without defaults and overrides. */
+function written({ file }: ClusterConfig): { readonly servers: readonly ServerConfig[] } {
+  return JSON.parse(readFileSync(file, 'utf8'));
+}
+
+/** Replaces the file, if the result is a valid configuration. @param prepare runs just before that @throws ConfigError */
+async function rewrite(
+  config: ClusterConfig,
+  generation: number,
+  edit: (servers: readonly ServerConfig[]) => readonly ServerConfig[],
+  prepare?: (next: ClusterConfig) => Promise<void>,
+): Promise<ClusterConfig> {
+  const { file, founders } = config;
+  const before = written(config);
+  const content = { ...before, servers: edit(before.servers), founders, generation };
+  const next = checkConfig(file, content);
+  try {
+    await prepare?.(next);
+    await writeWhole(realpathSync(file), content, statSync(file).mode);
+  } catch (cause) {
+    const { code, path: where = file } = cause as NodeJS.ErrnoException;
+    if (code === undefined) throw cause;
+    throw new ExitError(EXIT.system, `${where}: cannot be written (${code}); run this as the owner of ${file}`, {
+      cause,
+    });
+  }
+  return next;
+}

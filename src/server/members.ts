@@ -1,0 +1,85 @@
+/**
+ * A server's part in upgrades and in changes of members. The leader switches a version on once all members speak it. Each server
+ * tells `synod members` how ready it is, and proposes the change that this command brings (member-change.ts).
+ */
+import type { Change, Ticket } from '../paxos/members';
+import { encodeEntry } from '../wire/batch';
+import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../wire/frames';
+import type { MemberReport } from '../wire/peer';
+import type { ServerParts } from './parts';
+
+export class Members {
+  /** Undefined until it is durable. */
+  ticket: Ticket | undefined;
+  /** The newest version of each peer that has said something since its connection last closed. */
+  private readonly speaks = new Map<number, number>();
+  private readonly linked = new Set<number>();
+  private hasAskedForTicket = false;
+  private proposeDueMs = 0;
+
+  constructor(
+    private readonly parts: ServerParts,
+    private readonly issueTicket: () => void,
+  ) {}
+
+  /** The version that the log has switched on. */
+  get version(): number {
+    return this.parts.chat.cluster?.version ?? OLDEST_VERSION;
+  }
+
+  onSpeaks(peer: number, version: number): void {
+    this.speaks.set(peer, version);
+  }
+
+  onLink(peer: number, state: 'up' | 'down'): void {
+    // It may come back with an older version.
+    this.speaks.delete(peer);
+    if (state === 'up') this.linked.add(peer);
+    else this.linked.delete(peer);
+  }
+
+  tick(nowMs: number): void {
+    if (this.version < PROTOCOL_VERSION && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
+    // An older version cannot read a journal that has a ticket.
+    if (this.hasAskedForTicket || this.version < MEMBERS_VERSION) return;
+    this.hasAskedForTicket = true;
+    this.issueTicket();
+  }
+
+  /** It may get lost. Whoever wants it asks again. */
+  propose(change: Change): void {
+    if (this.version < MEMBERS_VERSION || change.generation !== this.parts.view().generation + 1) return;
+    this.parts.propose([encodeEntry({ type: 'members', change })]);
+  }
+
+  /** @param restored how much of a peer's history has arrived, 0 to 1000; undefined: none is being fetched */
+  report(restored: number | undefined): MemberReport {
+    const { options, chat } = this.parts;
+    const { generation, servers, committed, standing, role } = this.parts.view();
+    return {
+      id: options.id,
+      speaks: PROTOCOL_VERSION,
+      version: this.version,
+      birth: chat.birth,
+      generation,
+      members: servers,
+      used: [...new Set([...options.servers, ...(chat.cluster?.used ?? [])])],
+      linked: [...this.linked],
+      committed,
+      restored,
+      votes: standing === 'voter',
+      leads: role === 'leader',
+      ticket: this.ticket,
+    };
+  }
+
+  private maybeSwitchOn(nowMs: number): void {
+    const { options, chat, propose, send, view } = this.parts;
+    const { role, peers } = view();
+    const version = Math.min(PROTOCOL_VERSION, ...peers.map(({ id }) => this.speaks.get(id) ?? 0));
+    if (role !== 'leader' || chat.birth === '' || version <= this.version) return;
+    this.proposeDueMs = nowMs + options.limits.server.retryMs;
+    send({ type: 'log', level: 'info', text: `switches on protocol version ${version}, as all members speak it` });
+    propose([encodeEntry({ type: 'version', version })]);
+  }
+}

@@ -1,0 +1,52 @@
+/** `synod members` with real processes. */
+import { readFileSync } from 'node:fs';
+import { freePorts } from '../../bench/ports';
+import { EXIT } from '../../src/lib/exit';
+import { Cluster, synod } from './cluster';
+import { checkTranscripts, Load } from './load';
+
+let cluster: Cluster;
+afterEach(() => cluster.stop());
+
+test('three grow to five, shrink to three and replace a dead one, while people talk', async () => {
+  cluster = await Cluster.create();
+  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
+  cluster.startAll();
+  await cluster.untilServing();
+  const load = await Load.start(cluster, 2);
+  await load.acks(300);
+  const port = await freePorts(6);
+  const at = (id: number) => `${id}=127.0.0.1:${port + 2 * Math.abs(id - 4)}`;
+  const members = (...words: string[]) => synod(['members', ...words, '--config', cluster.config]);
+  const change = async (newcomers: readonly number[], ...words: string[]) => {
+    if (newcomers.length > 0) expect((await members(...words, '--timeout', '1')).status).toBe(EXIT.unconfirmed);
+    for (const id of newcomers) cluster.startServer(id);
+    expect(await members(...words, '--timeout', '60')).toMatchObject({ status: EXIT.ok });
+    await load.acks(100);
+  };
+  const refusal = async (...words: string[]) => {
+    const before = readFileSync(cluster.config, 'utf8');
+    const { status, stderr } = await members(...words);
+    expect(readFileSync(cluster.config, 'utf8')).toBe(before);
+    return `${status} ${stderr}`;
+  };
+
+  expect(await refusal('add', at(4))).toMatch(/^1 .*would have 4 members/);
+  expect(await refusal('add', '4')).toMatch(/^2 .*like: synod members add/);
+  await change([4, 5], 'add', at(4), at(5));
+  await change([], 'remove', '1', '2');
+  for (const id of [1, 2]) expect(await cluster.ended(`server ${id}`)).toBe(EXIT.refused);
+  await cluster.signal('server 3', 'SIGKILL');
+  expect(await refusal('replace', '3', at(2))).toMatch(/^1 .*the id 2 was used before; take 6/);
+  await change([6], 'replace', '3', at(6));
+
+  // No founder is left. A server without a disk finds its way all the same.
+  await cluster.signal('server 4', 'SIGKILL');
+  cluster.wipe(4);
+  cluster.startServer(4);
+  await cluster.until(({ servers }) => servers.every(({ state }) => /follower|leader/.test(state)), 'all vote');
+  await load.stop();
+  checkTranscripts(load.clients);
+  await cluster.untilEqual();
+  expect(JSON.parse((await members('--json')).stdout)).toMatchObject({ members: [4, 5, 6], generation: 3 });
+}, 300_000);

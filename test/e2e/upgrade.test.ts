@@ -1,0 +1,61 @@
+/** The version before and this one in one cluster, with real processes. */
+import { installVersionBefore } from '../../bench/version-before';
+import { EXIT } from '../../src/lib/exit';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+import { BIN, Cluster, synod } from './cluster';
+import { checkTranscripts, Load } from './load';
+
+let cluster: Cluster;
+afterEach(() => cluster.stop());
+
+test('a cluster is upgraded one process at a time under load, and goes back once', async () => {
+  cluster = await Cluster.create();
+  // Snapshots of both versions have to be the same bytes.
+  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
+  const before = installVersionBefore(cluster.folder);
+  cluster.bin = before;
+  cluster.startAll();
+  await cluster.untilServing();
+  const load = await Load.start(cluster, 1);
+  cluster.bin = BIN;
+  const newer = cluster.client('newer');
+  await newer.joined();
+  const members = (...words: string[]) => synod(['members', ...words, '--config', cluster.config]);
+  const version = async () => JSON.parse((await members('--json')).stdout).version;
+  const restart = async (id: number, bin: string, isWiped = false) => {
+    await cluster.signal(`server ${id}`, 'SIGTERM');
+    if (isWiped) cluster.wipe(id);
+    cluster.bin = bin;
+    cluster.startServer(id);
+    await cluster.until(({ servers }) => servers.every(({ state }) => /follower|leader/.test(state)), 'all vote');
+    await load.acks(200);
+  };
+
+  await restart(1, BIN);
+  await restart(2, BIN);
+  expect(await version()).toBe(OLDEST_VERSION);
+  expect((await members('replace', '3', '4=127.0.0.1:1')).stderr).toContain('upgrade and start all servers first');
+  // An old server gets everything from new ones, and reads what a new one wrote.
+  await restart(3, before, true);
+  await restart(2, before);
+  await restart(3, BIN);
+  expect(await version()).toBe(OLDEST_VERSION);
+  await restart(2, BIN);
+  expect(await version()).toBe(PROTOCOL_VERSION);
+  await cluster.signal('balancer', 'SIGTERM');
+  cluster.startBalancer();
+  await load.acks(200);
+  await load.stop();
+  checkTranscripts(load.clients);
+  await newer.sees(load.clients.flatMap(({ posted }) => posted.slice(-1000)));
+  await cluster.untilEqual();
+  expect([...cluster.logs.values()].join()).not.toMatch(/different history|damaged|PUB of server/);
+
+  // Now it is too late to go back.
+  for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
+  cluster.bin = before;
+  cluster.startServer(1);
+  expect(await cluster.ended('server 1')).toBe(EXIT.data);
+  await cluster.untilLogged('server 1', /holds data of format/);
+  expect((await synod(['verify', '--config', cluster.config])).status).toBe(EXIT.ok);
+}, 300_000);

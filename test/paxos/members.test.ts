@@ -1,0 +1,88 @@
+import { floorOf, showBallot } from '../../src/paxos/ballot';
+import type { Change } from '../../src/paxos/members';
+import type { Values } from '../../src/paxos/messages';
+import { accepted, Bench, type BenchOptions, ballot, bytes } from './bench';
+
+const OLD = ballot(1, 2);
+const NEW = ballot(floorOf(1).counter + 1, 4);
+const CHANGE: Change = { generation: 1, tickets: [1, 4, 5].map((id) => ({ id, disk: 'first', process: 'first' })) };
+const VALUES = [accepted(0, OLD, 'change'), accepted(1, OLD, 'void')];
+const TOLD: Values = { type: 'Values', from: 0, values: VALUES.slice(0, 1), committed: 1, first: 0 };
+
+/** Server 1 of 1, 2, 3. The value "change" makes 1, 4, 5 the members. */
+function server(process: string, options: BenchOptions = {}): Bench {
+  const changeIn = (value: Uint8Array, generation: number) =>
+    String(value) === 'change' && generation === 1 ? CHANGE : undefined;
+  const bench = new Bench({ ...options, options: { changeIn, ...options.options } });
+  bench.replica.issueTicket(process, bench.nowMs);
+  return bench;
+}
+
+test.each([
+  ['the leader', { type: 'Heartbeat', ballot: OLD, committed: 2, beat: 1, clients: 0 }],
+  ['votes', { type: 'Accepted', ballot: OLD, rounds: [{ from: 0, to: 1 }], vector: [1, 1, 1] }],
+  ['catch-up', { ...TOLD, values: VALUES }],
+] as const)('nothing after a change is committed by %s, and it stays void after a restart', (_, message) => {
+  const bench = server('first');
+  for (const value of VALUES) bench.step(2, { type: 'Accept', ...value, committed: 0 });
+  bench.flush();
+  const effects = bench.step(2, message);
+  expect(bench.replica.view()).toMatchObject({ committed: 1, generation: 1, servers: [1, 4, 5] });
+  const state = effects.find((effect) => effect.type === 'persist')?.write.state ?? {};
+  const restarted = server('second', { state, accepted: VALUES, unanswered: true });
+  expect(restarted.replica.view().servers).toEqual([1, 4, 5]);
+  for (const { replica } of [bench, restarted]) expect(replica.parts.memory.log.end).toBe(1);
+});
+
+test.each([
+  ['voter', 'first', 'first'],
+  ['starting', 'first', 'second'],
+  ['recovering', 'second', 'second'],
+])('a server enters as %s with its %s disk and %s process', (standing, disk, process) => {
+  const bench = server(process, { state: { members: { generation: 0, servers: [1, 2, 3], disk } } });
+  bench.step(2, TOLD);
+  expect(bench.replica.view().standing).toBe(standing);
+});
+
+test('a ticket is given out once it is durable', () => {
+  const [effect, ...others] = new Bench().replica.issueTicket('first', 0);
+  expect(effect).toMatchObject({ type: 'persist', write: { state: { members: { disk: 'first' } } } });
+  expect(others).toEqual([]);
+});
+
+test('a member of a later generation gets no promise and no vote', () => {
+  const bench = server('first');
+  const later = { ...NEW, server: 2 };
+  expect(bench.ask(2, { type: 'Prepare', ballot: later, from: 1 })).toMatchObject({ type: 'Values', committed: 0 });
+  bench.step(2, { type: 'Accept', ballot: later, round: 1, value: bytes('x'), committed: 1 });
+  expect(bench.flush()).toEqual([]);
+  expect(bench.replica.view().behind).toBe(1);
+});
+
+test('the candidate asks a member again as soon as that has entered the generation', () => {
+  const bench = server('first');
+  bench.step(2, TOLD);
+  const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0 });
+  expect(effects).toMatchObject([{ type: 'ask', to: 4, message: { type: 'PreVote' } }]);
+});
+
+test('a removed server does not vote, and still tells what is committed', () => {
+  const bench = server('first', { me: 3 });
+  bench.step(2, TOLD);
+  bench.step(4, { type: 'Accept', ballot: NEW, round: 1, value: bytes('x'), committed: 1 });
+  expect(bench.flush()).toEqual([]);
+  expect(bench.ask(5, { type: 'RequestValue', from: 0 })).toEqual(TOLD);
+});
+
+test.each([
+  ['an empty disk', { empty: true, options: { generation: 0 } }],
+  ['an older copy', { options: { generation: 1 } }],
+])('the only founder of a cluster that has grown does not lead alone with %s', (_, options) => {
+  const bench = server('second', { servers: 1, ...options });
+  bench.wait(3000);
+  expect(bench.replica.view().role).toBe('follower');
+});
+
+test('ballots show their generation', () => {
+  expect([OLD, NEW].map(showBallot)).toEqual(['1.2', '1:1.4']);
+});
