@@ -251,6 +251,35 @@ function commandLine(onEnd: (status: number) => void): Command {
     .option('--json', 'print one JSON object')
     .action(async (flags) => onEnd(await (await import('./cli/verify')).verify(flags)));
   program
+    .command('backup')
+    .description('copy the running cluster into a folder; the next time only what is new')
+    .argument('<folder>', 'an empty folder, or an earlier backup')
+    .addOption(config())
+    .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
+    .addOption(insecure())
+    .action(async (folder, flags) => say(await (await import('./cli/backup')).backup(folder, flags)));
+  program
+    .command('restore')
+    .description('begin a cluster from a backup: fill the empty data folders on this host')
+    .argument('<folder>', 'what synod backup or import made')
+    .addOption(config())
+    .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
+    .action(async (folder, flags) => say(await (await import('./cli/backup')).restore(folder, flags)));
+  program
+    .command('export')
+    .description('print the people, rooms and lines of a backup as JSON Lines')
+    .argument('<folder>', 'what synod backup made')
+    .action(async (folder) => onEnd(await (await import('./cli/transfer')).exportChat(folder)));
+  program
+    .command('import')
+    .description('make a backup for synod restore from an export, or from the history of another chat')
+    .argument('<paths...>', 'JSON Lines, logs of irssi or WeeChat, folders of these, or an unpacked Slack export')
+    .addOption(config())
+    .requiredOption('--out <folder>', 'an empty folder for the backup')
+    .option('--me <nick>', 'who you are in these files')
+    .option('--identity <file>', IDENTITY)
+    .action(async (paths, flags) => say(await (await import('./cli/transfer')).importChat(paths, flags)));
+  program
     .command('supervise')
     .description('run a synod command, and start it again if it crashes')
     .argument('<command...>', 'the command and its options')

@@ -84,7 +84,31 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     server: 'types',
     balancer: 'types',
   },
+  backup: {
+    lib: 'all',
+    paxos: ['ballot'],
+    chat: 'all',
+    wire: 'all',
+    history: 'all',
+    storage: 'all',
+    transport: 'types',
+    config: ['json'],
+    server: ['backup-questions', 'examine', 'perform', 'snapshot-file', 'stored'],
+  },
+  transfer: {
+    lib: 'all',
+    chat: 'all',
+    history: 'all',
+    backup: 'all',
+    storage: ['work'],
+    config: ['problems'],
+    server: 'types',
+    irc: ['message', 'text'],
+    client: ['window/emoji'],
+  },
   cli: {
+    backup: 'all',
+    transfer: 'all',
     lib: 'all',
     monitor: 'all',
     irc: 'all',
@@ -117,7 +141,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['transport/'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
-  zod: ['config/', 'keys/'],
+  zod: ['config/', 'keys/', 'backup/', 'transfer/'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/'],
   preact: ['page/'],
@@ -129,6 +153,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
 
 /** Where nothing comes from outside but by arguments, and what in these places is a shell around it all the same. */
 const PURE = [
+  'transfer/new-chat.ts',
   'paxos/',
   'chat/',
   'lib/assert.ts',

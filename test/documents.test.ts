@@ -6,6 +6,7 @@ import { EventKind } from '../src/chat/events';
 import { parseJsonInput } from '../src/client/commands/input';
 import { EXIT } from '../src/lib/exit';
 import { FORMAT } from '../src/storage/folder';
+import { ChatRecord, readRecords } from '../src/transfer/records';
 import { ClientRequest, ServerMessage } from '../src/wire/client';
 import { FromClient, FromServer, OLDEST_VERSION, PROTOCOL_VERSION, ToClient, ToServer } from '../src/wire/frames';
 import { PeerMessage } from '../src/wire/peer';
@@ -33,6 +34,16 @@ test('docs/CLIENT.md has each type of event', () => {
   expect(types.length).toBeGreaterThan(15);
   const part = client.slice(client.indexOf('## What you get'));
   for (const type of types) if (!NOT_PRINTED.includes(type)) expect(part).toContain(`\`${type}\``);
+});
+
+test('docs/EXPORT.md has each field of each record, and an example that can be read', () => {
+  const lines = read('docs/EXPORT.md').split('\n');
+  for (const { type, ...fields } of ChatRecord.options.map(({ shape }) => shape)) {
+    const row = lines.find((line) => line.startsWith(`| \`${type.value}\``));
+    for (const field of Object.keys(fields)) expect(row).toContain(`\`${field}\``);
+  }
+  const example = lines.filter((line) => line.startsWith('{'));
+  expect([...readRecords('the example', example)]).toHaveLength(3);
 });
 
 test('docs/OPERATIONS.md has each exit status', () => {

@@ -101,7 +101,7 @@ async function check(config: ClusterConfig, server: ServerConfig): Promise<Check
 }
 
 /** Whether a server belongs on this host. Names are not looked up: any name but this host's own counts as another host. */
-function isOnThisHost({ rep }: ServerConfig): boolean {
+export function isOnThisHost({ rep }: ServerConfig): boolean {
   const host = new URL(rep).hostname.replace(/^\[|\]$/g, '');
   const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return (

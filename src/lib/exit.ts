@@ -10,7 +10,7 @@ export const EXIT = {
   usage: 2,
   /**
    * A data folder is damaged or missing, or belongs to another cluster, server or log. `verify`: or the servers do not
-   * agree.
+   * agree. Also for a backup, and for a file that cannot be imported.
    */
   data: 65,
   /** No server could be reached. */

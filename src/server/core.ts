@@ -24,6 +24,7 @@ import type { Attachment, ToServerFrame } from '../wire/frames';
 import type { MemberReport, RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
 import { Applier } from './applier';
 import { AttachedClients, attachmentOf } from './attached';
+import { answerBackup, type BackupQuestion } from './backup-questions';
 import { Balancers } from './balancers';
 import { Checkpoints } from './checkpoints';
 import { ClientRequests } from './client-requests';
@@ -173,6 +174,12 @@ export class ServerCore {
       default:
         this.carry(this.replica.step(from, message, this.nowMs(), question));
     }
+    return this.take();
+  }
+
+  /** A question of `synod backup`. */
+  onBackup(message: BackupQuestion, question: QuestionId): readonly ServerEffect[] {
+    answerBackup(this.parts, this.replica, this.fileSender, message, question);
     return this.take();
   }
 

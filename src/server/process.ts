@@ -18,6 +18,7 @@ import { createClientCodec } from '../wire/client';
 import { decodeToServer } from '../wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope } from '../wire/peer';
 import { attachmentOf } from './attached';
+import { isOfBackup } from './backup-questions';
 import { ServerCore } from './core';
 import type { ServerFigures } from './figures';
 import { GroupCommit } from './group-commit';
@@ -255,6 +256,11 @@ class ServerProcess implements RunningServer {
       return answer(NO_ANSWER);
     }
     if (isOfTools(envelope.message)) return answer(this.toTool(envelope));
+    if (isOfBackup(envelope)) {
+      const asked = this.questions.ask(envelope.from, envelope.message.type, envelope.question, answer);
+      if (asked !== undefined && this.core) this.perform(this.core.onBackup(envelope.message, asked));
+      return;
+    }
     if (!this.requesters.has(envelope.from)) {
       this.onBadInput('a question', `server ${envelope.from} is not a peer`);
       return answer(NO_ANSWER);

@@ -15,7 +15,11 @@ const writev = promisify(fs.writev);
 const datasync = promisify(fs.fdatasync);
 
 export class FolderDisk implements Disk {
-  constructor(private readonly folder: string) {}
+  /** @param flags how files that exist are opened */
+  constructor(
+    private readonly folder: string,
+    private readonly flags: 'r+' | 'r' = 'r+',
+  ) {}
 
   async list(folder: string): Promise<readonly string[]> {
     try {
@@ -31,7 +35,7 @@ export class FolderDisk implements Disk {
   }
 
   async open(name: string, create: boolean): Promise<DiskFile> {
-    return new FolderFile(this.at(name), await open(this.at(name), create ? 'wx+' : 'r+', 0o600));
+    return new FolderFile(this.at(name), await open(this.at(name), create ? 'wx+' : this.flags, 0o600));
   }
 
   rename(from: string, to: string): Promise<void> {

@@ -57,7 +57,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
 }
 
 /** Whether an entry belongs to the server's data: not what was put aside, nor the `lost+found` of a fresh volume. */
-function isOfServer(entry: string): boolean {
+export function isOfServer(entry: string): boolean {
   return entry !== 'lost+found' && entry !== LOCK && entry.replace(/-\d+$/, '') !== ASIDE;
 }
 

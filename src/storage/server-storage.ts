@@ -9,11 +9,11 @@ import type { DurableWrite, StoredState } from '../paxos/effects';
 import type { Disk } from './disk';
 import { failure, systemFailure } from './failures';
 import { KeptFiles, KINDS } from './files';
-import { examineFolder, LOCK, ownerOf, writeOwner } from './folder';
+import { examineFolder, isOfServer, LOCK, ownerOf, writeOwner } from './folder';
 import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
-import type { Storage, StorageIdentity } from './storage';
+import { type Storage, StorageError, type StorageIdentity } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
@@ -29,6 +29,62 @@ export async function openStorage(folder: string, identity: StorageIdentity): Pr
   } catch (error) {
     unlock();
     throw error;
+  }
+}
+
+/**
+ * Fills an empty data folder. It gets its owner last, so no server starts from a part of it.
+ * @param fill writes to the journal after all files
+ * @throws StorageError
+ */
+export async function createStorage<Result>(
+  folder: string,
+  identity: StorageIdentity,
+  fill: (storage: Storage) => Promise<Result>,
+): Promise<Result> {
+  const disk = new FolderDisk(folder);
+  const lock = lockFolder(folder);
+  const journal = new Journal(disk, optionsFor(folder, identity));
+  const storage = new ServerStorage(disk, folder, journal, () => fs.closeSync(lock));
+  try {
+    await refuseUsedFolder(folder);
+    for (const name of [JOURNAL, ...KINDS]) await disk.makeFolder(name);
+    await Journal.create(disk);
+    await storage.load();
+    const result = await fill(storage);
+    await writeOwner(disk, folder, identity, 'ready');
+    return result;
+  } catch (cause) {
+    throw systemFailure(folder, 'cannot be written', cause);
+  } finally {
+    await storage.close();
+  }
+}
+
+/** @throws StorageError unless the data folder is empty or not there */
+export async function refuseUsedFolder(folder: string): Promise<void> {
+  const entries = await new FolderDisk(folder).list('').catch((cause) => {
+    throw systemFailure(folder, 'cannot be read', cause);
+  });
+  if (!entries.some(isOfServer)) return;
+  throw new StorageError('foreign', `${folder}: is not empty; stop its server, and move what is there away`);
+}
+
+/**
+ * Opens a folder that has only files that never change, for one process that writes or any number that read. Reading needs no
+ * permission to write. @throws StorageError
+ */
+export async function openFiles(folder: string, mode: 'read' | 'write'): Promise<Storage> {
+  const disk = new FolderDisk(folder, mode === 'read' ? 'r' : 'r+');
+  // A copy of the folder may lack the lock.
+  if (mode === 'read' && !fs.existsSync(path.join(folder, LOCK))) return new ServerStorage(disk, folder);
+  const lock = lockFolder(folder, mode === 'read');
+  try {
+    if (mode === 'write') for (const kind of KINDS) await disk.makeFolder(kind);
+    return new ServerStorage(disk, folder, undefined, () => fs.closeSync(lock));
+  } catch (cause) {
+    fs.closeSync(lock);
+    throw systemFailure(folder, 'cannot be written', cause);
   }
 }
 
@@ -130,11 +186,11 @@ class ServerStorage extends KeptFiles implements Storage {
   }
 }
 
-function lockFolder(folder: string): number {
+function lockFolder(folder: string, shared = false): number {
   try {
-    makeFolder(folder, BY_UMASK);
-    const lock = fs.openSync(path.join(folder, LOCK), 'a', 0o600);
-    if (tryLock(lock)) return lock;
+    if (!shared) makeFolder(folder, BY_UMASK);
+    const lock = fs.openSync(path.join(folder, LOCK), shared ? 'r' : 'a', 0o600);
+    if (tryLock(lock, { shared })) return lock;
     fs.closeSync(lock);
   } catch (cause) {
     throw systemFailure(folder, 'cannot be made or read', cause);

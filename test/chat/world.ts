@@ -9,7 +9,7 @@ import {
   type SessionId,
   toGroupCommands,
 } from '../../src/chat/commands';
-import type { Applied, ChatEvent, Outcome } from '../../src/chat/events';
+import type { Applied, ChainedRun, ChatEvent, Outcome } from '../../src/chat/events';
 import { eventsOf } from '../../src/chat/events';
 import type { ChatLimits } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
@@ -64,6 +64,7 @@ export class World {
   timeMs = 0;
   /** How far most clocks are ahead of the right time; negative: behind. */
   jumpMs = 0;
+  readonly runs: ChainedRun[] = [];
   readonly history: ChatEvent[] = [];
   /** The people who get each event of the history. */
   readonly audiences: (readonly PersonKey[])[] = [];
@@ -88,6 +89,7 @@ export class World {
     const applied = this.state.apply(this.round, { time: this.timeMs + this.jumpMs, steady: this.timeMs, entries });
     this.round += 1;
     const done = doneBy(applied);
+    this.runs.push(...applied.runs);
     this.history.push(...done.events);
     this.audiences.push(...done.audiences);
     for (const { session } of done.closed) this.lastSeqs.delete(session);

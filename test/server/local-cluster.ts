@@ -4,7 +4,7 @@ import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { type ClusterReport, look } from '../../src/cli/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
-import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type LimitSettings, limitsOf } from '../../src/config/limits';
 import type { ClusterConfig } from '../../src/config/schema';
 import { createLogger } from '../../src/lib/log';
 import { thisMachine } from '../../src/lib/machine';
@@ -34,6 +34,7 @@ export class LocalCluster {
     size: number,
     policy: (server: number) => LossPolicy,
     storageOf: (server: number) => Storage = () => memoryStorage(),
+    settings: Partial<LimitSettings> = {},
   ): Promise<LocalCluster> {
     const addresses = await Promise.all(Array.from({ length: 2 + 2 * size }, () => freeAddress()));
     const next = () => addresses.pop() as string;
@@ -47,7 +48,12 @@ export class LocalCluster {
       keys: '',
       access: OPEN_TO_ALL,
       timeouts: DEFAULT_TIMEOUTS,
-      limits: limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, postsPerSecond: 1_000_000, postBurst: 1_000_000 }),
+      limits: limitsOf(DEFAULT_TIMEOUTS, {
+        ...DEFAULT_LIMITS,
+        postsPerSecond: 1_000_000,
+        postBurst: 1_000_000,
+        ...settings,
+      }),
     };
     const cluster = new LocalCluster(config);
     const { log } = cluster;

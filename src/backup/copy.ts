@@ -1,0 +1,234 @@
+/**
+ * Makes a backup of a running cluster, from one of its servers:
+ *
+ *   1. gets its latest snapshot
+ *   2. puts a mark into the log, and gets all rounds from the snapshot to the mark at least
+ *   3. applies them, and compares the result with the server's digest
+ *   4. gets the volumes that the backup lacks
+ *
+ * A post is acknowledged only when its round and all before are chosen, so the mark gets a later round. That is why the backup
+ * has all that was acknowledged before it began, even if the server that it asks is behind or a deposed leader.
+ */
+import { NO_SESSION } from '../chat/commands';
+import { ChatState } from '../chat/state';
+import { History } from '../history/history';
+import { EXIT, ExitError } from '../lib/exit';
+import { hexOf } from '../lib/format';
+import { freshRandom, type Machine } from '../lib/machine';
+import { randomInt } from '../lib/prng';
+import { BACKUP } from '../server/backup-questions';
+import { MAX_QUESTION } from '../server/perform';
+import type { Snapshot } from '../server/snapshot-file';
+import { openStored } from '../server/stored';
+import type { KeptFile } from '../storage/storage';
+import type { Requester } from '../transport/transport';
+import { decodeBatch, encodeEntry } from '../wire/batch';
+import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus } from '../wire/peer';
+import type { Backup } from './folder';
+
+const ANSWER_MS = 3000;
+/** How often a question is asked while the server answers with nothing (server/peer-questions.ts). */
+const MOST_REPEATS = 10;
+/** How often each server is tried, and the pause in between, in which they can elect a leader. */
+const PASSES = 4;
+const PASS_PAUSE_MS = 1000;
+/** How long the mark may take to get into the log, and how often to look for it. */
+const MARK_MS = 5000;
+const POLL_MS = 20;
+
+export interface CopyOptions {
+  readonly cluster: string;
+  /** By id. */
+  readonly servers: ReadonlyMap<number, Pick<Requester, 'ask'>>;
+  readonly machine: Machine;
+  /** Puts no mark into the log, and copies what the server that is farthest knows to be committed. */
+  readonly withoutMajority: boolean;
+}
+
+export interface Copied {
+  readonly snapshot: Snapshot;
+  readonly server: number;
+  /** Of files and rounds. */
+  readonly fetchedBytes: number;
+}
+
+/** @throws ExitError, StorageError; then the earlier backup still counts */
+export async function copyCluster(backup: Backup, options: CopyOptions): Promise<Copied> {
+  const copy = new Copy(backup, options);
+  const problems = new Map<number, string>();
+  const unlessFailed = <Result>(id: number, work: Promise<Result>) =>
+    work.catch((error) => {
+      if (!(error instanceof SourceError)) throw error;
+      problems.set(id, `server ${id} ${error.message}`);
+      return undefined;
+    });
+  for (let pass = 0; pass < PASSES; pass += 1) {
+    if (pass > 0) await pause(options.machine, PASS_PAUSE_MS);
+    const sources = new Map([...options.servers].map(([id, to]) => [id, new Source(id, to, options)]));
+    const answers = await Promise.all([...sources].map(([id, source]) => unlessFailed(id, source.status())));
+    const statuses = answers.filter((status) => status !== undefined);
+    if (statuses.length === 0) break;
+    for (const status of inOrderOfUse(statuses, options)) {
+      const copied = await unlessFailed(status.id, copy.from(sources.get(status.id) as Source, status));
+      if (copied) return copied;
+    }
+  }
+  const advice = 'see synod status, and use --without-majority if a majority is gone for good';
+  throw new ExitError(EXIT.unreachable, `no backup was made: ${[...problems.values()].sort().join(', ')}; ${advice}`);
+}
+
+/** The leader comes last: forwarded posts would wait behind the backup's questions. */
+function inOrderOfUse(statuses: readonly ServerStatus[], { withoutMajority }: CopyOptions): readonly ServerStatus[] {
+  const leads = ({ state }: ServerStatus) => Number(state === 'leader' && !withoutMajority);
+  return statuses.toSorted((a, b) => leads(a) - leads(b) || b.applied - a.applied);
+}
+
+/** This server is of no use now. The message completes `server 2 …`. */
+class SourceError extends Error {}
+
+class Copy {
+  private fetchedBytes = 0;
+  /** Files that were found whole, so that another attempt need not read them. */
+  private readonly whole = new Set<string>();
+
+  constructor(
+    private readonly backup: Backup,
+    private readonly options: CopyOptions,
+  ) {}
+
+  async from(source: Source, { birth, leader }: ServerStatus): Promise<Copied> {
+    const { withoutMajority } = this.options;
+    if (birth === '') throw new SourceError('has no log yet');
+    if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
+    const { chat, volumes, round: first } = await this.latestSnapshot(source);
+    // Rounds come before volumes, because a busy server soon cuts them off.
+    const values = withoutMajority ? [] : await this.valuesToMark(source, first);
+    const { applied, digest } = await source.status();
+    if (applied < first + values.length) throw new SourceError('was restarted');
+    while (first + values.length < applied) {
+      const page = await this.valuesFrom(source, first + values.length);
+      if (page.length === 0) throw new SourceError('was restarted');
+      values.push(...page);
+    }
+    const history = new History(volumes, chat.position);
+    for (const [at, value] of values.slice(0, applied - first).entries()) {
+      const batch = decodeBatch(value);
+      // Servers skip these as well: a round without a value, above all.
+      if (!('bad' in batch)) history.append(chat.apply(first + at, batch).runs);
+    }
+    if (chat.digest() !== digest) throw new SourceError('has another state than its log gives in this version');
+    this.protectEarlier(birth, applied);
+    for (const volume of volumes) await this.fetch(source, volume);
+    const snapshot = await this.backup.commit(chat, history, applied);
+    return { snapshot, server: source.id, fetchedBytes: this.fetchedBytes };
+  }
+
+  /** A cluster that lost its data must not replace the backup that still has them. */
+  private protectEarlier(birth: string, round: number): void {
+    const earlier = this.backup.label();
+    if (!earlier || (earlier.birth === birth && earlier.round <= round)) return;
+    const what =
+      earlier.birth === birth ? 'has more than the cluster' : 'is of another cluster, or from before a restore';
+    throw new ExitError(EXIT.data, `${this.backup.folder}: the backup there ${what}; keep it, and name another folder`);
+  }
+
+  private async latestSnapshot(source: Source): Promise<Pick<Snapshot, 'chat' | 'volumes' | 'round'>> {
+    const { file } = await source.ask({ type: 'FindSnapshot' }, 'LatestSnapshot');
+    if (!file) return { chat: new ChatState(), volumes: [], round: 0 };
+    await this.fetch(source, file);
+    const snapshot = await openStored(this.backup.files, file);
+    if ('bad' in snapshot) throw new SourceError(`has a snapshot that this version cannot read (${snapshot.bad})`);
+    return snapshot;
+  }
+
+  private async valuesToMark(source: Source, first: number): Promise<Buffer[]> {
+    const { machine } = this.options;
+    // There is no such session, so the entry changes nothing.
+    const attachment = `backup ${hexOf(machine.randomBytes(16))}`;
+    const mark = encodeEntry({ type: 'detach', session: NO_SESSION, attachment });
+    await source.ask({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
+    const dueMs = machine.clock.monotonicMs() + MARK_MS;
+    const values: Buffer[] = [];
+    /** The mark is lost if no round below this one has it. On a slow link, reading them takes longer than MARK_MS. */
+    let end: number | undefined;
+    while (end === undefined || first + values.length < end) {
+      const page = await this.valuesFrom(source, first + values.length);
+      values.push(...page);
+      if (page.some((value) => value.includes(mark))) return values;
+      if (page.length === 0 && end !== undefined) break;
+      if (machine.clock.monotonicMs() >= dueMs) end ??= (await source.status()).applied;
+      await pause(machine, page.length === 0 ? POLL_MS : 0);
+    }
+    throw new SourceError('gets nothing committed');
+  }
+
+  private async valuesFrom(source: Source, from: number): Promise<readonly Buffer[]> {
+    const { values, first } = await source.ask({ type: 'RequestValue', from }, 'Values');
+    if (from < first) throw new SourceError('cuts off its log faster than it can be read');
+    for (const { value } of values) this.fetchedBytes += value.length;
+    return values.map(({ value }) => Buffer.from(value));
+  }
+
+  /** Gets a file unless it is here with the right hash. The server says how long to wait between two pieces. */
+  private async fetch(source: Source, file: KeptFile): Promise<void> {
+    const { files } = this.backup;
+    const { name } = file;
+    if (!this.whole.has(name) && !(await files.complete(file))) {
+      for (let offset = 0; offset < file.bytes; ) {
+        const { bytes, waitMs } = await source.ask({ type: 'FetchPiece', name, offset }, 'FilePiece');
+        if (bytes.length === 0 && waitMs === 0) throw new SourceError(`does not have ${name}`);
+        if (bytes.length > 0) await files.receive(name, offset, bytes);
+        offset += bytes.length;
+        this.fetchedBytes += bytes.length;
+        await pause(this.options.machine, waitMs);
+      }
+      if (!(await files.complete(file))) throw new SourceError(`has a damaged ${name}`);
+    }
+    this.whole.add(name);
+  }
+}
+
+type Message = PeerEnvelope['message'];
+
+/** A server that is asked. */
+class Source {
+  private readonly codec: PeerCodec;
+  /** Begins at random, because all backups ask under the same id. */
+  private question: number;
+  private birth: string | undefined;
+
+  constructor(
+    readonly id: number,
+    private readonly requester: Pick<Requester, 'ask'>,
+    { cluster, machine }: CopyOptions,
+  ) {
+    this.codec = createPeerCodec(cluster);
+    this.question = randomInt(freshRandom(machine), 0, MAX_QUESTION);
+  }
+
+  async status(): Promise<ServerStatus> {
+    return (await this.ask({ type: 'StatusRequest' }, 'StatusReply')).status;
+  }
+
+  async ask<Type extends Message['type']>(message: Message, type: Type): Promise<Extract<Message, { type: Type }>> {
+    this.question += 1;
+    const payload = this.codec.encodePeer({ from: BACKUP, birth: '', question: this.question, wallMs: 0, message });
+    for (let repeats = 0; repeats < MOST_REPEATS; repeats += 1) {
+      const bytes = await this.requester.ask(payload, ANSWER_MS);
+      if (!bytes) throw new SourceError('does not answer');
+      if (bytes.length === 0) continue;
+      const answer = this.codec.decodePeer(bytes);
+      if ('bad' in answer || answer.from !== this.id || answer.message.type !== type) {
+        throw new SourceError('gives a wrong answer');
+      }
+      this.birth ??= answer.birth;
+      if (answer.birth !== this.birth) throw new SourceError('was restarted');
+      return answer.message as Extract<Message, { type: Type }>;
+    }
+    throw new SourceError('runs a version without backups, or its disk is stuck');
+  }
+}
+
+function pause({ timers }: Machine, ms: number): Promise<void> {
+  return new Promise((resolve) => timers.after(ms, resolve));
+}

@@ -1,0 +1,156 @@
+/**
+ * A backup is a folder with a snapshot and the volumes that it names, as servers have them:
+ *
+ *   backup.json            which snapshot counts
+ *   snapshots/, history/   files that never change (storage/files.ts)
+ *
+ * `backup.json` is replaced once all new files are durable and checked, and old files are removed after that. So wherever a
+ * backup is interrupted, the folder has a whole one: the earlier or the new.
+ */
+import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { z } from 'zod';
+import type { ChatState } from '../chat/state';
+import { parseJson } from '../config/json';
+import type { History } from '../history/history';
+import { type VolumeInfo, writeVolume } from '../history/volume';
+import { syncDirectory } from '../lib/directories';
+import { EXIT, ExitError } from '../lib/exit';
+import { checkVolumes } from '../server/examine';
+import { type Snapshot, snapshotChunks } from '../server/snapshot-file';
+import { openStored } from '../server/stored';
+import { systemFailure } from '../storage/failures';
+import { KINDS } from '../storage/files';
+import { LOCK } from '../storage/folder';
+import { openFiles } from '../storage/server-storage';
+import { type KeptFile, type Storage, StorageError } from '../storage/storage';
+import { finish } from '../storage/work';
+
+const FORMAT = 1;
+const LABEL = 'backup.json';
+const NEXT_LABEL = `${LABEL}.new`;
+/** Where an import sorts its lines. */
+export const SCRATCH = 'synod-import.tmp';
+/** What a folder may have before its first backup is complete. */
+const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, 'lost+found'];
+
+const Label = z.object({
+  format: z.literal(FORMAT),
+  birth: z.string(),
+  round: z.int(),
+  snapshot: z.object({ name: z.string(), bytes: z.int() }),
+});
+type Label = z.infer<typeof Label>;
+
+/** Opens a backup, or, to write, a folder that is empty or not there. @throws ExitError, StorageError */
+export async function withBackup<Result>(
+  folder: string,
+  mode: 'read' | 'write',
+  use: (backup: Backup) => Promise<Result>,
+): Promise<Result> {
+  const entries = inFolder(folder, 'cannot be read', () => (existsSync(folder) ? readdirSync(folder) : []));
+  if (!entries.includes(LABEL)) {
+    if (mode === 'read') throw noBackup(folder);
+    const other = entries.find((entry) => !UNFINISHED.includes(entry));
+    if (other) throw new ExitError(EXIT.data, `${folder}: holds ${other} and is not a backup; name an empty folder`);
+  }
+  const files = await openFiles(folder, mode).catch((error) => {
+    if (!(error instanceof StorageError && error.code === 'locked')) throw error;
+    throw new ExitError(EXIT.locked, `${folder}: another command is using this backup; try again when it has ended`);
+  });
+  try {
+    return await use(new Backup(folder, files));
+  } finally {
+    await files.close();
+  }
+}
+
+export class Backup {
+  constructor(
+    readonly folder: string,
+    readonly files: Storage,
+  ) {}
+
+  /** @returns undefined if no backup was completed here yet */
+  label(): Label | undefined {
+    const file = path.join(this.folder, LABEL);
+    if (!existsSync(file)) return undefined;
+    const json = parseJson(inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
+    const { data } = Label.safeParse('value' in json ? json.value : undefined);
+    if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
+    return data;
+  }
+
+  /** Reads and checks all of it. */
+  async load(): Promise<Snapshot> {
+    const label = this.label();
+    if (!label) throw noBackup(this.folder);
+    return this.check(label.snapshot);
+  }
+
+  /** Writes the events that are in no volume yet. */
+  async flush(history: History): Promise<void> {
+    const events = history.takeVolume();
+    if (events) history.onKept(await finish(writeVolume(events), this.files));
+  }
+
+  /** Makes this the backup, in place of the earlier one. @param round the chat has all rounds below */
+  async commit(chat: ChatState, history: History, round: number): Promise<Snapshot> {
+    const { folder, files } = this;
+    await this.flush(history);
+    const snapshot = await this.check(await keepSnapshot(files, chat, history.volumes, round));
+    const label: Label = { format: FORMAT, birth: chat.birth, round, snapshot: snapshot.file };
+    try {
+      writeFileSync(path.join(folder, NEXT_LABEL), `${JSON.stringify(label)}\n`, { flush: true });
+      renameSync(path.join(folder, NEXT_LABEL), path.join(folder, LABEL));
+      await syncDirectory(folder);
+    } catch (cause) {
+      throw systemFailure(folder, 'cannot be written', cause);
+    }
+    const needed = new Set([snapshot.file, ...snapshot.volumes].map(({ name }) => name));
+    for (const kind of KINDS) await files.removeOthers(kind, needed);
+    return snapshot;
+  }
+
+  private async check(file: KeptFile): Promise<Snapshot> {
+    const damage = (what: string) =>
+      new ExitError(EXIT.data, `${this.folder}: ${what}; run synod backup again, or use another backup`);
+    const snapshot = await openStored(this.files, file);
+    if ('bad' in snapshot) throw damage(`${file.name} cannot be used: ${snapshot.bad}`);
+    const { damaged, holes, problems } = await checkVolumes(snapshot, this.files);
+    const [problem] = [
+      ...damaged.map(({ name }) => `${name} is missing or damaged`),
+      ...holes.map(({ room, from, to }) => `${room}: lines ${from} to ${to} are missing`),
+      ...problems,
+    ];
+    if (problem) throw damage(problem);
+    return snapshot;
+  }
+}
+
+/** Writes a snapshot from which a new log counts its size. */
+export function keepSnapshot(
+  files: Storage,
+  chat: ChatState,
+  volumes: readonly VolumeInfo[],
+  round: number,
+): Promise<KeptFile> {
+  const head = { round, position: chat.position, size: 0, volumes };
+  return files.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+}
+
+/** Calls the file system. @throws StorageError */
+export function inFolder<Result>(place: string, failure: string, act: () => Result): Result {
+  try {
+    return act();
+  } catch (cause) {
+    throw systemFailure(place, failure, cause);
+  }
+}
+
+function noBackup(folder: string): ExitError {
+  return new ExitError(
+    EXIT.data,
+    `${folder}: holds no complete backup; name a folder that synod backup or import made`,
+  );
+}

@@ -1,0 +1,85 @@
+/** `synod backup` copies a running cluster into a folder. `synod restore` begins a cluster from such a folder. */
+import { existsSync } from 'node:fs';
+import { copyCluster } from '../backup/copy';
+import { withBackup } from '../backup/folder';
+import { restoreServer } from '../backup/restore';
+import { AUDIT_ROOM, isConversation } from '../chat/names';
+import { ConfigError } from '../config/problems';
+import { EXIT, ExitError } from '../lib/exit';
+import { counted } from '../lib/format';
+import { freshRandom, thisMachine } from '../lib/machine';
+import type { Snapshot } from '../server/snapshot-file';
+import { refuseUsedFolder } from '../storage/server-storage';
+import { type ConfigFlags, configOf, tell, transportOf } from './context';
+import { identityOf } from './folders';
+import { type SecurityFlags, statusKeys } from './security';
+import { isOnThisHost } from './verify';
+
+export interface BackupFlags extends ConfigFlags, SecurityFlags {
+  readonly withoutMajority?: boolean;
+}
+
+/** @returns what to print */
+export async function backup(folder: string, flags: BackupFlags): Promise<string> {
+  const config = configOf(flags);
+  const keys = statusKeys(config, flags, tell);
+  if (!keys.servers) throw new ConfigError([`${config.keys}: found no key of a server; run this on a server's host`]);
+  const transport = transportOf(config, freshRandom(), keys.security);
+  try {
+    const { withoutMajority = false } = flags;
+    const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
+    const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
+    const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
+    if (withoutMajority) tell(`this is what server ${server} knows; later lines may have been acknowledged`);
+    const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
+    return `${folder}: ${contentOf(snapshot)}\ncopied ${megabytes(fetchedBytes)} from server ${server}, and ${checked}`;
+  } finally {
+    await transport.close();
+  }
+}
+
+/** @returns what to print */
+export async function restore(folder: string, flags: ConfigFlags & { readonly id?: number }): Promise<string> {
+  const config = configOf(flags);
+  if (config.storage === 'memory') {
+    throw new ConfigError([`${config.file}: storage: found "memory", but a restored cluster needs "disk"`]);
+  }
+  const here = config.servers.filter((server) =>
+    flags.id === undefined ? existsSync(server.dataDir) || isOnThisHost(server) : server.id === flags.id,
+  );
+  if (here.length === 0) {
+    const what = flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`;
+    const ids = config.servers.map(({ id }) => id).join(', ');
+    throw new ExitError(EXIT.usage, `${config.file}: no server ${what}; name one of ${ids} with --id`);
+  }
+  for (const { dataDir } of here) await refuseUsedFolder(dataDir);
+  const lines: string[] = [];
+  await withBackup(folder, 'read', async (from) => {
+    for (const server of here) {
+      const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server));
+      if (lines.length === 0) lines.push(`${folder}: ${contentOf(snapshot)}`);
+      lines.push(`server ${server.id}: restored into ${server.dataDir}, birth ${snapshot.chat.birth}`);
+    }
+  });
+  const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
+  return [...lines, `${others} start the cluster`].join('\n');
+}
+
+/** What a backup has, for people. */
+export function contentOf({ chat, file, volumes }: Snapshot): string {
+  const all = [...chat.roomsByKey.values()].filter(({ key }) => key !== AUDIT_ROOM);
+  const conversations = all.filter(({ key }) => isConversation(key)).length;
+  const kept = all.reduce((sum, { lines, floor }) => sum + lines - floor.index, 0);
+  return [
+    chat.people.size === 1 ? '1 person' : `${chat.people.size} people`,
+    counted(all.length - conversations, 'room'),
+    counted(conversations, 'conversation'),
+    counted(kept, 'line'),
+    megabytes(volumes.reduce((sum, { bytes }) => sum + bytes, file.bytes)),
+    `as of ${new Date(chat.time).toISOString()}`,
+  ].join(', ');
+}
+
+function megabytes(bytes: number): string {
+  return `${(bytes / 1e6).toFixed(1)} MB`;
+}

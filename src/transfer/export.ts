@@ -1,0 +1,87 @@
+/** Turns a backup into records. Only the chat's state and one volume are in memory at a time. */
+import type { Backup } from '../backup/folder';
+import { blocksOf } from '../backup/restore';
+import type { PersonKey } from '../chat/commands';
+import { eventsOf } from '../chat/events';
+import { AUDIT_ROOM, fold, isConversation } from '../chat/names';
+import { conversationOf } from '../chat/rooms';
+import type { ChatState } from '../chat/state';
+import { runsOf } from '../history/block';
+import { finish } from '../storage/work';
+import { LINE_KINDS, VERSION, type WrittenRecord } from './records';
+
+/** @throws ExitError before the first record if the backup is damaged */
+export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
+  const { chat, volumes } = await backup.load();
+  const { mode, rulings } = chat.permissions.image();
+  yield { type: 'synod', version: VERSION, ...(mode !== '' && { access: mode }) };
+  yield* peopleOf(chat);
+  yield* roomsOf(chat);
+  for (const ruling of rulings) yield { type: 'ruling', ...ruling, nicks: [...ruling.nicks], time: iso(ruling.time) };
+  for (const info of volumes) {
+    const runs = (await finish(blocksOf(info), backup.files)).flatMap(runsOf);
+    for (const run of runs.sort((a, b) => a.position - b.position)) {
+      const kind = LINE_KINDS.find((one) => one === run.kind);
+      if (!kind) continue;
+      const line = { type: 'line', room: roomOf(chat, run.room), time: iso(run.time), nick: run.nick, kind } as const;
+      // Lines that a room has deleted stay in their volume for a while.
+      for (const { position, text } of eventsOf([run])) if (position > chat.floorOf(run.room)) yield { ...line, text };
+    }
+  }
+  yield { type: 'end' };
+}
+
+function* peopleOf({ people, claims }: ChatState): Iterable<WrittenRecord> {
+  const nicks = new Map<PersonKey, string[]>([...people.keys()].map((key) => [key, []]));
+  for (const { key, nick } of claims) nicks.get(key)?.push(nick);
+  for (const { key, nick, guest, devices, removed, inviter } of people.values()) {
+    if (guest) continue;
+    yield {
+      type: 'person',
+      nick,
+      otherNicks: nicks.get(key)?.filter((other) => fold(other) !== fold(nick)),
+      key,
+      devices: devices.map((device) => ({ ...device, since: iso(device.since) })),
+      removedDevices: [...removed],
+      ...(inviter !== '' && { inviter }),
+    };
+  }
+}
+
+function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
+  const named = (keys: readonly PersonKey[]) => keys.map((key) => personOf(chat, key));
+  for (const { key, name, topic, pauseMs, retention, ...room } of chat.roomsByKey.values()) {
+    if (isConversation(key) || key === AUDIT_ROOM) continue;
+    yield {
+      type: 'room',
+      name,
+      topic,
+      rules: [...room.rules],
+      members: named(room.members).sort(),
+      operators: named(room.operators),
+      invited: named(room.invited),
+      speakers: named(room.speakers),
+      muted: named(room.quiet),
+      closed: room.shut,
+      pauseMs,
+      retention,
+    };
+  }
+}
+
+function roomOf(chat: ChatState, key: string): string | [string, string] {
+  if (!isConversation(key)) return chat.nameOf(key);
+  return conversationOf(key)
+    .map((person) => personOf(chat, person))
+    .sort() as [string, string];
+}
+
+/** Guests, and people who were forgotten, have only their key. */
+function personOf({ people }: ChatState, key: PersonKey): string {
+  const person = people.get(key);
+  return person && !person.guest ? person.nick : key;
+}
+
+function iso(ms: number): string {
+  return new Date(ms).toISOString();
+}

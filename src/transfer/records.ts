@@ -1,0 +1,106 @@
+/** What an export has, one record on each line (docs/EXPORT.md). The files of other chats are turned into the same records. */
+import { z } from 'zod';
+import { ACCESS_MODES, ROOM_RULES, RULING_KINDS } from '../chat/commands';
+import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
+import { MAX_DEVICES } from '../chat/people';
+import { showPath } from '../config/problems';
+import { EXIT, ExitError } from '../lib/exit';
+import { PERSON_KEY } from '../lib/signer';
+
+export const VERSION = 1;
+export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
+
+const name = z.string().min(1).max(MAX_NAME_UNITS);
+const key = z.string().regex(PERSON_KEY, 'expected a key as synod identity prints it');
+const count = z.int().min(0);
+/** Written as in RFC 3339, read as milliseconds since the epoch. */
+const time = z.iso
+  .datetime({ offset: true, error: 'expected a time like 2024-05-17T09:30:00Z' })
+  .transform((text) => Date.parse(text))
+  .refine((ms) => ms >= 0, 'expected a time since 1970');
+/** Each by a nick or a key. */
+const people = z.array(name).optional();
+
+// Unknown fields are refused: with a misspelt `rules`, a private room would be open to all.
+export const ChatRecord = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('synod'), version: z.literal(VERSION), access: z.enum(ACCESS_MODES).optional() }),
+  z.strictObject({
+    type: z.literal('person'),
+    nick: name,
+    otherNicks: z.array(name).optional(),
+    key: key.optional(),
+    devices: z
+      .array(z.strictObject({ key, name: z.string().max(MAX_NAME_UNITS), since: time }))
+      .max(MAX_DEVICES)
+      .optional(),
+    removedDevices: z.array(key).max(MAX_DEVICES).optional(),
+    inviter: key.optional(),
+  }),
+  z.strictObject({
+    type: z.literal('room'),
+    name,
+    topic: z.string().optional(),
+    rules: z.array(z.enum(ROOM_RULES)).optional(),
+    members: people,
+    operators: people,
+    invited: people,
+    speakers: people,
+    muted: people,
+    closed: z.boolean().optional(),
+    pauseMs: count.max(MAX_PAUSE_MS).optional(),
+    retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('ruling'),
+    kind: z.enum(RULING_KINDS),
+    key,
+    nicks: z.array(name),
+    text: z.string(),
+    by: name,
+    time,
+  }),
+  z.strictObject({
+    type: z.literal('line'),
+    room: z.union([name, z.tuple([name, name])], 'expected a name, or a list of two people'),
+    time,
+    nick: name,
+    kind: z.enum(LINE_KINDS).default('message'),
+    text: z.string(),
+  }),
+  z.strictObject({ type: z.literal('end') }),
+]);
+export type ChatRecord = z.output<typeof ChatRecord>;
+export type WrittenRecord = z.input<typeof ChatRecord>;
+export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
+
+/** Something cannot be imported. */
+export function badInput(where: string, what: string): ExitError {
+  return new ExitError(EXIT.data, `${where}: ${what}`);
+}
+
+/** @throws ExitError */
+export function parse<Value>(schema: z.ZodType<Value>, json: string, where: string): Value {
+  let value: unknown;
+  try {
+    value = JSON.parse(json);
+  } catch {
+    throw badInput(where, 'not valid JSON; correct it, or export it again');
+  }
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const { path, message } = result.error.issues[0] as z.core.$ZodIssue;
+  throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message);
+}
+
+/** Reads JSON Lines. @throws ExitError */
+export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {
+  let [number, lacksEnd] = [0, false];
+  for (const line of lines) {
+    number += 1;
+    if (line.trim() === '') continue;
+    const record = parse(ChatRecord, line, `${file}:${number}`);
+    if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
+    yield record;
+  }
+  if (lacksEnd) throw badInput(file, 'the export is cut off, as {"type":"end"} is missing; export it again');
+}

@@ -1,0 +1,66 @@
+import { readdirSync } from 'node:fs';
+import { withBackup } from '../../src/backup/folder';
+import { restoreServer } from '../../src/backup/restore';
+import { examine } from '../../src/server/examine';
+import { loadStored } from '../../src/server/stored';
+import { createStorage, openStorage } from '../../src/storage/server-storage';
+import { ALICE, BOB, World } from '../chat/world';
+import { backupOf, damage, load, newFolder } from './folders';
+
+const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
+const restore = (from: string, to = newFolder(), server = 4) =>
+  withBackup(from, 'read', (backup) => restoreServer(backup, to, identityOf(server)));
+
+function talked(): World {
+  const world = World.withTwo();
+  world.join(ALICE, 'short');
+  world.does(ALICE, { type: 'retain', room: 'short', ageMs: 0, count: 2, bytes: 0, confirmed: true });
+  for (let line = 0; line < 6; line += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${line}`);
+  world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
+  world.sweep(1);
+  return world;
+}
+
+test('a restored folder is intact, has the people and rooms, and nothing of the old servers', async () => {
+  const [world, folder] = [talked(), newFolder()];
+  await restore(await backupOf(world), folder);
+  const storage = await openStorage(folder, identityOf(4));
+  const { log, snapshot } = await loadStored(storage);
+  expect(await examine(storage)).toMatchObject({ problems: [], lost: [] });
+  await storage.close();
+  expect(log).toMatchObject({ first: world.round, accepted: [], state: { committed: world.round } });
+  expect(snapshot?.chat.birth).not.toBe(world.state.birth);
+  expect(snapshot?.chat.sessions.size).toBe(0);
+  for (const list of ['people', 'roomsByKey'] as const) {
+    const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0, digest: 0 }));
+    expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
+  }
+});
+
+test('hosts get the same files from the same backup, and another birth from another one', async () => {
+  const world = talked();
+  const backup = await backupOf(world);
+  const { file, chat } = await restore(backup);
+  expect((await restore(backup, newFolder(), 5)).file).toEqual(file);
+  world.say(BOB, 'lobby', 'later');
+  expect((await restore(await backupOf(world))).chat.birth).not.toBe(chat.birth);
+});
+
+test('any damaged file of a backup is noticed before anything is written', async () => {
+  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const { file, volumes } = await load(backup);
+  for (const { name } of [{ name: 'backup.json' }, file, ...volumes]) {
+    damage(backup, name);
+    await expect(restore(backup, folder)).rejects.toMatchObject({ status: 65, message: expect.stringContaining(name) });
+    // This undoes it.
+    damage(backup, name);
+  }
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test('neither a server nor another restore uses what an interrupted restore left', async () => {
+  const folder = newFolder();
+  await expect(createStorage(folder, identityOf(4), () => Promise.reject('killed'))).rejects.toThrow();
+  await expect(openStorage(folder, identityOf(4))).rejects.toThrow('no owner.json');
+  await expect(restore(await backupOf(talked()), folder)).rejects.toThrow('is not empty');
+});

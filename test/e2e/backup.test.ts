@@ -1,0 +1,112 @@
+/** A backup under load, and the clusters that begin from it. */
+import { createHash } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { Cluster, synod } from './cluster';
+import { checkTranscripts, Load } from './load';
+
+const clusters: Cluster[] = [];
+afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.stop())));
+
+async function created(servers: number): Promise<Cluster> {
+  const cluster = await Cluster.create({ servers });
+  clusters.push(cluster);
+  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
+  return cluster;
+}
+
+async function run(cluster: Cluster, ...args: readonly string[]): Promise<string> {
+  const { stdout, stderr, status } = await synod([...args, '--config', cluster.config]);
+  expect({ status, stderr: status === 0 ? '' : stdout + stderr }).toEqual({ status: 0, stderr: '' });
+  return stdout;
+}
+
+function digestOf(lines: readonly Record<string, unknown>[]): string {
+  const facts = lines.map(({ index, position, time, nick, text }) => [index, position, time, nick, text]);
+  return createHash('sha256').update(JSON.stringify(facts)).digest('hex');
+}
+
+test('a backup under load has all that was acknowledged; old clients and an old server follow its restore', async () => {
+  const [cluster, single] = [await created(3), await created(1)];
+  const backup = path.join(cluster.folder, 'backup');
+  cluster.startAll();
+  await cluster.untilServing();
+  const alice = cluster.client('alice');
+  await alice.joined();
+  const load = await Load.start(cluster, 2);
+  let acked: readonly string[] = [];
+  try {
+    for (const pass of [1, 2]) {
+      for (let line = 0; line < 20; line += 1) alice.post(`${pass}.${line}`, 'x'.repeat(4000));
+      await Promise.all([alice.allAcked(), load.acks(50)]);
+      acked = load.clients.flatMap((client) => client.acked);
+      await run(cluster, 'backup', backup);
+    }
+    await load.acks(50);
+  } finally {
+    await load.stop();
+  }
+  checkTranscripts(load.clients);
+  await alice.sees(load.clients.flatMap(({ posted }) => posted));
+  const before = alice.transcript();
+  expect(await synod(['restore', backup, '--config', cluster.config])).toMatchObject({ status: 65 });
+
+  // Server 3 goes on running, with later lines than the backup has.
+  for (const id of [1, 2]) {
+    await cluster.signal(`server ${id}`, 'SIGKILL');
+    cluster.wipe(id);
+    await run(cluster, 'restore', backup, '--id', String(id));
+  }
+  for (const id of [1, 2]) cluster.startServer(id);
+  await alice.until(({ code }) => code === 'other-birth', 'that the log is another one');
+  alice.post('after', 'after the restore');
+  await alice.allAcked();
+  // It has ended if it heard the others before they voted.
+  await cluster.untilLogged('server 3', /the log here is not that of the cluster/);
+  await cluster.signal('server 3', 'SIGTERM');
+  cluster.startServer(3);
+  await cluster.untilEqual();
+
+  await run(single, 'restore', backup);
+  single.startAll();
+  await single.untilServing();
+  const historyOf = async (one: Cluster) => {
+    const printed = await run(one, 'history', '--json');
+    return printed
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+  };
+  const [lines, continued] = await Promise.all([historyOf(single), historyOf(cluster)]);
+  const texts = new Set(lines.map(({ text }) => text));
+  expect(acked.filter((text) => !texts.has(text))).toEqual([]);
+  expect(lines.length).toBeLessThan(before.length);
+  expect(digestOf(lines)).toBe(digestOf(before.slice(0, lines.length)));
+  expect(continued.pop()).toMatchObject({ nick: 'alice', text: 'after the restore' });
+  expect(digestOf(continued)).toBe(digestOf(lines));
+}, 240_000);
+
+test('somebody from an imported log gets their nick by an invitation, and an export has old and new lines', async () => {
+  const cluster = await created(1);
+  const at = (name: string) => path.join(cluster.folder, name);
+  writeFileSync(at('#lobby.log'), '--- Log opened Di Okt 01 09:00:00 2019\n09:30 <@dora> long ago\n');
+  const env = { ...process.env, TZ: 'Europe/Berlin', LC_ALL: 'de_DE.UTF-8' };
+  await synod(['import', at('#lobby.log'), '--out', at('imported'), '--config', cluster.config], '', env);
+  await run(cluster, 'restore', at('imported'));
+  cluster.startAll();
+  await cluster.untilServing();
+  const [, code = ''] = /join=(\w+)/.exec(await run(cluster, 'invite', 'dora')) ?? [];
+  const dora = cluster.client('dora', '--join', code, '--identity', at('dora.key'));
+  dora.post('1', 'here again');
+  await dora.allAcked();
+  await run(cluster, 'backup', at('backup'));
+  const { stdout } = await synod(['export', at('backup')]);
+  const records = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  expect(records.filter(({ room }) => room === 'lobby')).toMatchObject([
+    { nick: 'dora', text: 'long ago', time: '2019-10-01T07:30:00.000Z' },
+    { nick: 'dora', text: 'here again' },
+  ]);
+}, 120_000);
