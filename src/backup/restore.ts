@@ -41,6 +41,7 @@ export async function restoreServer(backup: Backup, dataDir: string, identity: S
 /** Resets everything in the state that is about the servers of the old cluster. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.birth = new Digest().row([file.name, cluster, members]).hex();
+  chat.cluster = undefined;
   const application = new Application(chat, round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
 }

@@ -53,6 +53,10 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
     throw new ExitError(EXIT.usage, `${config.file}: no server ${what}; name one of ${ids} with --id`);
   }
   for (const { dataDir } of here) await refuseUsedFolder(dataDir);
+  if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
+    const why = 'a restored cluster begins anew with its "servers"';
+    throw new ConfigError([`${config.file}: ${why}; remove "founders" and "generation", on all hosts`]);
+  }
   const lines: string[] = [];
   await withBackup(folder, 'read', async (from) => {
     for (const server of here) {

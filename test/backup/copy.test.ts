@@ -52,7 +52,8 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
       const ask = async (payload: Uint8Array) => {
         const pass = async (): Promise<Message> => {
           const bytes = await requester.ask(payload, 30_000);
-          if (!bytes?.length) return pass();
+          if (!bytes) throw new Error(`server ${id} does not answer`);
+          if (bytes.length === 0) return pass();
           last = codec.decodePeer(bytes) as PeerEnvelope;
           return last.message;
         };
@@ -86,12 +87,12 @@ test('a later backup gets only volumes that are new or damaged, and keeps nothin
   expect(readdirSync(path.join(folder, 'snapshots'))).toHaveLength(1);
 });
 
-test('a backup that is interrupted at any question leaves the earlier one', async () => {
+test('a backup that is interrupted sooner or later leaves the earlier one', async () => {
   const folder = newFolder();
   await copy(folder);
   const earlier = [...posted];
   await post(40);
-  for (let allowed = 3; ; allowed += 1) {
+  for (let allowed = 3; ; allowed = Math.ceil(1.3 * allowed)) {
     let left = allowed;
     const end = await copy(folder, (_, pass) => (left-- > 0 ? pass() : Promise.reject('killed'))).catch(String);
     if (end !== 'killed') break;

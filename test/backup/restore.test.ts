@@ -1,10 +1,12 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
 import { restoreServer } from '../../src/backup/restore';
+import { restore as restoreCommand } from '../../src/cli/backup';
 import { examine } from '../../src/server/examine';
 import { loadStored } from '../../src/server/stored';
 import { createStorage, openStorage } from '../../src/storage/server-storage';
-import { ALICE, BOB, World } from '../chat/world';
+import { ALICE, BOB, id, World } from '../chat/world';
 import { backupOf, damage, load, newFolder } from './folders';
 
 const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
@@ -17,6 +19,8 @@ function talked(): World {
   world.does(ALICE, { type: 'retain', room: 'short', ageMs: 0, count: 2, bytes: 0, confirmed: true });
   for (let line = 0; line < 6; line += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${line}`);
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
+  const tickets = [{ id: 9, disk: id(1), process: id(2) }];
+  world.apply({ type: 'version', version: 13 }, { type: 'members', change: { generation: 1, tickets } });
   world.sweep(1);
   return world;
 }
@@ -30,6 +34,7 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   await storage.close();
   expect(log).toMatchObject({ first: world.round, accepted: [], state: { committed: world.round } });
   expect(snapshot?.chat.birth).not.toBe(world.state.birth);
+  expect([world.state.cluster?.used, snapshot?.chat.cluster]).toEqual([[9], undefined]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0, digest: 0 }));
@@ -63,4 +68,12 @@ test('neither a server nor another restore uses what an interrupted restore left
   await expect(createStorage(folder, identityOf(4), () => Promise.reject('killed'))).rejects.toThrow();
   await expect(openStorage(folder, identityOf(4))).rejects.toThrow('no owner.json');
   await expect(restore(await backupOf(talked()), folder)).rejects.toThrow('is not empty');
+});
+
+test('a configuration that still tells of changes of members is refused', async () => {
+  const config = path.join(newFolder(), 'cluster.json');
+  const written = JSON.parse(readFileSync(path.join(__dirname, '../../config/cluster-1.json'), 'utf8'));
+  const servers = [{ ...written.servers[0], dataDir: 'data' }];
+  writeFileSync(config, JSON.stringify({ ...written, servers, founders: [1], generation: 2 }));
+  await expect(restoreCommand(await backupOf(talked()), { config })).rejects.toThrow('remove "founders"');
 });
