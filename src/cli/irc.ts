@@ -55,7 +55,7 @@ export async function irc(flags: IrcFlags): Promise<number> {
   const watch = await monitor('door', flags, log);
   const front = new Front(thisMachine.timers);
   const workers = new Workers(front, log);
-  process.on('SIGUSR2', () => void workers.start());
+  process.on('SIGUSR2', () => workers.replace());
   const opening = workers
     .start()
     .then(async (failure) => failure ?? listen(flags, (socket) => front.onClient(socket), log));
@@ -73,6 +73,8 @@ class Workers {
   private readonly pause = new RestartPause();
   private current: ChildProcess | undefined;
   private isStarting = false;
+  /** Whether the program may have changed since the last worker began to start. */
+  private isOutdated = false;
   private isClosed = false;
   private starts = 0;
   private pulse: Pulse | undefined;
@@ -91,6 +93,7 @@ class Workers {
     if (this.isStarting || this.isClosed) return undefined;
     this.isStarting = true;
     this.starts += 1;
+    this.isOutdated = false;
     const startedMs = performance.now();
     const child = spawnBound(synod([...process.argv.slice(2), '--worker']), 'inherit');
     child.on('error', (error) => this.log.error(`cannot start a worker: ${error.message}`));
@@ -102,6 +105,7 @@ class Workers {
       await once(this.current, 'close');
     }
     this.isStarting = false;
+    if (this.isOutdated) setImmediate(() => this.start());
     if (!child.connected) return child.exitCode || EXIT.failure;
     this.current = child;
     this.onPulse(undefined);
@@ -112,6 +116,12 @@ class Workers {
     this.front.onWorker((events) => child.send(events, () => {}));
     this.log.info(`worker ${child.pid} is ready; after an update, kill -USR2 ${process.pid} replaces it`);
     return undefined;
+  }
+
+  /** Starts a new worker: now, or after the one that is starting. */
+  replace(): void {
+    this.isOutdated = true;
+    void this.start();
   }
 
   async close(): Promise<void> {
@@ -140,7 +150,7 @@ class Workers {
   private onEnded(child: ChildProcess, startedMs: number): void {
     if (child === this.current) {
       this.current = undefined;
-      this.front.onWorkerGone();
+      this.front.onWorkerGone(child.killed ? 'replaced' : 'failed');
       if (child.killed || this.isClosed) return;
       this.log.warn(`worker ${child.pid} ended with ${child.signalCode ?? child.exitCode}; clients stay connected`);
     }
@@ -172,6 +182,7 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
     try {
       return await open(place);
     } catch (cause) {
+      if (cause instanceof ExitError) throw cause;
       const { code, message } = cause as NodeJS.ErrnoException;
       if (code !== 'EADDRINUSE') throw new ExitError(EXIT.system, `${where}: ${message}`, { cause });
       if (tries === 0) log.warn(`${where} is in use; waits until it is free, or choose another port`);
@@ -180,8 +191,9 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
   }
 }
 
-/** @throws ExitError if strangers could come in as somebody else, or read passwords on their way */
-function checkPlace({ host, name, shared, tlsCert, tlsKey }: IrcFlags): void {
+/** @throws ExitError if the flags do not fit together, or if strangers could come in as somebody else, or read passwords on their way */
+function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey }: IrcFlags): void {
+  if (port !== 0 && webPort === port) throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))
     throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63`);
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {

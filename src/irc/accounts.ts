@@ -44,6 +44,8 @@ const MOST_WAIT_MS = 60_000;
 const FORGET_MS = 15 * 60_000;
 const MAX_REMEMBERED = 100_000;
 
+type Verdict = 'right' | 'wrong' | 'not-tried';
+
 /**
  * Slows down whoever tries passwords, for each account and each address. Who has logged in from an address before is not slowed down there
  * by what others try.
@@ -53,36 +55,56 @@ export class Guesses {
   private readonly wrong = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** Accounts that have logged in, with the address. */
   private readonly known = new Set<string>();
+  /** Attempts without an outcome, by the same keys as `wrong`. */
+  private readonly running = new Map<string, Set<Promise<unknown>>>();
   /** Addresses with an attempt that waits. A known account has its own place there. */
   private readonly waiting = new Set<string>();
 
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}
 
   /**
-   * Resolves when the next attempt may be made. Here it counts as wrong until `onRight`, so that nobody tries many at once.
-   * @returns false: it may not be made, because another one waits. Otherwise thousands could wait side by side
+   * Tries a password when its turn has come.
+   * @param account '' for the password of the door
+   * @returns `too-many`: it was not tried, because another one waits. Otherwise thousands could wait side by side
    */
-  async wait(account: string, address: string): Promise<boolean> {
+  async attempt(account: string, address: string, check: () => Promise<Verdict>): Promise<Verdict | 'too-many'> {
     const here = `${account} ${address}`;
-    const others = this.known.has(here) ? [] : [account, `@${address}`];
-    const ms = Math.max(this.waitMs(here, FREE_HERE), ...others.map((one) => this.waitMs(one, FREE_IN_ALL)));
-    const place = this.known.has(here) ? here : address;
-    if (ms > 0 && this.waiting.has(place)) return false;
-    this.add(here);
-    if (ms === 0) return true;
-    this.waiting.add(place);
-    await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
-    this.waiting.delete(place);
-    return true;
+    const keys = [here, account, `@${address}`];
+    const isKnown = this.known.has(here);
+    const limited = isKnown ? [here] : keys;
+    const left = (key: string) => (key === here ? FREE_HERE : FREE_IN_ALL) - this.countOf(key);
+    // No more run at once than may be wrong. So a burst of guesses gains nothing, and a crowd with right passwords gets in.
+    const findFull = () => limited.find((key) => left(key) > 0 && (this.running.get(key)?.size ?? 0) >= left(key));
+    for (let key = findFull(); key !== undefined; key = findFull()) await Promise.allSettled(this.running.get(key) ?? []);
+    const over = -Math.min(...limited.map(left));
+    if (over >= 0) {
+      const place = isKnown ? here : address;
+      if (this.waiting.has(place)) return 'too-many';
+      this.waiting.add(place);
+      const ms = Math.min(MOST_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
+      await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
+      this.waiting.delete(place);
+    }
+    const counted = check().then((verdict) => {
+      if (verdict === 'right') this.onRight(here);
+      if (verdict === 'wrong') for (const key of keys) this.add(key);
+      return verdict;
+    });
+    return this.track(keys, counted);
   }
 
-  onWrong(account: string, address: string): void {
-    this.add(account);
-    this.add(`@${address}`);
+  private track(keys: readonly string[], attempt: Promise<Verdict>): Promise<Verdict> {
+    const tracked = attempt.finally(() => {
+      for (const key of keys) {
+        this.running.get(key)?.delete(tracked);
+        if (this.running.get(key)?.size === 0) this.running.delete(key);
+      }
+    });
+    for (const key of keys) this.running.set(key, (this.running.get(key) ?? new Set()).add(tracked));
+    return tracked;
   }
 
-  onRight(account: string, address: string): void {
-    const here = `${account} ${address}`;
+  private onRight(here: string): void {
     this.wrong.delete(here);
     this.known.add(here);
     const [oldest] = this.known;
@@ -100,10 +122,5 @@ export class Guesses {
   private countOf(what: string): number {
     const known = this.wrong.get(what);
     return known && this.machine.clock.monotonicMs() - known.atMs < FORGET_MS ? known.count : 0;
-  }
-
-  private waitMs(what: string, free: number): number {
-    const over = this.countOf(what) - free;
-    return over < 0 ? 0 : Math.min(MOST_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
   }
 }

@@ -19,6 +19,7 @@ import type { SavedSession } from '../client/session/saved-session';
 import { outageText } from '../client/text/events';
 import type { Logger } from '../lib/log';
 import { type Machine, settledWithin } from '../lib/machine';
+import type { Guesses } from './accounts';
 import { ChatSession, type Connect } from './chat-session';
 import { showWelcome } from './commands/door';
 import { learnMembers, showRoom } from './commands/rooms';
@@ -33,6 +34,7 @@ import { Receipts } from './receipts';
 import { linesOfMessage, linesOfPresence, type Reader, Sequence, targetOf } from './relay';
 import { Reply } from './reply';
 import { type OpenBatch, readState, writeState } from './saved-connection';
+import { joinWithin } from './text';
 
 /** What all connections share. */
 export interface Door {
@@ -49,6 +51,7 @@ export interface Door {
   /** What every client has to send with PASS; '' for nothing. */
   readonly password: string;
   readonly keeper: Doorkeeper;
+  readonly guesses: Guesses;
   readonly connect: Connect;
   readonly here: Here;
   readonly connections: Set<Connection>;
@@ -192,6 +195,12 @@ export class Connection implements Reader {
   /** A reply with a number. Its first parameter is the nick. */
   numeric(command: string, ...params: readonly string[]): Answer {
     return { source: this.server, command, params: [this.nick || '*', ...params] };
+  }
+
+  /** As many replies as a list needs, which is their last parameter. None for an empty list. */
+  numerics(command: string, params: readonly string[], list: readonly string[], separator = ' '): readonly Answer[] {
+    const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage(this.numeric(command, ...params, '')));
+    return joinWithin(list, separator, bytes).map((part) => this.numeric(command, ...params, part));
   }
 
   /** @param label '' for none */

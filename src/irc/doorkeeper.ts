@@ -3,7 +3,7 @@ import { fold } from '../chat/names';
 import type { Machine } from '../lib/machine';
 import { flag, type Of, record, text } from '../lib/schema';
 import { KEY_BYTES } from '../lib/signer';
-import { Guesses, keyOfPassword, keyOfSeed } from './accounts';
+import { keyOfPassword, keyOfSeed } from './accounts';
 
 /** What opens a session of the chat. */
 export const Credentials = record({
@@ -21,11 +21,7 @@ export interface Doorkeeper {
   /** The link to a guest was lost. @returns whether they can return: under the same nick, from the same address */
   onLost(guest: Credentials, address: string): boolean;
   /** For a client with a password; undefined: this door has no accounts. */
-  readonly login?: (
-    name: string,
-    password: string,
-    address: string,
-  ) => Promise<{ readonly credentials: Credentials; onOutcome(isRight: boolean): void } | 'too-many'>;
+  readonly login?: (name: string, password: string) => Promise<Credentials>;
 }
 
 /** For the people of this machine: whoever connects is its owner. */
@@ -41,7 +37,6 @@ const RETURN_MS = 60_000;
 
 /** For everybody: with a password, or as a guest. @param secret what all doors of the cluster share */
 export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
-  const guesses = new Guesses(machine);
   const lost = new Map<string, Credentials>();
   const keyOf = (nick: string, address: string) => `${address} ${fold(nick)}`;
   return {
@@ -57,16 +52,6 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
       machine.timers.after(RETURN_MS, () => lost.get(key) === guest && lost.delete(key));
       return true;
     },
-    login: async (name, password, address) => {
-      const account = fold(name);
-      if (!(await guesses.wait(account, address))) return 'too-many';
-      return {
-        credentials: { nick: '', key: await keyOfPassword(secret, name, password), guest: false },
-        onOutcome: (isRight) => {
-          if (isRight) guesses.onRight(account, address);
-          else guesses.onWrong(account, address);
-        },
-      };
-    },
+    login: async (name, password) => ({ nick: '', key: await keyOfPassword(secret, name, password), guest: false }),
   };
 }

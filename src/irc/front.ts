@@ -63,7 +63,7 @@ const LONG_LINE = 8192;
 const FLOOD_PAUSE_MS = 20;
 /** The most connections, those included that have closed while their last lines wait. */
 export const MAX_CONNECTIONS = 10_000;
-/** If so many workers in a row end while the same line waits, this line may be the cause. */
+/** If so many workers in a row fail while the same line waits, this line may be the cause. */
 const MOST_WORKERS = 5;
 
 interface Held {
@@ -122,9 +122,10 @@ export class Front {
   }
 
   /** The worker has ended, and all its steps have come. */
-  onWorkerGone(): void {
+  onWorkerGone(how: 'replaced' | 'failed'): void {
     this.worker = undefined;
     this.events = [];
+    if (how === 'replaced') return;
     for (const [id, held] of this.held) {
       if (held.lines.length > 0) held.lostWorkers += 1;
       if (held.lostWorkers < MOST_WORKERS) continue;

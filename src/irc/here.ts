@@ -4,6 +4,7 @@
  */
 import { fold } from '../chat/names';
 import type { PresenceEvent } from '../client/session/events';
+import { sha256 } from '../lib/crypto';
 import { flag, type Of, record, text } from '../lib/schema';
 
 /** What a client says about its person. */
@@ -35,10 +36,15 @@ export interface ReadTime {
 
 /** For how many rooms, people and conversations something is remembered, at most. */
 const MAX_REMEMBERED = 100_000;
+/** For how many people, and how many rooms of each, a `ReadTime` is. Without it, a client gets the time of the line. */
+const MAX_READERS = 2000;
+const MAX_READ_TIMES = 32;
 
 export class Here {
   /** By folded nick. */
   private readonly profiles = new Map<string, Profile>();
+  /** By folded nick. Only somebody who is known not to be a guest has an account. */
+  private readonly isGuest = new Map<string, boolean>();
   private most = 0;
   private readonly awayTexts = new Map<string, string>();
   private readonly topicChanges = new Map<string, TopicChange>();
@@ -49,7 +55,13 @@ export class Here {
 
   profileOf(nick: string): Profile {
     const known = this.profiles.get(fold(nick));
-    return known ?? { user: userName(nick), realName: nick, account: nick, isInvisible: false, isOperator: false };
+    if (known) return known;
+    const account = this.isGuest.get(fold(nick)) === false ? nick : '';
+    return { user: userName(nick), realName: nick, account, isInvisible: false, isOperator: false };
+  }
+
+  setGuest(nick: string, isGuest: boolean): void {
+    remember(this.isGuest, fold(nick), isGuest);
   }
 
   /** How lines name their author: `nick!user@synod`. Where somebody connects from stays between them and their door. */
@@ -103,13 +115,13 @@ export class Here {
   }
 
   readTimeOf(nick: string, room: string): ReadTime | undefined {
-    return this.readTimes.get(fold(nick))?.get(fold(room));
+    return this.readTimes.get(fold(nick))?.get(shortKey(room));
   }
 
   setReadTime(nick: string, room: string, read: ReadTime): void {
     const times = this.readTimes.get(fold(nick)) ?? new Map<string, ReadTime>();
-    remember(this.readTimes, fold(nick), times);
-    remember(times, fold(room), read);
+    remember(this.readTimes, fold(nick), times, MAX_READERS);
+    remember(times, shortKey(room), read, MAX_READ_TIMES);
   }
 
   /** Several connections may report the same event. That does no harm. */
@@ -117,7 +129,7 @@ export class Here {
     switch (event) {
       case 'join':
         this.members.get(fold(room))?.add(fold(nick));
-        if (text === 'guest' && !this.profiles.has(fold(nick))) this.setProfile(nick, { account: '' });
+        this.setGuest(nick, text === 'guest');
         return;
       case 'leave':
       case 'kick':
@@ -126,6 +138,7 @@ export class Here {
       case 'quit':
         this.members.get(fold(room))?.delete(fold(nick));
         this.profiles.delete(fold(nick));
+        this.isGuest.delete(fold(nick));
         this.awayTexts.delete(fold(nick));
         this.readTimes.delete(fold(nick));
         return;
@@ -151,9 +164,15 @@ export class Here {
     if (old === now) return;
     if (this.members.get(fold(room))?.delete(old)) this.members.get(fold(room))?.add(now);
     move(this.profiles, old, now);
+    move(this.isGuest, old, now);
     move(this.awayTexts, old, now);
     move(this.readTimes, old, now);
   }
+}
+
+/** A client may name any text as a room. */
+function shortKey(room: string): string {
+  return sha256(Buffer.from(fold(room)));
 }
 
 /** Another connection may have moved it already, and somebody else may have the old nick since. */
@@ -165,11 +184,11 @@ function move<Value>(map: Map<string, Value>, from: string, to: string): void {
 }
 
 /** Sets a value, and forgets the oldest one if there are too many. */
-export function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
+export function remember<Value>(map: Map<string, Value>, key: string, value: Value, most = MAX_REMEMBERED): void {
   map.delete(key);
   map.set(key, value);
   const [oldest] = map.keys();
-  if (map.size > MAX_REMEMBERED) map.delete(oldest as string);
+  if (map.size > most) map.delete(oldest as string);
 }
 
 /** The longest user name. */

@@ -1,6 +1,6 @@
 /** Listens for IRC clients: on TCP or TLS, and for WebSockets (IRCv3 WebSocket, with and without a subprotocol). Serves the page. */
 
-import { createHash } from 'node:crypto';
+import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, unwatchFile, watchFile } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -9,6 +9,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import path from 'node:path';
 import { createSecureContext, createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { EXIT, ExitError } from '../lib/exit';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './front';
 import { LINE_BYTES, TAG_BYTES } from './message';
 
@@ -170,8 +171,24 @@ function closeSoon(socket: Socket): void {
 
 // ---- TLS ----------------------------------------------------------------------------------------------------------
 
-function readTls({ cert, key }: NonNullable<Place['tls']>) {
-  return { cert: readFileSync(cert), key: readFileSync(key) };
+/** @throws ExitError that names the file */
+function readTls(files: NonNullable<Place['tls']>) {
+  const cert = readPem(files.cert, 'a certificate', (pem) => createSecureContext({ cert: pem }));
+  const key = readPem(files.key, 'a private key without a passphrase', (pem) => createPrivateKey(pem));
+  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+    throw new ExitError(EXIT.config, `${files.key}: not the key of ${files.cert}; name the two files that belong together`);
+  return { cert, key };
+}
+
+function readPem(file: string, what: string, check: (pem: Buffer) => unknown): Buffer {
+  try {
+    const pem = readFileSync(file);
+    check(pem);
+    return pem;
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    throw new ExitError(EXIT.config, `${file}: cannot be used (${code}); it must be ${what}, in PEM format`, { cause });
+  }
 }
 
 /** Uses a new certificate for new connections. The files may be replaced, or be links that lead elsewhere later. */
@@ -182,11 +199,9 @@ function followTls(server: TlsServer, files: NonNullable<Place['tls']>, warn: (t
     // The two files are written one after the other.
     timer = setTimeout(() => {
       try {
-        const pair = readTls(files);
-        createSecureContext(pair);
-        server.setSecureContext(pair);
+        server.setSecureContext(readTls(files));
       } catch (error) {
-        warn(`${files.cert}: the new certificate cannot be used, so the old one stays: ${(error as Error).message}`);
+        warn(`the old certificate stays: ${(error as Error).message}`);
       }
     }, LOOK_MS + 1000);
   };

@@ -54,3 +54,14 @@ export function splitLine(line: string, bytes: number, whole = false): readonly 
   }
   return parts;
 }
+
+/** Joins the items of a list into texts of at most so many bytes. No item is split. */
+export function joinWithin(items: readonly string[], separator: string, bytes: number): readonly string[] {
+  const texts: string[] = [];
+  for (const item of items) {
+    const longer = texts.length > 0 && `${texts.at(-1)}${separator}${item}`;
+    if (longer && Buffer.byteLength(longer) <= bytes) texts[texts.length - 1] = longer;
+    else texts.push(item);
+  }
+  return texts;
+}

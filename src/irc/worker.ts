@@ -1,11 +1,12 @@
 /** The worker of a door: a `Connection` or a `PageLink` for each client that the front holds, and their steps (front.ts). */
+import { Guesses } from './accounts';
 import { Connection, type Door } from './connection';
 import type { FrontEvent, Step } from './front';
 import { Here } from './here';
 import { Output } from './output';
 import { type PageDoor, PageLink } from './page-link';
 
-export type WorkerOptions = Omit<Door, 'since' | 'here' | 'connections'>;
+export type WorkerOptions = Omit<Door, 'since' | 'here' | 'guesses' | 'connections'>;
 
 /** @param onSent the front gets the steps now even if this process dies, or the front is gone */
 export type ToFront = (steps: readonly Step[], onSent: () => void) => void;
@@ -24,7 +25,7 @@ export class Worker {
     private readonly toFront: ToFront,
   ) {
     const { clock, timers } = options.machine;
-    this.door = { ...options, since: clock.wallMs(), here: new Here(), connections: new Set() };
+    this.door = { ...options, since: clock.wallMs(), here: new Here(), guesses: new Guesses(options.machine), connections: new Set() };
     timers.every(TICK_MS, () => {
       for (const connection of this.connections.values()) if (!connection.isGone) connection.tick();
     });

@@ -159,11 +159,12 @@ export class Cluster {
   }
 
   /** Kills the worker of the door, or has the door replace it. Waits until the next one is ready. */
-  async replaceWorker(how: 'killed' | 'updated'): Promise<void> {
+  async replaceWorker(how: 'killed' | 'updated', meanwhile?: (front: number) => Promise<void>): Promise<void> {
     const [, worker, front] = /.*worker (\d+) is ready.*?USR2 (\d+)/s.exec(this.logs.get('door') ?? '') ?? [];
     this.logs.delete('door');
     if (how === 'killed') process.kill(Number(worker), 'SIGKILL');
     else process.kill(Number(front), 'SIGUSR2');
+    await meanwhile?.(Number(front));
     await this.untilLogged('door', /is ready/);
   }
 

@@ -229,3 +229,14 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
   await until('she is still there', () => got.includes(' 311 ida ida ida synod * Ida'));
   socket.destroy();
 });
+
+test('an update while a worker starts is not forgotten', async () => {
+  const ida = await client('ida2').enter(await cluster.startDoor());
+  await cluster.replaceWorker('updated', async (front) => {
+    // With an answer in between, the front has taken the first signal.
+    await ida.does();
+    process.kill(front, 'SIGUSR2');
+  });
+  await cluster.untilLogged('door', /is ready.*is ready/s);
+  await ida.does();
+});

@@ -23,48 +23,55 @@ function guessing() {
   const machine = { nowMs: 0 };
   const after = (ms: number, act: () => void) => {
     waits.push(ms);
-    act();
+    setImmediate(act);
     return () => {};
   };
   const clock = { monotonicMs: () => machine.nowMs, wallMs: () => 0 };
   const guesses = new Guesses({ clock, timers: { after, every: after, soon: (act) => act() } });
-  return { guesses, machine, taken: () => waits.splice(0) };
+  const attempt = (account: string, address: string, verdict: 'right' | 'wrong' = 'wrong') =>
+    guesses.attempt(account, address, () => new Promise((resolve) => setImmediate(resolve, verdict)));
+  return { attempt, machine, taken: () => waits.splice(0) };
 }
 
 test('after a few wrong passwords each further one waits longer', async () => {
-  const { guesses, machine, taken } = guessing();
+  const { attempt, machine, taken } = guessing();
   // All at the same time: none gets ahead of the count, and only one waits.
-  const allowed = await Promise.all(Array.from({ length: 100 }, () => guesses.wait('alice', 'here')));
+  const verdicts = await Promise.all(Array.from({ length: 100 }, () => attempt('alice', 'here')));
   expect(taken()).toEqual([1000]);
-  expect(allowed.filter(Boolean)).toHaveLength(6);
-  for (let times = 0; times < 2; times += 1) await guesses.wait('alice', 'here');
+  expect(verdicts.filter((verdict) => verdict === 'wrong')).toHaveLength(6);
+  for (let times = 0; times < 2; times += 1) await attempt('alice', 'here');
   expect(taken()).toEqual([2000, 4000]);
-  await guesses.wait('alice', 'there');
-  await guesses.wait('bob', 'here');
+  await attempt('alice', 'there');
+  await attempt('bob', 'here');
   expect(taken()).toEqual([]);
-  for (let times = 0; times < 8; times += 1) await guesses.wait('alice', 'here');
+  for (let times = 0; times < 8; times += 1) await attempt('alice', 'here');
   expect(Math.max(...taken())).toBe(60_000);
   machine.nowMs += 15 * 60_000;
-  await guesses.wait('alice', 'here');
+  await attempt('alice', 'here');
   expect(taken()).toEqual([]);
 });
 
+test.each([
+  ['wrong', 51, [1000]],
+  ['right', 300, []],
+] as const)('of 300 %s passwords for as many names at once, %i are tried', async (verdict, tried, waits) => {
+  const { attempt, taken } = guessing();
+  const verdicts = await Promise.all(Array.from({ length: 300 }, (_, at) => attempt(`name${at}`, 'proxy', verdict)));
+  expect(verdicts.filter((each) => each === verdict)).toHaveLength(tried);
+  expect(taken()).toEqual(waits);
+});
+
 test('many wrong passwords slow down everybody new, but nobody who has logged in there before', async () => {
-  const { guesses, taken } = guessing();
-  for (let times = 0; times < 50; times += 1) {
-    await guesses.wait('sue', 'home');
-    guesses.onRight('sue', 'home');
-  }
+  const { attempt, taken } = guessing();
+  for (let times = 0; times < 50; times += 1) await attempt('sue', 'home', 'right');
   for (let number = 0; number < 50; number += 1) {
-    await guesses.wait('sue', `address ${number}`);
-    guesses.onWrong('sue', `address ${number}`);
-    await guesses.wait(`account ${number}`, 'home');
-    guesses.onWrong(`account ${number}`, 'home');
+    await attempt('sue', `address ${number}`);
+    await attempt(`account ${number}`, 'home');
   }
   expect(taken()).toEqual([]);
-  await guesses.wait('sue', 'elsewhere');
-  await guesses.wait('max', 'home');
+  await attempt('sue', 'elsewhere');
+  await attempt('max', 'home');
   expect(taken()).toEqual([1000, 1000]);
-  await guesses.wait('sue', 'home');
+  await attempt('sue', 'home');
   expect(taken()).toEqual([]);
 });

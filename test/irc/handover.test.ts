@@ -35,6 +35,9 @@ class TestDoor {
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
   worker: Worker | undefined;
+  /** Of the next worker. */
+  password = '';
+  howWorkersEnd: 'failed' | 'replaced' = 'failed';
   private kill = () => {};
 
   constructor(private readonly deaths: Death[] = []) {
@@ -102,7 +105,7 @@ class TestDoor {
       network: 'test',
       names: limits.chat,
       textBytes: limits.client.textBytes,
-      password: '',
+      password: this.password,
       keeper: sharedDoor(Buffer.alloc(32), machine),
       connect: ({ nick, key }, hooks) => {
         const client = new Client({
@@ -131,7 +134,7 @@ class TestDoor {
     this.kill = () => {
       isDead = true;
       for (const end of ends) end();
-      this.front.onWorkerGone();
+      this.front.onWorkerGone(this.howWorkersEnd);
     };
     this.front.onWorker((events) => worker.onEvents(events));
   }
@@ -321,4 +324,40 @@ test('long tags are not repeated with each part of a text', () =>
     ann.send('PING done');
     await ann.gets('PONG');
     expect(ann.lines.join().match(/\+short|\+long/g)).toEqual(['+short', '+short', '+short', '+long']);
+  }));
+
+test('a line outlives any number of updates', () =>
+  withDoor([], async (door) => {
+    const ann = door.client();
+    ann.send('PING x');
+    door.howWorkersEnd = 'replaced';
+    for (let count = 0; count < 6; count += 1) door.restart();
+    expect(ann.lines).toEqual([]);
+    await ann.gets('PONG');
+  }));
+
+test('guesses at the password of the door are slowed down', () =>
+  withDoor([], async (door, enter) => {
+    door.password = 'sesame';
+    door.restart();
+    const guessers = Array.from({ length: 10 }, () => door.client());
+    for (const guesser of guessers) guesser.send('PASS barley', ...enter('eve'));
+    await Promise.all(guessers.map((guesser) => guesser.gets(' 464 ')));
+    expect(guessers.filter(({ lines }) => lines.join().includes('Too many tries'))).toHaveLength(4);
+    const ann = door.client();
+    ann.send('PASS sesame', ...enter('ann'));
+    await ann.gets(' 001 ');
+  }));
+
+test('long lists come whole, in several replies', () =>
+  withDoor([], async (door, enter, room) => {
+    const ann = door.client();
+    const names = Array.from({ length: 25 }, (_, at) => `${at + 10}`.padEnd(24, 'x'));
+    ann.send(...enter('ann'), ...names.flatMap((name) => [`JOIN #${name}`, `MONITOR + ${name}`]));
+    ann.send(`PART ${room}`, 'MONITOR L', `WHOIS ann${runs}`);
+    await ann.gets(' 318 ');
+    for (const code of [' 732 ', ' 319 ']) {
+      const replies = ann.lines.filter((line) => line.includes(code));
+      expect(replies.join().match(/\d+x+/g)).toEqual(names);
+    }
   }));

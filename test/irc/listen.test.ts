@@ -1,6 +1,9 @@
 /** The sockets of a door, with real clients. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { devNull } from 'node:os';
+import { irc } from '../../src/cli/irc';
+import { EXIT } from '../../src/lib/exit';
 import WebSocket from 'ws';
 import { type Listener, listenForLines, listenForWebSockets } from '../../src/irc/listen';
 import { until } from '../transport/until';
@@ -91,4 +94,15 @@ test('a pause holds from the next line on, and loses none', async () => {
   resume();
   await once(client, 'close');
   expect(lines).toEqual(['one', 'two', 'three']);
+});
+
+test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is named: %#', async (cert) => {
+  await expect(listenForLines({ ...PLACE, tls: { cert, key: 'key.pem' } }, () => SILENT, warn)).rejects.toMatchObject({
+    status: EXIT.config,
+    message: expect.stringContaining(`${cert}: cannot be used`),
+  });
+});
+
+test('IRC clients and browsers cannot have the same port', async () => {
+  await expect(irc({ ...PLACE, port: 6667, webPort: 6667 })).rejects.toMatchObject({ status: EXIT.usage });
 });

@@ -5,6 +5,7 @@ next one. The cluster is started while the test before runs (DOOR_SPARE=0: not).
 in memory (DOOR_STORAGE=disk: on disk). DOOR_SHARED=1 takes one cluster for all tests, and a new door for each: that is faster.
 """
 import atexit
+import functools
 import json
 import os
 from pathlib import Path
@@ -20,7 +21,7 @@ from typing import Any, List, Optional, Set, Type
 from irctest.basecontrollers import BaseServerController, DirectoryBasedController
 from irctest.specifications import Capabilities, OptionalBehaviors
 
-SYNOD = Path(os.environ.get("DOOR_SYNOD", "."))
+SYNOD = Path(os.environ.get("DOOR_SYNOD", ".")).resolve()
 SERVERS = int(os.environ.get("DOOR_SERVERS", "1"))
 STORAGE = os.environ.get("DOOR_STORAGE", "memory")
 SHARED = os.environ.get("DOOR_SHARED", "0") == "1"
@@ -42,6 +43,11 @@ keyOfPassword(Buffer.from(process.argv[2], 'hex'), 'operuser', 'operpassword')
   .then(signerOfKey)
   .then(({ key }) => console.log(Buffer.from(key).toString('base64url')));
 """
+
+
+@functools.cache
+def operator_key() -> str:
+    return subprocess.check_output(["node", "-e", OPERATOR_KEY, str(SYNOD), SECRET], text=True).strip()
 
 
 def free_base_port(count: int) -> int:
@@ -86,8 +92,7 @@ class Cluster:
         base = str(free_base_port(2 + 2 * SERVERS))
         self.secret.write_text(SECRET + "\n")
         self.secret.chmod(0o600)
-        key = subprocess.run(["node", "-e", OPERATOR_KEY, str(SYNOD), SECRET], check=True, capture_output=True, text=True)
-        init = ["init", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent), "--operator", key.stdout.strip()]
+        init = ["init", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent), "--operator", operator_key()]
         subprocess.run(BIN + init, env=self.environment, check=True, stdout=subprocess.DEVNULL)
         config = json.loads(self.config.read_text())
         config.setdefault("people", {})["guests"] = True

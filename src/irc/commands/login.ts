@@ -16,19 +16,12 @@ const SASL_PART = 400;
 /** The most parts of one answer. */
 const MAX_PARTS = 8;
 const WRONG = 'The name or the password is wrong';
+const TOO_MANY = 'Too many tries from your address; try again in a minute';
 
 export const LOGIN_COMMANDS: Commands = {
   CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, least: 1, run: capabilities },
   AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, least: 1, run: authenticate },
-  PASS: {
-    help: 'PASS password: the password of this door, if it has one',
-    early: true,
-    least: 1,
-    run: (connection, { params: [password = ''], reply }) => {
-      if (connection.isIn) reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
-      else connection.hasPassword = password === connection.door.password;
-    },
-  },
+  PASS: { help: 'PASS password: the password of this door, if it has one', early: true, least: 1, run: pass },
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
   OPER: { help: 'OPER name password: use the powers of an operator of the cluster', least: 2, run: operator },
@@ -77,6 +70,17 @@ async function capabilities(connection: Connection, { params: [verb = '', list =
     default:
       reply.send(connection.numeric(ERR.INVALIDCAPCMD, verb, 'Unknown CAP command'));
   }
+}
+
+async function pass(connection: Connection, { params: [password = ''], reply }: Call): Promise<void> {
+  const { door, address } = connection;
+  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
+  if (door.password === '') return;
+  const verdict = await door.guesses.attempt('', address, async () => (password === door.password ? 'right' : 'wrong'));
+  connection.hasPassword = verdict === 'right';
+  if (verdict !== 'too-many') return;
+  connection.write(connection.numeric(ERR.PASSWDMISMATCH, TOO_MANY));
+  connection.end('too many tries');
 }
 
 async function nick(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
@@ -176,14 +180,15 @@ async function openAccount(
 ): Promise<ChatSession | string> {
   // Wrong passwords are counted by name, so it must not be any text.
   if (nickName(name, connection.door.names) === undefined) return WRONG;
-  const attempt = await login(name, password, connection.address);
-  if (attempt === 'too-many') return 'Too many tries from your address; try again in a minute';
-  if (connection.isGone) return 'The connection is closed';
-  const session = connection.openSession(attempt.credentials);
-  const opened = await connection.opening(session);
-  const isRight = opened.type === 'welcome';
-  attempt.onOutcome(isRight);
-  return isRight ? session : WRONG;
+  let opened: ChatSession | undefined;
+  const verdict = await connection.door.guesses.attempt(fold(name), connection.address, async () => {
+    if (connection.isGone) return 'not-tried';
+    const session = connection.openSession(await login(name, password));
+    if ((await connection.opening(session)).type !== 'welcome') return 'wrong';
+    opened = session;
+    return 'right';
+  });
+  return opened ?? (verdict === 'too-many' ? TOO_MANY : WRONG);
 }
 
 /** Whoever knows the password of an operator of the cluster has their powers in this client. */

@@ -1,5 +1,5 @@
 /** People: who somebody is, who is here, and being away. */
-import { IS_OPERATOR } from '../../chat/events';
+import { IS_GUEST, IS_OPERATOR } from '../../chat/events';
 import { fold, isConversation } from '../../chat/names';
 import type { QueryRow } from '../../wire/client';
 import type { Connection } from '../connection';
@@ -44,6 +44,7 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   const rows = found.type === 'answer' ? found.rows : [];
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
   for (const row of rows) {
+    connection.here.setGuest(row.name, (row.count & IS_GUEST) > 0);
     const person = describe(connection, row, room);
     reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
   }
@@ -106,6 +107,8 @@ async function whois(connection: Connection, { params, reply }: Call): Promise<v
 function describeFully(connection: Connection, rows: readonly QueryRow[]): readonly Answer[] {
   const factOf = (name: string) => rows.find((row) => row.name === name)?.text ?? '';
   const nick = factOf('nick');
+  const isGuest = factOf('guest') === 'yes';
+  connection.here.setGuest(nick, isGuest);
   const { user, account, realName, isInvisible, isOperator } = connection.here.profileOf(nick);
   const runs = new Set(factOf('operator of').split(' '));
   const rooms = factOf('rooms')
@@ -114,13 +117,12 @@ function describeFully(connection: Connection, rows: readonly QueryRow[]): reado
     .map((room) => `${runs.has(room) ? '@' : ''}#${room}`);
   const state = factOf('state');
   const answers = [connection.numeric(RPL.WHOISUSER, nick, user, 'synod', '*', realName)];
-  if (rooms.length > 0) answers.push(connection.numeric(RPL.WHOISCHANNELS, nick, rooms.join(' ')));
+  answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
   answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
   if (isOperator || factOf('operator') === 'yes')
     answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
   if (state === OFFLINE) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
   else if (state !== 'here') answers.push(connection.numeric(RPL.AWAY, nick, state));
-  const isGuest = factOf('guest') === 'yes';
   if (!isGuest && account !== '') answers.push(connection.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as'));
   return answers;
 }
@@ -185,7 +187,7 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
       online.clear();
       return;
     case 'L':
-      if (monitored.size > 0) reply.send(connection.numeric(RPL.MONLIST, [...monitored.values()].join(',')));
+      for (const answer of connection.numerics(RPL.MONLIST, [], [...monitored.values()], ',')) reply.send(answer);
       return reply.send(connection.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list'));
     case 'S':
       return tellPresence(connection, [...monitored.values()], reply);

@@ -1,6 +1,6 @@
 /** Rooms: joining and leaving, who is there, topic and modes, inviting and removing people. */
 import type { Command } from '../../chat/commands';
-import { IS_OPERATOR, IS_SPEAKER } from '../../chat/events';
+import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from '../../chat/events';
 import { badRoom, fold, matches, roomName } from '../../chat/names';
 import type { QueryRow } from '../../wire/client';
 import type { Connection } from '../connection';
@@ -13,8 +13,6 @@ import { tellReadMarker } from './history';
 
 /** How many rooms one command may name. */
 export const MAX_ROOMS = 16;
-/** How many bytes of names go into one line. */
-const NAMES_BYTES = 350;
 /** `NAMES` without a room lists those of so many rooms. */
 const MAX_LISTED = 100;
 
@@ -58,7 +56,10 @@ export async function learnMembers({ session, here }: Connection, room: string):
     room,
     rows.map(({ name }) => name),
   );
-  for (const { name, text: state } of rows) if (state !== 'offline') here.setAway(name, state);
+  for (const { name, text: state, count } of rows) {
+    here.setGuest(name, (count & IS_GUEST) > 0);
+    if (state !== 'offline') here.setAway(name, state);
+  }
   return rows;
 }
 
@@ -75,21 +76,11 @@ function sendNames(
   send: (answer: Answer) => void,
 ): void {
   const { capabilities, here } = connection;
-  let line: string[] = [];
-  let bytes = 0;
-  const flush = () => {
-    if (line.length > 0) send(connection.numeric(RPL.NAMREPLY, '=', target, line.join(' ')));
-    line = [];
-    bytes = 0;
-  };
-  for (const { name, count } of rows) {
+  const entries = rows.map(({ name, count }) => {
     const called = capabilities.has('userhost-in-names') ? here.sourceOf(name) : name;
-    const entry = prefixOf(count, capabilities.has('multi-prefix')) + called;
-    if (bytes + entry.length > NAMES_BYTES) flush();
-    line.push(entry);
-    bytes += Buffer.byteLength(entry) + 1;
-  }
-  flush();
+    return prefixOf(count, capabilities.has('multi-prefix')) + called;
+  });
+  for (const answer of connection.numerics(RPL.NAMREPLY, ['=', target], entries)) send(answer);
 }
 
 /** `@` for operators of a room, `+` for speakers. @param all whether to show both */
