@@ -193,7 +193,8 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
 
 /** @throws ExitError if the flags do not fit together, or if strangers could come in as somebody else, or read passwords on their way */
 function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey }: IrcFlags): void {
-  if (port !== 0 && webPort === port) throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
+  if (port !== 0 && webPort === port)
+    throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))
     throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63`);
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {

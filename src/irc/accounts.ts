@@ -75,7 +75,8 @@ export class Guesses {
     const left = (key: string) => (key === here ? FREE_HERE : FREE_IN_ALL) - this.countOf(key);
     // No more run at once than may be wrong. So a burst of guesses gains nothing, and a crowd with right passwords gets in.
     const findFull = () => limited.find((key) => left(key) > 0 && (this.running.get(key)?.size ?? 0) >= left(key));
-    for (let key = findFull(); key !== undefined; key = findFull()) await Promise.allSettled(this.running.get(key) ?? []);
+    for (let key = findFull(); key !== undefined; key = findFull())
+      await Promise.allSettled(this.running.get(key) ?? []);
     const over = -Math.min(...limited.map(left));
     if (over >= 0) {
       const place = isKnown ? here : address;

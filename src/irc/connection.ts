@@ -699,7 +699,7 @@ export class Connection implements Reader {
       this.pingedMs = now;
       this.ping(this.server);
     } else if (now - this.pingedMs > SILENCE_MS) return this.lose('ping timeout');
-    const token = this.receipts.tick(now, () => this.newBatch());
+    const token = this.receipts.tick(now, () => this.newBatch(), this.capabilities.has('draft/chathistory'));
     if (token !== undefined) this.ping(token);
   }
 

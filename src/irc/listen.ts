@@ -176,7 +176,10 @@ function readTls(files: NonNullable<Place['tls']>) {
   const cert = readPem(files.cert, 'a certificate', (pem) => createSecureContext({ cert: pem }));
   const key = readPem(files.key, 'a private key without a passphrase', (pem) => createPrivateKey(pem));
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
-    throw new ExitError(EXIT.config, `${files.key}: not the key of ${files.cert}; name the two files that belong together`);
+    throw new ExitError(
+      EXIT.config,
+      `${files.key}: not the key of ${files.cert}; name the two files that belong together`,
+    );
   return { cert, key };
 }
 

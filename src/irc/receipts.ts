@@ -5,6 +5,8 @@
 
 /** So long after a line the client is asked. */
 const ASK_MS = 5000;
+/** The same for a client that fetches what it missed: its answer only moves the read marker. */
+const ASK_FETCHER_MS = 60_000;
 /** A client that takes longer to answer may be gone. */
 const ANSWER_MS = 2000;
 
@@ -31,10 +33,10 @@ export class Receipts {
   }
 
   /** To be called every second or so. @returns the token of a PING to send now */
-  tick(nowMs: number, newToken: () => string): string | undefined {
+  tick(nowMs: number, newToken: () => string, fetchesItself = false): string | undefined {
     if (this.asked || this.written.size === 0) return undefined;
     this.sinceMs ??= nowMs;
-    if (nowMs - this.sinceMs < ASK_MS) return undefined;
+    if (nowMs - this.sinceMs < (fetchesItself ? ASK_FETCHER_MS : ASK_MS)) return undefined;
     this.sinceMs = undefined;
     this.asked = { token: newToken(), lines: new Map(this.written), atMs: nowMs };
     return this.asked.token;

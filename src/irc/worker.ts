@@ -25,7 +25,13 @@ export class Worker {
     private readonly toFront: ToFront,
   ) {
     const { clock, timers } = options.machine;
-    this.door = { ...options, since: clock.wallMs(), here: new Here(), guesses: new Guesses(options.machine), connections: new Set() };
+    this.door = {
+      ...options,
+      since: clock.wallMs(),
+      here: new Here(),
+      guesses: new Guesses(options.machine),
+      connections: new Set(),
+    };
     timers.every(TICK_MS, () => {
       for (const connection of this.connections.values()) if (!connection.isGone) connection.tick();
     });

@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { devNull } from 'node:os';
-import { irc } from '../../src/cli/irc';
-import { EXIT } from '../../src/lib/exit';
 import WebSocket from 'ws';
+import { irc } from '../../src/cli/irc';
 import { type Listener, listenForLines, listenForWebSockets } from '../../src/irc/listen';
+import { EXIT } from '../../src/lib/exit';
 import { until } from '../transport/until';
 
 const PLACE = { host: '127.0.0.1', port: 0 };

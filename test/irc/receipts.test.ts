@@ -33,3 +33,9 @@ test('whoever leaves in order has got all that was written', () => {
   these.settle();
   expect(got).toEqual(['lobby 2', 'yard 1']);
 });
+
+test('a client that fetches what it missed is asked only after a minute', () => {
+  const { these, write } = receipts();
+  write('lobby', 1);
+  expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
+});
