@@ -221,6 +221,8 @@ export function settingsOf(
 function roomOfLink(link: string, room: readonly string[] | undefined, mode: ChatSettings['mode']): string {
   const linked = parseLink(link)?.room;
   if (linked === undefined) throw new ExitError(EXIT.usage, `${link}: not a link; write it like synod://lobby/1042`);
+  if (linked.includes('+'))
+    throw new ExitError(EXIT.usage, `${link}: a link to a direct message; use it with /goto in the window`);
   if (room !== undefined) throw new ExitError(EXIT.usage, `${link}: the link already names a room; leave out --room`);
   if (mode === 'window') return linked;
   throw new ExitError(EXIT.usage, `${link}: a link only opens in a window; to print what was said, use synod history`);

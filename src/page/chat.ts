@@ -1,7 +1,6 @@
 /** The loop of the page: events go through the window's logic, whose effects are carried out here. `view/` draws the result. */
 import { isConversation } from '../chat/names';
 import { helpLines } from '../client/commands/input';
-import { parseLink } from '../client/commands/place';
 import { Client } from '../client/session/client';
 import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
 import type { DeviceKey } from '../client/session/identity';
@@ -23,6 +22,7 @@ import {
 import { onEvent } from '../client/window/on-event';
 import { onPreferenceSet, run } from '../client/window/run-command';
 import { onFoundInOne } from '../client/window/search-all';
+import { passToSession } from '../client/window/to-session';
 import { onFocus, onTick, opening, updateBy } from '../client/window/update';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../irc/page-link';
@@ -65,8 +65,6 @@ export class Chat {
   /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
   private readonly others: readonly Outbox[];
   private isCovered = false;
-  /** A link into a room that is being joined. */
-  private linkAfterJoin: { readonly room: string; readonly link: string } | undefined;
   private lastError = '';
   private savedDrafts = '';
 
@@ -79,6 +77,7 @@ export class Chat {
       isDefaultRoom: room === null,
       greeting: [],
       preferences: savedPreferences(),
+      preferenceNames: ['joins', 'notify', 'highlights', 'ignored'] as const,
       drafts: load<[]>('drafts') ?? [],
       textBytes: parts.greeting.limits.textBytes,
     };
@@ -199,11 +198,7 @@ export class Chat {
     const link = location.hash.slice(1);
     if (!link.startsWith('synod://')) return;
     forgetLink();
-    const room = parseLink(link)?.room.replace(/^#/, '');
-    const isNew = room && !findRoom(this.model, room);
-    if (isNew) this.open(room);
-    if (isNew && !isConversation(room)) this.linkAfterJoin = { room, link };
-    else this.act((model) => goToPlace(model, link));
+    this.act((model) => goToPlace(model, link));
   }
 
   /** Only what has changed here, so that a tab in the background overwrites nothing. */
@@ -231,11 +226,6 @@ export class Chat {
       if (searched) return { ...model, search: searched.search };
       return onEvent(event.type === 'welcome' && model.nick === '' ? { ...model, nick: event.nick } : model, event);
     }, event);
-    const waiting = this.linkAfterJoin;
-    if (waiting && findRoom(this.model, waiting.room)?.people.length) {
-      this.linkAfterJoin = undefined;
-      this.act((model) => goToPlace(model, waiting.link));
-    }
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'message' && !event.earlier && isOfOthers(readerOf(before), event)) {
       const said = `${event.nick}: ${event.text}`;
@@ -271,20 +261,8 @@ export class Chat {
   }
 
   private carryOut(effect: WindowEffect): void {
-    const { client } = this;
+    passToSession(this.client, effect);
     switch (effect.type) {
-      case 'post':
-        return client.post(effect.command, effect.id);
-      case 'cancel':
-        return client.cancel(effect.id);
-      case 'read':
-        return client.markRead(effect.room, effect.index);
-      case 'ask':
-        return client.ask(effect.question, { id: effect.id, line: 0 });
-      case 'invite':
-        return client.invite();
-      case 'close':
-        return client.close();
       case 'set-preference':
         return void this.prefer(effect.key, effect.text);
       case 'notify':

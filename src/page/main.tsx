@@ -51,4 +51,5 @@ function drawing(draw: () => void): () => void {
 }
 
 addEventListener('hashchange', () => location.hash.startsWith('#join=') && location.reload());
-void start();
+// Chromium may note the stack when a WebSocket opens. With the top level on it, that parses the whole script twice more.
+queueMicrotask(start);

@@ -385,6 +385,9 @@ testWith(['chromium'], 'lines behind the list of rooms stay unread, and direct m
   await page.locator('.count').waitFor({ state: 'detached' });
   ann.post('2', 'psst', '@bob');
   await sees(page, 'in @ann, ann: psst', '[role=log]');
+  await page.evaluate(`location.hash = 'synod://ann+bob/999'`);
+  await sees(page, 'psst', '.highlighted');
+  expect(await page.getAttribute('.highlighted a', 'href')).toMatch(/^#synod:..bob\+ann.\d+$/);
 });
 
 testWith(['chromium'], 'tabs share their settings, and a room that was left stays left', async () => {
@@ -397,8 +400,23 @@ testWith(['chromium'], 'tabs share their settings, and a room that was left stay
   await two.close();
   await say(one, '/set joins -');
   await sees(one, 'joins: on');
+  await say(one, '/set');
+  await sees(one, 'your settings');
+  expect(await shown(one, '.notice')).not.toContain('theme');
   await say(one, '/leave');
   await one.getByPlaceholder('/join ROOM').waitFor();
   await one.reload();
   await sees(one, '#lobby', 'h1');
+});
+
+testWith(['chromium'], 'what was read just before a reload stays read', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const page = await enter(await invite('bob'));
+  await page.evaluate('WebSocket.prototype.send = () => {}; 0');
+  ann.post('1', 'seen');
+  await sees(page, 'seen');
+  await page.reload();
+  await sees(page, 'seen');
+  expect(await page.locator('.rule.new').count()).toBe(0);
 });

@@ -4,20 +4,19 @@
  */
 
 import { constants } from 'node:os';
-import type { Command } from '../../chat/commands';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import { RoomLogs, whereLogged } from '../files/room-logs';
 import { Client, type ConnectOptions } from '../session/client';
-import { type ClientEvent, type Origin, UNCONFIRMED } from '../session/events';
-import type { Question } from '../session/questions';
+import { type ClientEvent, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
 import { type Drafts, hasUnsharedDraft } from '../window/drafts';
 import type { WindowEffect } from '../window/model';
 import { hasUnread } from '../window/read-markers';
 import { isTroubled } from '../window/status';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../window/style';
+import { passToSession, type SessionOfWindow } from '../window/to-session';
 import { type Opening, opening, update, type WindowEvent } from '../window/update';
 import { view } from '../window/view';
 import { openInBrowser } from './browser';
@@ -27,19 +26,13 @@ import { Keyboard } from './keyboard';
 import { notificationSequence, Painter, takesLinks } from './painter';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
-export interface WindowClient {
+export interface WindowClient extends SessionOfWindow {
   /** How many own lines have no outcome. */
   readonly unconfirmedLines: number;
   /** Milliseconds until the client looks for the cluster again; undefined if that is not planned. */
   readonly nextTryMs: number | undefined;
   /** The file that keeps posts without an outcome for the next window; '' for none. */
   readonly savedIn: string;
-  post(command: Command, id?: string): void;
-  cancel(id: string): void;
-  ask(question: Question, origin: Origin): void;
-  markRead(room: string, index: number): void;
-  invite(): void;
-  close(): void;
   dispose(): void;
 }
 
@@ -229,24 +222,9 @@ class ChatWindow {
 
   private carryOut(effects: readonly WindowEffect[]): void {
     for (const effect of effects) {
+      passToSession(this.client, effect);
       switch (effect.type) {
-        case 'post':
-          this.client.post(effect.command, effect.id);
-          break;
-        case 'cancel':
-          this.client.cancel(effect.id);
-          break;
-        case 'read':
-          this.client.markRead(effect.room, effect.index);
-          break;
-        case 'ask':
-          this.client.ask(effect.question, { id: effect.id, line: 0 });
-          break;
-        case 'invite':
-          this.client.invite();
-          break;
         case 'close':
-          this.client.close();
           this.after(CLOSE_MS, () => this.leave());
           break;
         case 'quit':

@@ -17,10 +17,10 @@ let segmenter: Intl.Segmenter | undefined;
 
 /** The characters as a person counts them: a letter with its accents is one, and so is a flag. */
 export function graphemes(text: string): readonly string[] {
-  segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
   const all: string[] = [];
   let length = PIECE_UNITS;
   for (let at = 0; at < text.length; ) {
+    segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
     const end = at + length + (isInsideCharacter(text, at + length) ? 1 : 0);
     const found = [...segmenter.segment(text.slice(at, end))].map(({ segment }) => segment);
     // The last character may continue in the next piece.

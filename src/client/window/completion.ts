@@ -3,7 +3,7 @@
  * and the chosen one is inserted into the draft. Pure.
  */
 import { isConversation } from '../../chat/names';
-import { PREFERENCE_CHOICES, PREFERENCE_NAMES } from '../../config/preferences';
+import { PREFERENCE_CHOICES } from '../../config/preferences';
 import { COMMANDS, ownName } from '../commands/commands';
 import type { AnswerEvent } from '../session/events';
 import { printableLine, truncate } from './cells';
@@ -37,6 +37,7 @@ interface Words {
   /** Rooms that the person is not in. */
   readonly others: readonly string[];
   readonly ignored: readonly string[];
+  readonly preferenceNames: readonly string[];
 }
 
 /** The most candidates in a menu. There are more emoji, but nobody looks through so many. */
@@ -58,7 +59,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
   [JOINING, ({ rooms, others }) => [...others, ...rooms]],
   [/^\/(leave|room|names) +\S*$/i, ({ rooms }) => rooms],
   [/^\/help +\S*$/i, () => COMMANDS.map(({ name }) => name)],
-  [/^\/set +\S*$/i, () => PREFERENCE_NAMES],
+  [/^\/set +\S*$/i, ({ preferenceNames }) => preferenceNames],
   [/^\/theme +\S*$/i, () => PREFERENCE_CHOICES.theme],
   ...Object.entries(PREFERENCE_CHOICES).map(
     ([name, choices]) => [new RegExp(`^/set +${name} +\\S*$`, 'i'), () => choices] as const,
@@ -133,6 +134,7 @@ function wordsOf(model: WindowModel): Words {
     people: [...recent, ...others].filter((nick) => nick !== model.nick),
     rooms: model.rooms.map(({ name }) => name),
     others: model.allRooms.filter((name) => !findRoom(model, name)),
+    preferenceNames: model.preferenceNames,
     ignored: model.preferences.ignored,
   };
 }

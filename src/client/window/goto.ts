@@ -2,9 +2,9 @@
  * `/goto` and similar commands: show a message of a room, wherever it is in the log. The server is asked where a position or a
  * time is, and for the lines around the message if they are not loaded. Pure.
  */
-import { isConversation } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/commands';
-import { type Place, parsePlace, placeProblem } from '../commands/place';
+import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
 import type { DigestEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import { roomLabel } from '../text/events';
 import { findAfter, lastLogLine, scrollToEnd } from './lines';
@@ -13,9 +13,11 @@ import {
   changeRoom,
   currentRoom,
   findRoom,
+  joinRoom,
   NO_ROOM,
   noEffects,
   notice,
+  openRoom,
   readerOf,
   showRoom,
   type Updated,
@@ -48,6 +50,7 @@ export function goToPlace(model: WindowModel, typed: string): Updated {
   const place = parsePlace(typed, model.time);
   if (!place) return noEffects(notice(model, placeProblem(typed)));
   const room = roomOfPlace(model, place);
+  if (room === undefined) return noEffects(notice(model, 'this link leads into a conversation of other people'));
   if (room === NO_ROOM) return noEffects(notice(model, JOIN_FIRST));
   if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
   const isTime = place.type === 'time';
@@ -56,17 +59,18 @@ export function goToPlace(model: WindowModel, typed: string): Updated {
   const question = isTime
     ? ask({ type: 'place', room, time: place.time }, id)
     : ask({ type: 'digest', room, index: 0, position: place.position }, id);
-  if (findRoom(model, room) || isConversation(room)) return { model: going, effects: [question] };
+  if (findRoom(model, room)) return { model: going, effects: [question] };
+  if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
   // Only members can ask about a room: join it first.
   const joining = { ...going, joinedFrom: model.current };
-  return { model: joining, effects: [{ type: 'post', command: { type: 'join', room }, id: '' }, question] };
+  return { model: joining, effects: [joinRoom(room), question] };
 }
 
 /** A link names its room. A position may be of a line that `/search -all` found in another room. */
-function roomOfPlace({ search, current }: WindowModel, place: Place): string {
+function roomOfPlace({ search, current, nick }: WindowModel, place: Place): string | undefined {
   if (place.type !== 'position') return current;
   const found = search?.lines.find(({ position }) => position === place.position);
-  return place.room?.replace(/^#/, '') ?? found?.room ?? current;
+  return place.room === undefined ? (found?.room ?? current) : linkedRoom(place.room, nick);
 }
 
 /** @param position the position that the person typed, if they typed one */
@@ -125,10 +129,9 @@ function sayRemark(model: WindowModel): WindowModel {
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: WindowModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
-  if (!room) {
-    const enter = isConversation(name) ? `/query ${name.slice(1)}` : `/join ${name}`;
-    return noEffects(notice(model, `you are not in ${name}; ${enter}`));
-  }
+  // The answer may come before the join, which waits for the last lines of the room.
+  if (!room)
+    return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
   const at = findAfter(room.lines, index - 1);
   const line = at === undefined ? undefined : room.lines.at(at);
   if (at !== undefined && line?.type === 'message' && line.index === index) return noEffects(scrollTo(model, room, at));
@@ -138,6 +141,15 @@ function goToIndex(model: WindowModel, name: string, index: number): Updated {
     model: { ...model, destination: model.destination && { ...model.destination, id, index } },
     effects: [ask({ type: 'history', room: room.name, before, limit: LINES_AROUND }, id)],
   };
+}
+
+/** The person has joined a room: goes on to the destination, if it has waited for that. */
+export function goOnAfterJoin(model: WindowModel, name: string): Updated {
+  if (!model.destination) return noEffects(model);
+  const { joining = '', ...destination } = model.destination;
+  return fold(joining) === fold(name)
+    ? goToIndex({ ...model, destination }, name, destination.index ?? 0)
+    : noEffects(model);
 }
 
 /** Whether these are the lines around the destination. */

@@ -4,7 +4,7 @@
  */
 import type { Command } from '../../chat/commands';
 import { fold } from '../../chat/names';
-import type { Preferences } from '../../config/preferences';
+import type { PreferenceName, Preferences } from '../../config/preferences';
 import type {
   ClusterEvent,
   DigestDiffersEvent,
@@ -75,6 +75,8 @@ export interface WindowModel {
   /** Whether the person has dismissed the alarm. */
   readonly alarmHidden: boolean;
   readonly preferences: Preferences;
+  /** Those that mean something in this kind of window. */
+  readonly preferenceNames: readonly PreferenceName[];
   /** Whether the terminal has the focus, as far as it reports that. */
   readonly focused: boolean;
   /** When the last notification was given, milliseconds since the epoch. */
@@ -132,6 +134,8 @@ export interface Destination {
   readonly id: string;
   /** The index of the message to show; undefined until the server has said where it is. */
   readonly index: number | undefined;
+  /** The room of that message, while it is not open yet. */
+  readonly joining?: string;
   /** The room that was shown when the person asked. */
   readonly from: string;
   /** The position that was typed; undefined if it was another kind of place. */
@@ -150,7 +154,7 @@ export interface RetainRequest {
   readonly isTold: boolean;
 }
 
-/** What the logic wants done. `terminal/window.ts` carries it out, in order. */
+/** What the logic wants done. The terminal or the page carries it out, in order. */
 export type WindowEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
   /** `id` comes back in the answer, or in an error. */
@@ -198,7 +202,12 @@ export function andThen(updated: Updated, next: (model: WindowModel) => Updated)
 }
 
 export function joinRoom(room: string): WindowEffect {
-  return { type: 'post', command: { type: 'join', room }, id: '' };
+  return { type: 'post', command: { type: 'join', room }, id: joinId(room) };
+}
+
+/** The id of a join that the window makes by itself. */
+export function joinId(room: string): string {
+  return `join ${room}`;
 }
 
 /** @param id comes back in the answer, or in an error */

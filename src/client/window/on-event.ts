@@ -23,7 +23,7 @@ import { leaveRoom, takeDraftAlong, takeSharedDrafts } from './drafts';
 import { addEcho, failEcho, hasMessage, roomOfPost } from './echoes';
 import { hasDraft } from './editor';
 import { fetchLastLines, fetchNewGap, onFetchError, onHistory } from './fetch-lines';
-import { onGotoError, onPlace } from './goto';
+import { goOnAfterJoin, onGotoError, onPlace } from './goto';
 import { appendNotice, lastLogLine } from './lines';
 import {
   andThen,
@@ -33,6 +33,7 @@ import {
   currentRoom,
   findRoom,
   isLogged,
+  joinId,
   joinRoom,
   NO_ROOM,
   noEffects,
@@ -59,6 +60,7 @@ const MAX_NOTIFICATION_CHARS = 120;
 
 /** The id of the question for a topic that the person did not ask for. The answer is not printed. */
 const TOPIC_ID = 'topic';
+const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-shut', 'too-many-rooms'];
 
 export function onEvent(model: WindowModel, event: ClientEvent): Updated {
   switch (event.type) {
@@ -218,7 +220,8 @@ function onPresence(before: WindowModel, event: PresenceEvent): Updated {
     position: Math.max(entered.position, event.position),
   };
   const questions = isOwn && event.event === 'join' ? askAbout(event.room) : [];
-  return { model, effects: [...questions, ...logEffects(before, model, event)] };
+  const done = { model, effects: [...questions, ...logEffects(before, model, event)] };
+  return isEntering ? andThen(done, (next) => goOnAfterJoin(next, event.room)) : done;
 }
 
 /** A conversation is named after the other person, who may have another nick now. */
@@ -358,6 +361,10 @@ function onError(model: WindowModel, event: ErrorEvent): WindowModel {
   const { leaving } = model;
   // Somebody has removed the person from the room, so only this window still has it.
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
+  // The first room is shown before it is joined. It stays if the person has said something there, so that they see it fail.
+  const refused =
+    JOIN_REFUSALS.includes(code) && model.rooms.find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
+  if (refused) return notice(leaveRoom(model, refused.name), `error: ${message}`);
   const asked = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onFoundInOne(model, { id });
   if (asked) return asked;
   const request = model.retainRequest;

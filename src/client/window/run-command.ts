@@ -2,7 +2,7 @@
 import type { Command } from '../../chat/commands';
 import { fold, isConversation } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
-import { PREFERENCE_NAMES, type Preferences } from '../../config/preferences';
+import type { Preferences } from '../../config/preferences';
 import type { Action, WindowCommand } from '../commands/commands';
 import { JOIN_FIRST, say } from '../commands/commands';
 import { helpLines, parseInput } from '../commands/input';
@@ -293,12 +293,12 @@ function setLogging(model: WindowModel, on: boolean | undefined): Updated {
 
 /** `/set`: shows all preferences without a key, and one preference without a value. */
 function set(model: WindowModel, key: string, value: string): Updated {
-  const { preferences } = model;
+  const { preferences, preferenceNames } = model;
   if (key === '') {
-    const rows = PREFERENCE_NAMES.map((name) => `  ${preferenceInWords(preferences, name)}`);
+    const rows = preferenceNames.map((name) => `  ${preferenceInWords(preferences, name)}`);
     return noEffects(notice(model, ['your settings', ...rows].join('\n')));
   }
-  const isKnown = PREFERENCE_NAMES.some((name) => name === key);
+  const isKnown = preferenceNames.some((name) => name === key);
   if (value === '' && isKnown) return noEffects(notice(model, preferenceInWords(preferences, key)));
   return { model, effects: [{ type: 'set-preference', key, text: value }] };
 }

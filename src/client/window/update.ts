@@ -6,7 +6,7 @@
 
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
-import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
+import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
 import { type Drafts, shareDrafts } from './drafts';
 import { EMPTY_KILL_RING } from './editor';
@@ -76,6 +76,8 @@ export interface Opening {
   /** The cluster starts together with the window, which takes a while. */
   readonly startsCluster?: boolean;
   readonly preferences?: Preferences;
+  /** Those that `/set` lists; all, if not given. */
+  readonly preferenceNames?: readonly PreferenceName[];
   /** The drafts that an earlier window saved. */
   readonly drafts?: Drafts;
   /** The longest message in bytes of UTF-8, as far as is known. */
@@ -126,6 +128,7 @@ function emptyModel(how: Opening, size: Size, time: number): WindowModel {
     alarm: undefined,
     alarmHidden: false,
     preferences,
+    preferenceNames: how.preferenceNames ?? PREFERENCE_NAMES,
     focused: true,
     notifiedAt: 0,
     destination: undefined,

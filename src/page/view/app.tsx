@@ -6,7 +6,7 @@ import { roomLabel } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
 import { withoutIgnored } from '../../client/text/relevance';
 import { textOf } from '../../client/window/draft';
-import { currentRoom, showNeighbour, type WindowModel } from '../../client/window/model';
+import { currentRoom, NO_ROOM, showNeighbour, type WindowModel } from '../../client/window/model';
 import { searchAll } from '../../client/window/search-all';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
@@ -132,19 +132,21 @@ function Rooms({ chat, open }: { chat: Chat; open: (room: string) => void }) {
     <>
       <h2>Rooms</h2>
       <ul>
-        {rooms.map(({ name, unread, mentions }) => (
-          <li key={name}>
-            <button type="button" aria-current={name === current} onClick={() => open(name)}>
-              <RoomName name={name} />
-              {unread > 0 && (
-                <b class={mentions > 0 ? 'count mention' : 'count'}>
-                  {unread}
-                  <span class="spoken"> unread</span>
-                </b>
-              )}
-            </button>
-          </li>
-        ))}
+        {rooms
+          .filter(({ name }) => name !== NO_ROOM)
+          .map(({ name, unread, mentions }) => (
+            <li key={name}>
+              <button type="button" aria-current={name === current} onClick={() => open(name)}>
+                <RoomName name={name} />
+                {unread > 0 && (
+                  <b class={mentions > 0 ? 'count mention' : 'count'}>
+                    {unread}
+                    <span class="spoken"> unread</span>
+                  </b>
+                )}
+              </button>
+            </li>
+          ))}
       </ul>
       <Field label="Open #room or @nick" onEnter={(text) => open(text.replace(/^#/, ''))} />
       <footer>
@@ -202,7 +204,7 @@ function Found({ chat, onDone }: { chat: Chat; onDone: () => void }) {
             : `${lines.length} found for “${search.text}”${search.before > 0 ? '; /search in a room looks further back' : ''}`)}
       </p>
       {lines.map(({ room, position, time, nick, text }) => (
-        <a key={position} href={`#${linkTo(room, position)}`} onClick={onDone}>
+        <a key={position} href={`#${linkTo(room, position, chat.model.nick)}`} onClick={onDone}>
           <small>
             <RoomName name={room} /> {dateOf(time)}
           </small>{' '}

@@ -78,7 +78,7 @@ export class Conversation extends Component<{ chat: Chat }> {
   private get inputs(): readonly unknown[] {
     const { model } = this.props.chat;
     const { editor, people, ...room } = currentRoom(model);
-    return [...Object.values(room), model.preferences, model.destination, innerHeight];
+    return [...Object.values(room), model.nick, model.preferences, model.destination, innerHeight];
   }
 
   private get element(): HTMLElement {
@@ -168,7 +168,7 @@ export class Conversation extends Component<{ chat: Chat }> {
         <div key={keyOf(line)} class={`row${style || ''}`}>
           {!(before && isSameDay(before.time, line.time)) && <h2 class="rule">{dayInWords(line.time)}</h2>}
           {isFirstUnread(room, at, viewer) && <p class="rule new">new</p>}
-          <LineView line={line} isOwn={message && isOwn(viewer, message)} />
+          <LineView ownNick={model.nick} line={line} isOwn={message && isOwn(viewer, message)} />
         </div>
       );
     });
@@ -214,7 +214,7 @@ function linesToDraw(room: RoomModel, isShown: (line: Line) => boolean) {
     if (isShown(lines.at(end) as Line)) more -= 1;
   }
   let start = end;
-  while (start > 0 && drawn.length < (scrolled ? 5 : 1.5) * screen) {
+  while (start > 0 && drawn.length < (scrolled ? 5 : 1) * screen) {
     start -= 1;
     if (isShown(lines.at(start) as Line)) drawn.unshift(start);
     if (isGapBefore(room, start)) break;

@@ -13,17 +13,17 @@ const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */
 const COLOURS = 6;
 
-export class LineView extends Component<{ line: Line; isOwn: boolean }> {
-  override shouldComponentUpdate({ line }: this['props']): boolean {
-    return line !== this.props.line;
+export class LineView extends Component<{ line: Line; isOwn: boolean; ownNick: string }> {
+  override shouldComponentUpdate({ line, ownNick }: this['props']): boolean {
+    return line !== this.props.line || ownNick !== this.props.ownNick;
   }
 
-  render({ line, isOwn }: this['props']) {
+  render({ line, isOwn, ownNick }: this['props']) {
     const time = clockOf(line.time);
     return (
       <div class={`line ${line.type}`}>
         {line.type === 'message' ? (
-          <a class="time" tabIndex={-1} href={`#${linkTo(line.room, line.position)}`}>
+          <a class="time" tabIndex={-1} href={`#${linkTo(line.room, line.position, ownNick)}`}>
             {time}
           </a>
         ) : (

@@ -1,5 +1,7 @@
 /** The divider before new lines, gaps, and /goto. */
+
 import fc from 'fast-check';
+import { linkTo } from '../../../src/client/commands/place';
 import type { MessageEvent } from '../../../src/client/session/events';
 import { appendLine, insertLines } from '../../../src/client/window/lines';
 import { currentRoom } from '../../../src/client/window/model';
@@ -400,6 +402,31 @@ describe('/goto', () => {
     story.press('M-1').hear({ type: 'digest', room: 'dev', index: 5, position: 7, digest: '', id: 'goto 7 dev' });
     expect(story.model.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5');
+  });
+
+  test('waits for the join if the place is known first', () => {
+    const story = Story.online().enter('/goto synod://dev/7');
+    story.hear({ type: 'digest', room: 'dev', index: 5, position: 7, digest: '', id: 'goto 7 dev' });
+    story.hear(...lines(4, 60, { room: 'dev', earlier: true }));
+    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
+    expect(currentRoom(story.model)).toMatchObject({ name: 'dev', highlighted: 5 });
+  });
+
+  test('a link to a direct message works for both people, and for nobody else', () => {
+    for (const link of [linkTo('@bob', 7, 'alice'), linkTo('@Alice', 7, 'bob')]) {
+      const story = Story.online()
+        .hear(message({ index: 2, text: `see ${link}` }))
+        .enter('/open');
+      expect(story.model.current).toBe('@bob');
+      expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'goto 7 @bob' }));
+    }
+    expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/of other people/);
+  });
+
+  test('closes a first room that cannot be joined', () => {
+    const story = new Story();
+    story.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: 'join lobby' });
+    expect([story.model.rooms.map(({ name }) => name), told(story)]).toEqual([[''], 'error: it is private']);
   });
 
   test('/since does the same as Alt-N', () => {

@@ -48,7 +48,7 @@ test('a room to which somebody switches before the servers answer is shown, if t
 
 test('the window first joins its room', () => {
   const story = new Story();
-  expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: '' }]);
+  expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: 'join lobby' }]);
   expect(story.model).toMatchObject({ nick: 'alice', current: 'lobby', link: { state: 'connecting' } });
 });
 
