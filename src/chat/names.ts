@@ -26,6 +26,9 @@ const MAX_COMPARED_UNITS = 1024;
 
 type Verdict = { readonly name: string } | { readonly problem: string };
 
+/** The room for those who name none. */
+export const DEFAULT_ROOM = 'lobby';
+
 /** Key and name of the room that records what operators do. It has no members. */
 export const AUDIT_ROOM = '!audit';
 

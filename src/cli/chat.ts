@@ -1,7 +1,7 @@
 /** `synod chat`: opens a window if there is a terminal for it, and reads and writes lines if there is none. */
 import { hostname } from 'node:os';
 import path from 'node:path';
-import { badNick, badRoom, fold, nickName, roomName } from '../chat/names';
+import { badNick, badRoom, DEFAULT_ROOM, fold, nickName, roomName } from '../chat/names';
 import { parseLink } from '../client/commands/place';
 import { DRAFTS_FILE, OUTBOX_FILE, openWindowFile, ownerOf, stateFolder, TOUCH_MS } from '../client/files/window-files';
 import { jsonFormat, plainFormat } from '../client/lines/formats';
@@ -62,7 +62,6 @@ interface ChatSettings {
   readonly spareNicks: readonly string[];
 }
 
-const DEFAULT_ROOM = 'lobby';
 const DEFAULT_TIMEOUT_S = 30;
 const DEFAULT_CONNECT_TIMEOUT_S = 10;
 /**

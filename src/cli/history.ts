@@ -1,17 +1,13 @@
 /** `synod history`: prints what was said in a room of a running cluster. Reads it page by page. */
-import { hostname } from 'node:os';
 import { AUDIT_ROOM, badRoom, roomName } from '../chat/names';
 import { MAX_HISTORY } from '../client/commands/commands';
-import { Client } from '../client/session/client';
+import type { Client } from '../client/session/client';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { datedLine } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
-import { freshRandom, thisMachine } from '../lib/machine';
-import { keyText, type Signer } from '../lib/signer';
-import type { Transport } from '../transport/transport';
-import { createZeroMqTransport } from '../transport/zeromq';
-import { defaultNicks, type IdentityFlags, signerFor } from './identity';
-import { type Target, type TargetFlags, targetOf } from './target';
+import type { IdentityFlags } from './identity';
+import { type OwnClient, withOwnClient } from './own-client';
+import { type TargetFlags, targetOf } from './target';
 
 export interface HistoryFlags extends TargetFlags, IdentityFlags {
   readonly room: string;
@@ -23,8 +19,6 @@ export interface HistoryFlags extends TargetFlags, IdentityFlags {
 
 type EventOf<Type extends ClientEvent['type']> = Extract<ClientEvent, { readonly type: Type }>;
 
-/** How long to wait for an answer, including the time to connect. Seconds. */
-const ANSWER_S = 10;
 /** A search prints its results each time that it has searched this many lines. */
 const SEARCHED_LINES = 50_000;
 /** How long to wait until the session has ended, milliseconds. */
@@ -39,23 +33,15 @@ export async function history(flags: HistoryFlags): Promise<number> {
   }
   const { from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
   if (from > to) throw new ExitError(EXIT.usage, `--from ${from}: must not be above --to ${to}`);
-  const signer = signerFor(flags);
-  const transport = createZeroMqTransport({
-    limits: target.limits.transport,
-    random: freshRandom(),
-    security: target.security,
-  });
-  const reader = new Reader(target, room, signer, transport);
-  try {
+  await withOwnClient(target, flags, async (own) => {
+    const reader = new Reader(own, room);
     const pages = search === undefined ? reader.lines(from, to) : reader.search(search, from, to);
     for await (const lines of pages) {
       await print(lines.map((line) => (json ? JSON.stringify(line) : datedLine(line))));
     }
     await reader.close();
-    return EXIT.ok;
-  } finally {
-    await transport.close(0);
-  }
+  });
+  return EXIT.ok;
 }
 
 /** Prints lines. @returns a promise if the output is read slowly: the next lines have to wait for it */
@@ -70,23 +56,10 @@ class Reader {
   private onEvent: (event: ClientEvent) => void = () => {};
 
   constructor(
-    private readonly target: Target,
+    private readonly own: OwnClient,
     private readonly room: string,
-    signer: Signer,
-    transport: Transport,
   ) {
-    this.client = new Client({
-      endpoints: target.endpoints,
-      cluster: target.cluster,
-      ...defaultNicks(target.limits.chat, keyText(signer.key)),
-      signer,
-      device: hostname(),
-      history: 0,
-      limits: target.limits.client,
-      transport,
-      machine: thisMachine,
-      onEvent: (event) => this.onEvent(event),
-    });
+    this.client = own.connect({ onEvent: (event) => this.onEvent(event) });
   }
 
   /** The lines from index `from` to index `to`, in order, page by page. */
@@ -165,17 +138,13 @@ class Reader {
   }
 
   private ask<Type extends 'history' | 'found'>(type: Type, send: () => void): Promise<EventOf<Type>> {
-    return new Promise((resolve, reject) => {
-      const endpoint = this.target.endpoints.join(', ');
-      const late = () => this.client.refusal || `${endpoint}: no answer within ${ANSWER_S} s; is the cluster running?`;
-      const timer = setTimeout(() => reject(new ExitError(EXIT.unreachable, late())), ANSWER_S * 1000);
+    const answer = new Promise<EventOf<Type>>((resolve, reject) => {
       this.onEvent = (event) => {
         if (event.type === 'error') reject(new ExitError(EXIT.failure, event.message));
         else if (event.type === type) resolve(event as EventOf<Type>);
-        else return;
-        clearTimeout(timer);
       };
-      send();
     });
+    send();
+    return this.own.inTime(answer);
   }
 }

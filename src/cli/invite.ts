@@ -1,17 +1,13 @@
 /** `synod invite`: prints a link with which somebody takes part in a browser, or takes one back. */
 import { randomBytes } from 'node:crypto';
-import { hostname } from 'node:os';
 import type { Command } from '../chat/commands';
-import { badRoom, fold, roomName } from '../chat/names';
-import { Client } from '../client/session/client';
+import { badRoom, DEFAULT_ROOM, fold, roomName } from '../chat/names';
 import { ChatSession } from '../irc/chat-session';
 import { EXIT, ExitError } from '../lib/exit';
-import { freshRandom, thisMachine } from '../lib/machine';
-import { keyText } from '../lib/signer';
-import { createZeroMqTransport } from '../transport/zeromq';
 import { hashOfCode } from '../wire/proof';
 import { tell } from './context';
-import { defaultNicks, type IdentityFlags, signerFor } from './identity';
+import type { IdentityFlags } from './identity';
+import { withOwnClient } from './own-client';
 import { type TargetFlags, targetOf } from './target';
 
 export interface InviteFlags extends TargetFlags, IdentityFlags {
@@ -22,13 +18,13 @@ export interface InviteFlags extends TargetFlags, IdentityFlags {
 }
 
 const CODE_BYTES = 16;
-const ANSWER_S = 10;
 /** Elsewhere browsers make no keys without TLS. */
 const SECURE = /^(?:https:\/\/[^#]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#]*)?)$/;
 
 /** @returns the exit status */
 export async function invite(nick: string, flags: InviteFlags): Promise<number> {
-  const { endpoints, cluster, limits, security } = targetOf(flags);
+  const target = targetOf(flags);
+  const { limits } = target;
   const room = roomName(flags.room, limits.chat);
   if (room === undefined)
     throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, limits.chat).message}`);
@@ -38,23 +34,10 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
       `--url ${flags.url}: write it like https://chat.example.org, or http://localhost:6680`,
     );
   }
-  const signer = signerFor(flags);
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
-  const who = { ...defaultNicks(limits.chat, keyText(signer.key)), signer, device: hostname() };
-  const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
-  const session = new ChatSession(
-    (_, hooks) => new Client({ ...options, ...hooks }),
-    { nick: who.nick, key: '', guest: false },
-    { onEvent: () => {} },
-  );
-  const late = new Promise<never>((_, reject) => {
-    const error = new ExitError(
-      EXIT.unreachable,
-      `${endpoints.join(', ')}: no answer within ${ANSWER_S} s; is the cluster running?`,
-    );
-    setTimeout(reject, 1000 * ANSWER_S, error);
+  await withOwnClient(target, flags, ({ connect, inTime }) => {
+    const session = new ChatSession(connect, { onEvent: () => {} });
+    return inTime(carryOut(session, nick, { ...flags, room }).finally(() => session.close()));
   });
-  await Promise.race([carryOut(session, nick, { ...flags, room }).finally(() => session.close()), late]);
   return EXIT.ok;
 }
 
@@ -73,6 +56,8 @@ async function carryOut(
     await post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
     return tell(`the link for ${nick} no longer works`);
   }
+  if (isSelf && day)
+    throw new ExitError(EXIT.usage, `--day: ${nick} is you, and a link for yourself works only once; leave out --day`);
   const secret = randomBytes(CODE_BYTES).toString('hex');
   const code = hashOfCode(secret);
   await post(isSelf ? { type: 'invite', code } : { type: 'invite-person', nick, code, forDay: day });
@@ -89,6 +74,8 @@ async function carryOut(
 /** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
 async function letIn(session: ChatSession, nick: string, room: string): Promise<void> {
   const rules = await session.ask({ type: 'query', what: 'rules', name: room });
+  // In a new cluster, nobody has made the usual room yet.
+  if (rules.type !== 'answer' && room === DEFAULT_ROOM) return;
   if (rules.type !== 'answer')
     return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
   if (!rules.rows.some(({ name }) => name === 'invite-only')) return;

@@ -10,7 +10,7 @@ import { badNick, nickName } from '../chat/names';
 import { Client } from '../client/session/client';
 import { ConfigError } from '../config/problems';
 import { keyOfPassword, signerOfKey } from '../irc/accounts';
-import { ChatSession, type Connect } from '../irc/chat-session';
+import { type Connect, DoorSession } from '../irc/chat-session';
 import { PERSONAL_DOOR, sharedDoor } from '../irc/doorkeeper';
 import type { FrontEvent } from '../irc/front';
 import { Strangers } from '../irc/page-link';
@@ -132,7 +132,7 @@ export async function register(flags: IrcFlags, wanted: string): Promise<number>
   const password = await readPassword(nick);
   if (password === '') throw new ExitError(EXIT.usage, '--register: the password is empty');
   const credentials = { nick, key: await keyOfPassword(secret, nick, password), guest: false };
-  const session = new ChatSession(connectingTo(target, flags, transportTo(target)), credentials, {
+  const session = new DoorSession(connectingTo(target, flags, transportTo(target)), credentials, {
     code: flags.join ?? '',
     onEvent: () => {},
   });

@@ -1,4 +1,4 @@
-/** One person's session of the chat for an IRC client: each command and question gives a promise of its outcome. */
+/** One person's session of the chat: each command and question gives a promise of its outcome. */
 import type { Command } from '../chat/commands';
 import type { Client, ConnectOptions } from '../client/session/client';
 import type {
@@ -52,8 +52,7 @@ export class ChatSession {
 
   /** @param hooks `onEvent` gets everything that is not an outcome, and no own lines that `say` posted */
   constructor(
-    connect: Connect,
-    readonly credentials: Credentials,
+    connect: (hooks: SessionHooks) => Client,
     private readonly hooks: SessionHooks,
   ) {
     this.caughtUp = new Promise((resolve) => {
@@ -65,7 +64,7 @@ export class ChatSession {
     this.ended = new Promise((resolve) => {
       this.onEnded = resolve;
     });
-    this.client = connect(credentials, { ...hooks, onEvent: (event) => this.take(event) });
+    this.client = connect({ ...hooks, onEvent: (event) => this.take(event) });
   }
 
   /** Identifies the session in events; '' until it is open. */
@@ -176,5 +175,16 @@ export class ChatSession {
     }
     if (this.hasEnded || (this.wasOnline && this.client.unconfirmedLines === 0)) this.onCaughtUp();
     this.hooks.onEvent(event);
+  }
+}
+
+/** A session at a door. It keeps what opened it, for the next worker. */
+export class DoorSession extends ChatSession {
+  constructor(
+    connect: Connect,
+    readonly credentials: Credentials,
+    hooks: SessionHooks,
+  ) {
+    super((own) => connect(credentials, own), hooks);
   }
 }

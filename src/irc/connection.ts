@@ -20,7 +20,7 @@ import { outageText } from '../client/text/events';
 import type { Logger } from '../lib/log';
 import { type Machine, settledWithin } from '../lib/machine';
 import type { Guesses } from './accounts';
-import { ChatSession, type Connect } from './chat-session';
+import { type Connect, DoorSession } from './chat-session';
 import { showWelcome } from './commands/door';
 import { learnMembers, showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
@@ -103,9 +103,9 @@ export class Connection implements Reader {
   /** The name with which the person has logged in; '' for none. */
   account = '';
   /** The session of somebody who has logged in, or who is in. */
-  chat: ChatSession | undefined;
+  chat: DoorSession | undefined;
   /** The session of an account that is an operator of the cluster, with which the client may remove people from any room. */
-  powers: ChatSession | undefined;
+  powers: DoorSession | undefined;
   /** Joins that the client has asked for, by folded room: the replies go with them. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
   /** Parts of the answer of a client that is logging in; undefined: it is not. */
@@ -168,8 +168,8 @@ export class Connection implements Reader {
   }
 
   /** The session of somebody who is in. */
-  get session(): ChatSession {
-    return this.chat as ChatSession;
+  get session(): DoorSession {
+    return this.chat as DoorSession;
   }
 
   newBatch(): string {
@@ -378,9 +378,9 @@ export class Connection implements Reader {
   }
 
   /** Opens a session, whose events count while it is that of this client. */
-  openSession(credentials: Credentials, resumed?: SavedSession): ChatSession {
+  openSession(credentials: Credentials, resumed?: SavedSession): DoorSession {
     const { output } = this;
-    const session: ChatSession = new ChatSession(this.door.connect, credentials, {
+    const session: DoorSession = new DoorSession(this.door.connect, credentials, {
       resumed,
       onEvent: (event) => session === this.chat && this.onEvent(event),
       // While the client does not read, nothing more is read for it from the cluster.
@@ -391,7 +391,7 @@ export class Connection implements Reader {
   }
 
   /** Resolves when the session is open or refused. Until then the client may have to wait, and is told so. */
-  async opening(session: ChatSession): Promise<WelcomeEvent | ErrorEvent> {
+  async opening(session: DoorSession): Promise<WelcomeEvent | ErrorEvent> {
     const stopWaiting = this.door.machine.timers.after(WAIT_MS, () => this.notice(NO_SERVER));
     const opened = await session.opened;
     stopWaiting();
@@ -402,7 +402,7 @@ export class Connection implements Reader {
    * The person has logged in. Whoever is in as somebody else keeps nick and rooms, if they may have them.
    * @param confirm tells the client, before it hears of rooms
    */
-  async logIn(session: ChatSession, account: string, confirm: () => void): Promise<void> {
+  async logIn(session: DoorSession, account: string, confirm: () => void): Promise<void> {
     const { chat: before, isIn } = this;
     const rooms = [...this.rooms.values()];
     this.wantedNick = this.nick;

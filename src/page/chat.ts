@@ -1,5 +1,5 @@
 /** The loop of the page: events go through the window's logic, whose effects are carried out here. `view/` draws the result. */
-import { isConversation } from '../chat/names';
+import { DEFAULT_ROOM, isConversation } from '../chat/names';
 import { helpLines } from '../client/commands/input';
 import { Client } from '../client/session/client';
 import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
@@ -73,7 +73,7 @@ export class Chat {
     const [code, room] = [link.get('join') ?? '', link.get('room')];
     const how = {
       nick: '',
-      room: room ?? load<string>('room') ?? 'lobby',
+      room: room ?? load<string>('room') ?? DEFAULT_ROOM,
       isDefaultRoom: room === null,
       greeting: [],
       preferences: savedPreferences(),

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
+import { userInfo } from 'node:os';
 import path from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { CHROMIUM, launchBrowser } from '../../bench/browser';
@@ -165,6 +166,9 @@ testWith(['chromium'], 'a page keeps its connection to the door when that goes t
 testWith(['chromium'], 'a link works once, or for a day, until it is taken back; so does a device', async () => {
   const refused = async (link: string, why: RegExp) => sees(await visit(link), why, 'main');
   await refused(`http://127.0.0.1:${ports.web}`, /You need an invitation/);
+  const own = (nick: string, ...flags: string[]) => synod(['invite', nick, '--config', cluster.config, ...flags]);
+  expect((await own('bob')).stderr).toMatch(/^synod: whoever opens.*\n$/);
+  expect(await own(userInfo().username, '--day')).toMatchObject({ status: 2, stdout: '' });
   const [single, day, unused] = [await invite('bob'), await invite('eve', '--day'), await invite('tom')];
   const bob = await enter(single);
   expect(bob.url()).not.toContain('join');
@@ -413,10 +417,13 @@ testWith(['chromium'], 'what was read just before a reload stays read', async ()
   const ann = cluster.client('ann');
   await ann.joined();
   const page = await enter(await invite('bob'));
+  ann.post('1', 'psst', '@bob');
+  await sees(page, '1 unread', 'nav');
   await page.evaluate('WebSocket.prototype.send = () => {}; 0');
-  ann.post('1', 'seen');
-  await sees(page, 'seen');
+  await page.click('.count');
+  await sees(page, 'psst');
   await page.reload();
-  await sees(page, 'seen');
-  expect(await page.locator('.rule.new').count()).toBe(0);
+  await say(page, 'back');
+  await sees(page, 'back', '.message');
+  expect(await shown(page, 'nav li')).toBe('#lobby\n@ann');
 });

@@ -79,8 +79,7 @@ export class Posts {
     const open = this.outstanding.restore(saved, bytesOf);
     for (const { command, seq } of open) {
       if (isPostCommand(command)) this.openPosts += 1;
-      // A new window asks how far the person has read, so here read markers count too.
-      else this.lastChangeSeq = seq;
+      if (isChange(command)) this.lastChangeSeq = seq;
     }
     const posts = open.filter(isPost).map(({ id, command, sends }) => ({ id, command, sent: sends > 0 }));
     if (posts.length > 0) this.out.emit({ type: 'restored', posts });

@@ -231,7 +231,9 @@ export class ClientSession {
   /** Asks the server. The answer comes as an event with the id of `origin`, or as an error. */
   ask(question: Question, nowMs: number, origin = NO_ORIGIN): Effects {
     this.nowMs = nowMs;
-    const asking = { after: this.posts.lastChange, origin };
+    // Read markers may be on their way, such as the last ones of the window before this one.
+    const markers = question.type === 'query' && question.what === 'markers' ? this.posts.sentThrough : 0;
+    const asking = { after: Math.max(this.posts.lastChange, markers), origin };
     if (question.type === 'search') this.questions.search(question, asking);
     else this.questions.ask(question, asking);
     return this.out.take();

@@ -2,7 +2,7 @@
 import { badNick, fold, nickName } from '../../chat/names';
 import { answerLines, invitation } from '../../client/text/events';
 import { capabilitiesOf } from '../capabilities';
-import type { ChatSession } from '../chat-session';
+import type { DoorSession } from '../chat-session';
 import type { Connection } from '../connection';
 import type { Doorkeeper } from '../doorkeeper';
 import { userName } from '../here';
@@ -177,10 +177,10 @@ async function openAccount(
   login: NonNullable<Doorkeeper['login']>,
   name: string,
   password: string,
-): Promise<ChatSession | string> {
+): Promise<DoorSession | string> {
   // Wrong passwords are counted by name, so it must not be any text.
   if (nickName(name, connection.door.names) === undefined) return WRONG;
-  let opened: ChatSession | undefined;
+  let opened: DoorSession | undefined;
   const verdict = await connection.door.guesses.attempt(fold(name), connection.address, async () => {
     if (connection.isGone) return 'not-tried';
     const session = connection.openSession(await login(name, password));

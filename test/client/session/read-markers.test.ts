@@ -128,7 +128,11 @@ test('markers of an earlier process are sent, and emit nothing', () => {
   const sent = script.attached(1).welcome().page({ after: 0, through: 0, live: true }).look();
   expect(readIn(sent)).toEqual(['lobby 3']);
   expect(requestsIn(script.ask({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
-  expect(eventsIn(script.acks(1, 1, 0).look(), 'ack')).toEqual([]);
+  // Only the question for them waits.
+  expect(requestsIn(script.ask({ type: 'query', what: 'markers', name: '' }).look(), 'query')).toEqual([]);
+  const acked = script.acks(1, 1, 0).look();
+  expect(eventsIn(acked, 'ack')).toEqual([]);
+  expect(requestsIn(acked, 'query')).toMatchObject([{ what: 'markers' }]);
   const gone = new Script({ outbox: { saved: saved.at(-1) } });
   gone.salts = 1;
   expect(eventsIn(gone.attached(1).refused('session-gone').look(), 'error')).toEqual([]);
