@@ -40,6 +40,6 @@ test('nothing is lost and nobody leaves when one balancer is killed, and later t
   // A key file alone knows the second one, too.
   await cluster.signal('balancer 2', 'SIGCONT');
   await cluster.signal('balancer', 'SIGTERM');
-  const { stdout } = await synod(['history', '--key', path.join(cluster.folder, 'keys/client.key'), '--to', '1']);
-  expect(stdout).toContain(texts[0]);
+  const history = await synod(['history', '--key', path.join(cluster.folder, 'keys/client.key'), '--to', '1']);
+  expect(history).toEqual({ status: 0, stderr: '', stdout: expect.stringContaining(String(texts[0])) });
 }, 180_000);
