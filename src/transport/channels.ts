@@ -3,7 +3,7 @@
  * has a *channel*, whose number is the last frame of its messages. The balancer treats each channel like a connection.
  */
 import type { OnFrames } from './sockets';
-import type { ClientTransport, Dealer, Frames, OnLink } from './transport';
+import type { ClientTransport, Dealer, Frames, Liveness, OnLink } from './transport';
 
 /** So many messages wait for a client that does not read. The balancer stops sending to it long before. */
 const MAX_WAITING = 20_000;
@@ -13,10 +13,10 @@ export function sharingConnections(transport: ClientTransport, channels: number)
   const connections: SharedConnection[] = [];
   return {
     keyAt: (address) => transport.keyAt(address),
-    connectDealer: (address, onMessage, onLink) => {
-      let connection = connections.find((one) => one.address === address && one.hasRoom);
+    connectDealer: (address, onMessage, onLink, liveness) => {
+      let connection = connections.find((one) => one.address === address && one.liveness === liveness && one.hasRoom);
       if (!connection) {
-        connection = new SharedConnection(transport, address, channels);
+        connection = new SharedConnection(transport, address, liveness, channels);
         connections.push(connection);
       }
       return connection.open(onMessage, onLink);
@@ -42,6 +42,7 @@ class SharedConnection {
   constructor(
     transport: ClientTransport,
     readonly address: string,
+    readonly liveness: Liveness | undefined,
     channels: number,
   ) {
     this.free = Array.from({ length: channels }, (_, number) => number);
@@ -52,6 +53,7 @@ class SharedConnection {
         this.link = link;
         for (const { onLink } of this.channels.values()) onLink(...link);
       },
+      liveness,
     );
   }
 

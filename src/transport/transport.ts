@@ -17,6 +17,12 @@ export type LinkState = 'up' | 'down';
 /** @param refused why the connection was refused, if it was */
 export type OnLink = (state: LinkState, refused?: RefusalReason) => void;
 
+/**
+ * How a connection notices that the other end is gone: by ZMTP heartbeats, which is the default, or by TCP alone. The latter is for an owner
+ * that notices silence itself, and leaves a busy peer nothing to answer.
+ */
+export type Liveness = 'heartbeats' | 'tcp';
+
 export interface Closable {
   /** Closes the socket and drops what is still queued. May be called more than once. */
   close(): void;
@@ -83,7 +89,12 @@ export interface Transport {
    * If `onMessage` returns a promise, reading pauses until it resolves. Messages that arrive in the meantime are
    * queued, up to the high-water mark.
    */
-  connectDealer(address: string, onMessage: (frames: Frames) => void | Promise<void>, onLink: OnLink): Dealer;
+  connectDealer(
+    address: string,
+    onMessage: (frames: Frames) => void | Promise<void>,
+    onLink: OnLink,
+    liveness?: Liveness,
+  ): Dealer;
   /** The public key, in Z85, that the process at this address must have; '' without encryption. */
   keyAt(address: string): string;
   /** Closes all sockets. Waits at most `lingerMs` until queued messages are sent. */

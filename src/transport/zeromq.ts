@@ -26,7 +26,7 @@ import {
   ZeroMqRouter,
   ZeroMqSubscriber,
 } from './sockets';
-import type { Closable, Intake, OnLink, RouterHandlers, Transport } from './transport';
+import type { Closable, Intake, Liveness, OnLink, RouterHandlers, Transport } from './transport';
 
 /** The most connections that wait to be accepted. When a balancer restarts, all clients connect at once. */
 const BACKLOG = 4096;
@@ -167,8 +167,12 @@ class ZeroMqTransport implements Transport {
     return router;
   }
 
-  connectDealer(address: string, onMessage: OnFrames, onLink: OnLink): ZeroMqDealer {
-    const socket = new Dealer({ ...this.connectingTo(address), ...this.sending, ...this.receiving });
+  connectDealer(address: string, onMessage: OnFrames, onLink: OnLink, liveness?: Liveness): ZeroMqDealer {
+    const byTcp = liveness === 'tcp' && {
+      ...this.keepalive(),
+      tcpMaxRetransmitTimeout: this.options.limits.zmtpTimeoutMs,
+    };
+    const socket = new Dealer({ ...this.connectingTo(address), ...this.sending, ...this.receiving, ...byTcp });
     const link = new ZeroMqDealer(socket, this.guard(address), this.options.limits);
     const dealer = this.connected(address, socket, link, linkEvents(socket, onLink));
     void dealer.receiveAll(onMessage);
@@ -261,10 +265,13 @@ class ZeroMqTransport implements Transport {
    * heartbeats rely on the peer to cooperate.
    */
   private taking({ messages, frameBytes }: Intake) {
+    return { receiveHighWaterMark: messages, maxMessageSize: frameBytes, ...this.keepalive() };
+  }
+
+  /** TCP keepalive in place of ZMTP heartbeats. */
+  private keepalive() {
     const everySeconds = Math.ceil(this.options.limits.zmtpTimeoutMs / 1000);
     return {
-      receiveHighWaterMark: messages,
-      maxMessageSize: frameBytes,
       heartbeatInterval: 0,
       tcpKeepalive: 1,
       tcpKeepaliveIdle: everySeconds,

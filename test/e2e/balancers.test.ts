@@ -12,10 +12,10 @@ afterAll(() => {
 });
 
 test('nothing is lost and nobody leaves when one balancer is killed, and later the other stands still', async () => {
-  cluster = await Cluster.create({ balancers: 2 });
+  cluster = await Cluster.create({ servers: 1, balancers: 2 });
   // Everybody begins on the first one.
   cluster.startBalancer(1);
-  for (const id of cluster.serverIds) cluster.startServer(id);
+  cluster.startServer(1);
   await cluster.untilLogged('balancer', /ready/);
   await anna.enter(await cluster.startDoor());
   await anna.does('JOIN #lobby');
@@ -32,7 +32,7 @@ test('nothing is lost and nobody leaves when one balancer is killed, and later t
 
   checkTranscripts(load.clients);
   const texts = load.clients[0]?.transcript().map(({ text }) => text) ?? [];
-  await anna.untilHeard('#lobby', texts.length);
+  await anna.until(new RegExp(`:${texts.at(-1)}$`));
   expect(anna.heard('#lobby')).toEqual(texts);
   expect(anna.lines.filter((line) => / (?:QUIT|PART)\b/.test(line))).toEqual([]);
   expect(load.clients.flatMap(({ events }) => events).filter(({ event }) => event === 'offline')).toEqual([]);

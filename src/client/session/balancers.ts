@@ -116,6 +116,7 @@ class Failover implements Dealer {
       endpoint,
       (frames) => this.onFrames(connection, frames),
       (state, refused) => this.onLink(connection, state, refused),
+      'tcp',
     );
     const connection: Connection = { endpoint, dealer, isUp: false };
     return connection;
