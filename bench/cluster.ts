@@ -36,6 +36,8 @@ export interface ClusterSettings {
 }
 
 export class BenchCluster {
+  /** The executable of the processes that are started from now on; undefined: that of this checkout. */
+  bin: string | undefined;
   private readonly children = new Map<string, ChildProcess>();
   private readonly transport: Transport;
   /** A client in this process, of somebody who is not limited. The next one is of somebody else. */
@@ -104,7 +106,12 @@ export class BenchCluster {
   }
 
   startBalancer(id: number): void {
-    this.spawn(`balancer ${id}`, ['balancer', '--id', String(id)]);
+    this.spawn(`balancer ${id}`, ['balancer', ...(id === 1 ? [] : ['--id', String(id)])]);
+  }
+
+  async restartBalancer(): Promise<void> {
+    await this.end(1, 'SIGTERM', 'balancer');
+    this.startBalancer(1);
   }
 
   /** Returns at once. */
@@ -138,8 +145,8 @@ export class BenchCluster {
   }
 
   /** Ends a server, as a power cut would unless another signal is named, and waits until it is gone. */
-  async end(id: number, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    const name = `server ${id}`;
+  async end(id: number, signal: NodeJS.Signals = 'SIGKILL', kind = 'server'): Promise<void> {
+    const name = `${kind} ${id}`;
     const child = this.children.get(name);
     if (!child) return;
     this.children.delete(name);
@@ -218,7 +225,8 @@ export class BenchCluster {
   private spawn(name: string, args: readonly string[]): void {
     const env = { ...childEnv(), SYNOD_LOG: 'error' };
     const metrics = this.metricsPorts.splice(0, 1).map((port) => `--metrics=${port}`);
-    const [program, ...rest] = synod([...args, ...metrics, '--config', this.config.file]);
+    const words = [...args, ...metrics, '--config', this.config.file];
+    const [program, ...rest] = this.bin ? ([process.execPath, this.bin, ...words] as const) : synod(words);
     const child = spawn(program, rest, {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       env,

@@ -68,6 +68,10 @@ export class Operator {
 
   private addFaults(): void {
     const { random, trouble, cluster } = this;
+    // A copy from just before the change, which comes back after it.
+    const copy = this.plan.faults.find(({ kind }) => kind === 'old-copy');
+    if (copy && this.isActive)
+      trouble.plan({ ...copy, atMs: cluster.nowMs, forMs: 500, how: 1, much: 0, who: random.next() });
     for (const withinMs of FAULTS_WITHIN_MS) {
       const fault = pick(this.plan.faults, random.next());
       if (!fault) return;

@@ -1,0 +1,83 @@
+/**
+ * `npm run bench:operations`: what people notice of an operator's work. Eight clients post while a cluster is upgraded from the
+ * version before, backed up, grown and shrunk. Prints the longest time that any of them waited for an acknowledgement.
+ */
+import { execFile } from 'node:child_process';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { synod } from '../src/cli/supervise';
+import { loadConfig } from '../src/config/load';
+import { BenchCluster } from './cluster';
+import { endWith, progress } from './command';
+import { figure } from './figures';
+import { Load } from './load';
+import { freePorts } from './ports';
+import { tableHead, tableLine } from './table';
+import { installVersionBefore } from './version-before';
+
+const RUNS = 5;
+/** How long to go on watching after each piece of work, milliseconds. */
+const AFTER_MS = 2000;
+const COLUMNS = ['while the operator does this', 'longest wait, ms: median', 'worst run'];
+
+/** The longest wait of each run, by the work. */
+const waits = new Map<string, number[]>();
+
+endWith(main());
+
+async function main(): Promise<void> {
+  for (let count = 0; count < RUNS; count += 1) {
+    const cluster = await BenchCluster.create({ servers: 3, storage: 'disk' });
+    await run(cluster).finally(() => cluster.stop());
+  }
+  progress('');
+  process.stdout.write(tableHead(COLUMNS));
+  for (const [work, all] of waits) {
+    const { median, max } = figure(all);
+    process.stdout.write(`${tableLine(COLUMNS, [work, median, max])}\n`);
+  }
+}
+
+async function run(cluster: BenchCluster): Promise<void> {
+  const { file } = cluster.config;
+  const folder = path.dirname(file);
+  const command = (...words: string[]) => {
+    const [program, ...rest] = synod([...words, '--config', file]);
+    return promisify(execFile)(program, rest);
+  };
+  cluster.bin = installVersionBefore(folder);
+  await cluster.startAll();
+  cluster.bin = undefined;
+  const load = await Load.online(cluster.client, { clients: 8, size: 100, rooms: 8, name: 'work' });
+  load.start(1);
+  const measure = async (work: string, act: () => Promise<unknown>) => {
+    progress(work);
+    load.reset();
+    await act();
+    await sleep(AFTER_MS);
+    const longest = load.posters.flatMap(({ latenciesMs }) => latenciesMs).reduce((a, b) => Math.max(a, b));
+    waits.set(work, [...(waits.get(work) ?? []), longest]);
+  };
+
+  await measure('nothing', () => sleep(AFTER_MS));
+  await measure('upgrade all servers', async () => {
+    for (const { id } of cluster.config.servers) {
+      await cluster.end(id, 'SIGTERM');
+      cluster.startServer(id);
+      await cluster.until(({ servers }) => servers.every(({ state }) => state === 'leader' || state === 'follower'));
+    }
+  });
+  await measure('upgrade the only balancer', () => cluster.restartBalancer());
+  await measure('back up', () => command('backup', path.join(folder, 'backup')));
+  const port = await freePorts(4);
+  await measure('grow from 3 to 5', async () => {
+    const done = command('members', 'add', `4=127.0.0.1:${port}`, `5=127.0.0.1:${port + 2}`);
+    while (loadConfig(file).servers.length < 5) await Promise.race([sleep(100), done]);
+    for (const id of [4, 5]) cluster.startServer(id);
+    await done;
+  });
+  await measure('shrink from 5 to 3', () => command('members', 'remove', '1', '2'));
+  await load.finish();
+  load.dispose();
+}
