@@ -190,7 +190,7 @@ export const NAME_CHARACTERS = madeOf(COMMON, ...Object.values(SCRIPTS));
 /** Matches texts that every version of Node normalizes and folds alike: characters of names, their parts, ASCII. */
 const STABLE = madeOf('0-7f', READ, COMMON, ...Object.values(SCRIPTS));
 
-const SCRIPT_SETS = [...COMBINED_SCRIPTS, ...Object.keys(SCRIPTS).map((code) => [code])].map((codes) =>
+const SCRIPT_SETS = /* @__PURE__ */ [...COMBINED_SCRIPTS, ...Object.keys(SCRIPTS).map((code) => [code])].map((codes) =>
   madeOf(COMMON, ...codes.map((code) => SCRIPTS[code] as string)),
 );
 
@@ -199,7 +199,11 @@ function isInOneScript(name: string): boolean {
   return SCRIPT_SETS.some((writing) => writing.test(name));
 }
 
-const zeros = ZEROS.split(' ').map((code) => Number.parseInt(code, 16));
+const zeros = /* @__PURE__ */ parseCodes(ZEROS);
+
+function parseCodes(list: string): readonly number[] {
+  return list.split(' ').map((code) => Number.parseInt(code, 16));
+}
 
 /** How many kinds of digits a name uses, such as ASCII and Arabic. */
 function countDigitKinds(name: string): number {

@@ -214,7 +214,7 @@ function linesToDraw(room: RoomModel, isShown: (line: Line) => boolean) {
     if (isShown(lines.at(end) as Line)) more -= 1;
   }
   let start = end;
-  while (start > 0 && drawn.length < (scrolled ? 5 : 1) * screen) {
+  while (start > 0 && drawn.length < (scrolled ? 5 : 1.5) * screen) {
     start -= 1;
     if (isShown(lines.at(start) as Line)) drawn.unshift(start);
     if (isGapBefore(room, start)) break;
