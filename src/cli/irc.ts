@@ -11,7 +11,7 @@ import { type Listener, listenForLines, listenForWebSockets, type OnClient, type
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
 import { thisMachine } from '../lib/machine';
-import { type DoorFigures, doorHealth, doorMetrics, type Pulse } from '../monitor/metrics';
+import { type DoorFigures, doorHealth, doorMetrics, type Pulse, STUCK_MS } from '../monitor/metrics';
 import type { IdentityFlags } from './identity';
 import { nextSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
@@ -79,6 +79,7 @@ class Workers {
   private starts = 0;
   private pulse: Pulse | undefined;
   private heardAtMs = 0;
+  private stuck: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly front: Front,
@@ -145,6 +146,15 @@ class Workers {
   private onPulse(pulse: Pulse | undefined): void {
     this.pulse = pulse;
     this.heardAtMs = performance.now();
+    clearTimeout(this.stuck);
+    // Only the worker of a door that is watched sends pulses.
+    if (pulse) this.stuck = setTimeout(() => this.onStuck(), STUCK_MS);
+  }
+
+  private onStuck(): void {
+    if (!this.current || this.isClosed) return;
+    this.log.warn(`worker ${this.current.pid} is stuck; replaces it while clients stay connected`);
+    void this.start();
   }
 
   private onEnded(child: ChildProcess, startedMs: number): void {

@@ -123,10 +123,11 @@ export interface DoorFigures {
 }
 
 export const PULSE_MS = 1000;
-const STUCK_MS = 15 * PULSE_MS;
+/** After this silence the front replaces the worker. After twice as much, that has not helped. */
+export const STUCK_MS = 15 * PULSE_MS;
 
 export function doorHealth({ pulse, silentMs }: DoorFigures): Health {
-  if (silentMs > STUCK_MS) return { isAlive: false, isReady: false, state: 'no worker answers' };
+  if (silentMs > 2 * STUCK_MS) return { isAlive: false, isReady: false, state: 'no worker answers' };
   if (!pulse) return STARTING.health();
   return { isAlive: true, isReady: pulse.hasBalancer, state: pulse.hasBalancer ? 'serving' : 'no balancer' };
 }

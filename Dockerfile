@@ -1,0 +1,26 @@
+# docker build --tag synod .      ops/compose.yaml runs it on several hosts.
+ARG BASE=node:22-bookworm-slim
+
+FROM ${BASE} AS build
+WORKDIR /source
+COPY package.json package-lock.json ./
+# The native packages come with their binaries.
+RUN npm ci --ignore-scripts --no-audit --no-fund
+COPY tsconfig.json ./
+COPY scripts scripts
+COPY src src
+RUN npm run build && npm prune --omit=dev --ignore-scripts --no-audit --no-fund
+
+FROM ${BASE}
+WORKDIR /opt/synod
+COPY --from=build /source/node_modules node_modules
+COPY --from=build /source/dist dist
+COPY package.json LICENSE ./
+COPY src/bin.js src/
+RUN ln -s /opt/synod/src/bin.js /usr/local/bin/synod
+# Mount the folder that synod init made for this host here.
+WORKDIR /var/lib/synod
+ENV SYNOD_CONFIG=/var/lib/synod MALLOC_ARENA_MAX=2
+USER 1000:1000
+ENTRYPOINT ["synod"]
+CMD ["--help"]
