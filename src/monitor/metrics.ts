@@ -69,7 +69,7 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
   return [
     gauge('server_id', 'The id of this server', status.id),
     gauge('server_state', '1 for the state that it is in', states),
-    gauge('server_members', 'Servers of the cluster', servers.length),
+    gauge('server_members', 'Servers of the cluster', figures.members),
     gauge('server_voters', 'Servers that vote and that it hears, itself among them', servers.filter(votes).length),
     counter('server_leader_changes', 'How often it got a new leader', counters.leaderChanges),
     gauge('server_committed_rounds', 'Rounds that are committed here', status.committed),

@@ -320,6 +320,7 @@ export class ServerCore {
       counters: this.counters,
       isServing: this.housekeeping.serving(),
       servers: serverSummaries(this.parts),
+      members: this.replica.view().servers.length,
       people: people.size,
       rooms: roomsByKey.size,
     };

@@ -22,6 +22,8 @@ export interface ServerFigures {
   readonly isServing: boolean;
   /** All servers, as this one sees them. */
   readonly servers: readonly ServerGlance[];
+  /** How many of them are members. This one may not be one yet. */
+  readonly members: number;
   readonly people: number;
   readonly rooms: number;
 }
