@@ -19,7 +19,8 @@ export interface ChatWindowOptions {
 export class ChatWindow {
   readonly terminal: Terminal;
   private readonly pty: IPty;
-  private readonly end: Promise<number>;
+  /** The exit status. */
+  readonly end: Promise<number>;
   private hasEnded = false;
   private onChange: () => void = () => {};
 

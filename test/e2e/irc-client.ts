@@ -6,6 +6,7 @@ import { PATIENCE_MS } from './cluster';
 export class IrcClient {
   /** Everything that came, except PING. */
   readonly lines: string[] = [];
+  onLine: (line: string) => void = () => {};
   private socket: Socket | undefined;
   private waiting: (() => void)[] = [];
 
@@ -43,6 +44,7 @@ export class IrcClient {
     const [, token] = /^:\S+ PING (.*)$/.exec(line) ?? [];
     if (token !== undefined) return this.send(`PONG ${token}`);
     this.lines.push(line);
+    this.onLine(line);
     for (const wake of this.waiting.splice(0)) wake();
   }
 

@@ -34,6 +34,7 @@ export class JsonClient {
   readonly garbage: string[] = [];
   readonly exited: Promise<number | NodeJS.Signals>;
   stderr = '';
+  onEvent: (event: ClientEvent) => void = () => {};
   private readonly child: ChildProcess;
   private waiters: Waiter[] = [];
 
@@ -161,6 +162,7 @@ export class JsonClient {
       return;
     }
     this.events.push(event);
+    this.onEvent(event);
     if (event.type === 'ack') this.acked.push(String(event.id));
     const waiting = this.waiters;
     this.waiters = [];

@@ -1,0 +1,83 @@
+//go:build linux
+
+// Command badlink delays and loses the packets that are routed into a TUN device, and gives the others back to the
+// kernel. It stands in for netem, which the kernels of many virtual machines lack.
+//
+// It prints a line when the device is there, and ends with its input.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"math/rand"
+	"os"
+	"syscall"
+	"time"
+	"unsafe"
+)
+
+const (
+	packetBytes  = 1500
+	queuePackets = 10000
+)
+
+type packet struct {
+	bytes []byte
+	due   time.Time
+}
+
+func main() {
+	name := flag.String("device", "", "the name of the device to create")
+	delay := flag.Duration("delay", 0, "how long each packet takes")
+	loss := flag.Float64("loss", 0, "the share of packets that get lost")
+	flag.Parse()
+
+	device := create(*name)
+	queue := make(chan packet, queuePackets)
+	go func() {
+		for {
+			bytes := make([]byte, packetBytes)
+			size, err := device.Read(bytes)
+			check(err)
+			if rand.Float64() >= *loss {
+				queue <- packet{bytes[:size], time.Now().Add(*delay)}
+			}
+		}
+	}()
+	go func() {
+		for next := range queue {
+			time.Sleep(time.Until(next.due))
+			_, err := device.Write(next.bytes)
+			check(err)
+		}
+	}()
+	fmt.Println("ready")
+	_, err := io.Copy(io.Discard, os.Stdin)
+	check(err)
+	time.Sleep(*delay) // What is on its way still arrives.
+}
+
+func create(name string) *os.File {
+	fd, err := syscall.Open("/dev/net/tun", syscall.O_RDWR, 0)
+	check(err)
+	var request struct { // struct ifreq
+		name  [syscall.IFNAMSIZ]byte
+		flags uint16
+		_     [22]byte
+	}
+	copy(request.name[:], name)
+	request.flags = syscall.IFF_TUN | syscall.IFF_NO_PI
+	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.TUNSETIFF, uintptr(unsafe.Pointer(&request)))
+	if errno != 0 {
+		log.Fatal(errno)
+	}
+	return os.NewFile(uintptr(fd), name)
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,196 @@
+/** The cluster under test, run with the commands that its operator has. Processes are named `server-1`, `balancer-1`, `door`. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cp } from 'node:fs/promises';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { freePorts } from '../../bench/ports';
+import { BIN } from '../e2e/cluster';
+import type { Network } from './network';
+import type { Processes } from './processes';
+import { run, untilNone } from './tools';
+
+/** Small, so that snapshots are taken and sent all the time, although people post slowly. */
+const LIMITS = { snapshotBytes: 64 * 1024, batchBytes: 64 * 1024 };
+
+interface Configuration {
+  balancer: { clients: string; servers: string };
+  servers: { id: number; pub: string; rep: string; dataDir: string }[];
+}
+
+export function idOf(name: string): string {
+  return name.replace(/^\D+/, '');
+}
+
+export class Cluster {
+  readonly config: string;
+  readonly balancers = ['balancer-1'];
+  doorPort = 0;
+  /** The last one that `synod status` has named. */
+  leader = '';
+  private problems: readonly string[] = [];
+  private killedWorkers = 0;
+  private reports = 0;
+  private readonly ports = new Set<number>();
+
+  /** @param hosts with them, each server has a network namespace and a file system of its own */
+  constructor(
+    readonly folder: string,
+    readonly processes: Processes,
+    private readonly hosts?: { readonly network: Network; readonly diskBytes: number },
+  ) {
+    this.config = path.join(folder, 'cluster.json');
+  }
+
+  get network(): Network {
+    if (!this.hosts) throw new Error('there are no namespaces');
+    return this.hosts.network;
+  }
+
+  get servers(): string[] {
+    return this.read().servers.map(({ id }) => `server-${id}`);
+  }
+
+  /** The process ids of all workers that the door has had. */
+  private get workers(): number[] {
+    const log = readFileSync(this.processes.logOf('door'), 'utf8');
+    return [...log.matchAll(/worker (\d+) is ready/g)].map(([, pid]) => Number(pid));
+  }
+
+  async create(servers: number): Promise<void> {
+    await run(process.execPath, [BIN, 'init', '--servers', `${servers}`, '--out', this.folder]);
+    const config = this.read();
+    const addresses = async (name: string) => {
+      const { host, port } = await this.addHost(name);
+      return [`tcp://${host}:${port}`, `tcp://${host}:${port + 1}`] as const;
+    };
+    [config.balancer.clients, config.balancer.servers] = await addresses('balancer-1');
+    for (const server of config.servers) [server.pub, server.rep] = await addresses(`server-${server.id}`);
+    writeFileSync(this.config, JSON.stringify({ ...config, limits: LIMITS }, null, 2));
+    for (const balancer of this.balancers) this.startBalancer(balancer);
+    for (const server of this.servers) await this.install(server);
+    await this.watch();
+    await this.untilHealthy();
+    this.doorPort = await this.freePair();
+    this.processes.start('door', [process.execPath, ...this.command('irc', '--port', `${this.doorPort}`)]);
+    await this.untilDoorWorks();
+  }
+
+  /** @returns where a new process can listen, on this port and the next */
+  async addHost(name: string): Promise<{ host: string; port: number }> {
+    return { host: (await this.hosts?.network.add(name)) ?? '127.0.0.1', port: await this.freePair() };
+  }
+
+  /** Gives a server of the configuration its disk and its clock, and starts it. */
+  async install(server: string): Promise<void> {
+    if (this.hosts) {
+      const data = path.join(this.diskOf(server), 'data');
+      mkdirSync(this.diskOf(server));
+      await run('mount', ['-t', 'tmpfs', '-o', `size=${this.hosts.diskBytes}`, server, this.diskOf(server)]);
+      for (const folder of [data, this.dataOf(server)]) mkdirSync(folder, { recursive: true });
+      await run('mount', ['--bind', data, this.dataOf(server)]);
+    }
+    this.setClock(server, 0);
+    this.startServer(server);
+  }
+
+  startServer(name: string): void {
+    const args = ['--require', path.join(__dirname, 'wrong-clock.js'), ...this.command('server', '--id', idOf(name))];
+    this.processes.start(name, [...this.nodeOn(name), ...args], { WRONG_CLOCK_FILE: this.clockOf(name) });
+  }
+
+  startBalancer(name: string): void {
+    this.processes.start(name, [...this.nodeOn(name), ...this.command('balancer')]);
+  }
+
+  /** The door starts the next one by itself. */
+  killWorker(): Promise<void> {
+    process.kill(Number(this.workers.at(-1)), 'SIGKILL');
+    this.killedWorkers += 1;
+    return this.untilDoorWorks();
+  }
+
+  setClock(server: string, aheadMs: number): void {
+    writeFileSync(this.clockOf(server), `${aheadMs}`);
+  }
+
+  dataOf(server: string): string {
+    const { dataDir = server } = this.read().servers.find(({ id }) => `${id}` === idOf(server)) ?? {};
+    return path.resolve(this.folder, dataDir);
+  }
+
+  /** A folder on the same file system as the server's data. */
+  diskOf(server: string): string {
+    return path.join(this.folder, `${server}.disk`);
+  }
+
+  /** Puts the data folders on the real disk, where they outlast the namespaces. */
+  async keepData(): Promise<void> {
+    for (const server of this.servers.filter((one) => existsSync(this.diskOf(one)))) {
+      await this.processes.kill(server);
+      await run('umount', [this.dataOf(server)]);
+      await cp(path.join(this.diskOf(server), 'data'), this.dataOf(server), { recursive: true });
+    }
+  }
+
+  synod(...args: string[]): Promise<string> {
+    return run(process.execPath, this.command(...args));
+  }
+
+  /** Follows the status of the servers that the configuration has now. */
+  async watch(): Promise<void> {
+    await this.processes.kill('status');
+    const { stdout } = this.processes.start('status', [
+      process.execPath,
+      ...this.command('status', '--json', '--watch'),
+    ]);
+    if (!stdout) return;
+    createInterface({ input: stdout }).on('line', (line) => {
+      const { leader, problems } = JSON.parse(line);
+      if (leader !== 0) this.leader = `server-${leader}`;
+      this.problems = problems;
+      this.reports += 1;
+    });
+  }
+
+  /** Until `synod status` finds nothing wrong. */
+  async untilHealthy(): Promise<void> {
+    // The next report may have been asked for before this call.
+    const fresh = this.reports + 2;
+    await untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : this.problems));
+    // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
+    const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
+    if (damaged) throw new Error(`${damaged} set its data aside: see ${this.processes.logOf(damaged)}`);
+    if (this.doorPort !== 0 && this.workers.length > this.killedWorkers + 1) {
+      throw new Error(`a worker of the door ended by itself: see ${this.processes.logOf('door')}`);
+    }
+  }
+
+  private untilDoorWorks(): Promise<void> {
+    return untilNone(() => (this.workers.length > this.killedWorkers ? [] : ['the door has no worker']));
+  }
+
+  private async freePair(): Promise<number> {
+    for (;;) {
+      const port = await freePorts(2);
+      if (this.ports.has(port) || this.ports.has(port + 1)) continue;
+      this.ports.add(port).add(port + 1);
+      return port;
+    }
+  }
+
+  private nodeOn(host: string): string[] {
+    return [...(this.hosts?.network.enter(host) ?? []), process.execPath];
+  }
+
+  private command(...args: string[]): string[] {
+    return [BIN, ...args, '--config', this.config];
+  }
+
+  private clockOf(server: string): string {
+    return path.join(this.folder, `${server}.clock`);
+  }
+
+  private read(): Configuration {
+    return JSON.parse(readFileSync(this.config, 'utf8'));
+  }
+}

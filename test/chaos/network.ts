@@ -1,0 +1,98 @@
+/**
+ * A network namespace for each host, joined by that of this process as their router. Faults are in the router, so a
+ * sender learns of them no more than in a real network. People are at the router. Only for use below `OWN_NAMESPACES`.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { run } from './tools';
+
+const ROUTER = '10.0.0.1';
+
+export type Heal = () => Promise<unknown>;
+
+export class Network {
+  /** Hosts are named as their process. */
+  private readonly hosts: string[] = [];
+
+  private constructor(private readonly badlink: string) {}
+
+  static async create(badlink: string): Promise<Network> {
+    // The names of namespaces are kept there, and another run has the same names.
+    await run('mount', ['-t', 'tmpfs', 'run', '/run']);
+    writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
+    // Otherwise a cut would work in both directions.
+    for (const devices of ['all', 'default']) writeFileSync(`/proc/sys/net/ipv4/conf/${devices}/rp_filter`, '0');
+    await ip(['link set lo up', `address add ${ROUTER} dev lo`]);
+    return new Network(badlink);
+  }
+
+  /** @returns its address */
+  async add(host: string): Promise<string> {
+    this.hosts.push(host);
+    const address = this.addressOf(host);
+    await ip([
+      `netns add ${host}`,
+      `link add name ${host} up type veth peer name eth0 netns ${host}`,
+      `route add ${address} dev ${host}`,
+    ]);
+    const own = ['link set lo up', 'link set eth0 up', `address add ${address} peer ${ROUTER} dev eth0`];
+    await ip([...own, `route add default via ${ROUTER}`], '-netns', host);
+    return address;
+  }
+
+  /** What to put before a command to run it on a host. */
+  enter(host: string): string[] {
+    return ['ip', 'netns', 'exec', host];
+  }
+
+  /** Drops all packets from some hosts to others. */
+  cut(from: readonly string[], to: readonly string[]): Promise<Heal> {
+    return addRules(this.between(from, to).map((packets) => `${packets} blackhole`));
+  }
+
+  /** Sends all packets between a host and others through `badlink` with this option. */
+  async degrade(host: string, others: readonly string[], option: string): Promise<Heal> {
+    const table = 1000 + this.hosts.indexOf(host);
+    const device = `bad${table}`;
+    const link = spawn(this.badlink, [`-device=${device}`, option], { stdio: ['pipe', 'pipe', 'inherit'] });
+    const ended = once(link, 'exit');
+    await Promise.race([once(link.stdout, 'data'), ended]);
+    await ip([
+      `link set ${device} up`,
+      `address add ${ROUTER} dev ${device}`,
+      `route add default dev ${device} table ${table}`,
+    ]);
+    const both = [...this.between([host], others), ...this.between(others, [host])];
+    const deleteRules = await addRules(both.map((packets) => `${packets} table ${table}`));
+    return async () => {
+      await deleteRules();
+      link.stdin.end();
+      const [status] = await ended;
+      if (status !== 0) throw new Error(`badlink ended with ${status}`);
+    };
+  }
+
+  private between(from: readonly string[], to: readonly string[]): string[] {
+    return from.flatMap((sender) => to.map((receiver) => `iif ${sender} to ${this.addressOf(receiver)}`));
+  }
+
+  private addressOf(host: string): string {
+    const number = this.hosts.indexOf(host);
+    return `10.1.${Math.floor(number / 250)}.${1 + (number % 250)}`;
+  }
+}
+
+let lastPriority = 0;
+
+/** Each call has a priority of its own, as two faults may need the same rule. */
+async function addRules(rules: readonly string[]): Promise<Heal> {
+  lastPriority += 1;
+  const own = rules.map((rule) => `priority ${lastPriority} ${rule}`);
+  await ip(own.map((rule) => `rule add ${rule}`));
+  return () => ip(own.map((rule) => `rule delete ${rule}`));
+}
+
+function ip(commands: readonly string[], ...options: string[]): Promise<string> {
+  return run('ip', [...options, '-batch', '-'], `${commands.join('\n')}\n`);
+}

@@ -1,0 +1,170 @@
+/** People who talk in #lobby through windows, `--json` and the door for IRC, and the history of what they do and see. */
+import { mkdirSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { ChatWindow } from '../e2e/chat-window';
+import { IrcClient } from '../e2e/irc-client';
+import { JsonClient } from '../e2e/json-client';
+import type { Cluster } from './cluster';
+import type { HistoryEvent } from './history';
+import { untilNone } from './tools';
+
+/** Some 14 posts a second. The pauses are prime, so that posts meet in ever new ways. */
+const PEOPLE = [
+  { nick: 'json1', enter: withJson, pauseMs: 293 },
+  { nick: 'json2', enter: withJson, pauseMs: 331 },
+  { nick: 'irc1', enter: withIrc, pauseMs: 487 },
+  { nick: 'irc2', enter: withIrc, pauseMs: 503 },
+  { nick: 'irc3', enter: withIrc, pauseMs: 523 },
+  { nick: 'window1', enter: withWindow, pauseMs: 983 },
+  { nick: 'window2', enter: withWindow, pauseMs: 1049 },
+];
+/** Whoever waits for so many acknowledgements posts no more. */
+const MAX_WAITING = 16;
+const READ_LOG_MS = 250;
+
+class Person {
+  readonly waiting = new Set<string>();
+  posts = 0;
+  seen = 0;
+
+  constructor(
+    readonly nick: string,
+    private readonly history: HistoryEvent[],
+    readonly fail: (why: string) => void,
+  ) {}
+
+  post(say: Say): void {
+    if (this.waiting.size >= MAX_WAITING) return;
+    this.posts += 1;
+    const text = `${this.nick}-${this.posts}.`;
+    this.waiting.add(text);
+    this.record('post', text);
+    say(text);
+  }
+
+  ack(text: string): void {
+    this.waiting.delete(text);
+    this.record('ack', text);
+  }
+
+  saw(text: string): void {
+    this.seen += 1;
+    this.record('saw', text);
+  }
+
+  private record(type: HistoryEvent['type'], text: string): void {
+    this.history.push({ type, who: this.nick, text, atMs: Math.round(performance.now()) });
+  }
+}
+
+type Say = (text: string) => void;
+
+export class People {
+  private readonly all: Person[] = [];
+  private timers: NodeJS.Timeout[] = [];
+
+  constructor(
+    private readonly history: HistoryEvent[],
+    private readonly fail: (why: string) => void,
+  ) {}
+
+  /** They begin to post when all are in the room. */
+  async start(cluster: Cluster): Promise<void> {
+    const talkers = [];
+    for (const { nick, enter, pauseMs } of PEOPLE) {
+      const person = new Person(nick, this.history, (why) => this.fail(`${nick}: ${why}`));
+      this.all.push(person);
+      talkers.push({ person, pauseMs, say: await enter(person, cluster) });
+    }
+    this.timers = talkers.map(({ person, pauseMs, say }) => setInterval(() => person.post(say), pauseMs));
+  }
+
+  /** Until all that was posted so far is acknowledged, and everybody has seen as many lines. */
+  untilServed(): Promise<void> {
+    const posts = this.all.reduce((sum, person) => sum + person.posts, 0);
+    const due = new Set(this.all.flatMap(({ waiting }) => [...waiting]));
+    return untilNone(() =>
+      this.all.flatMap(({ nick, waiting, seen }) => {
+        const late = [...waiting].find((text) => due.has(text));
+        if (late) return [`${late} is not acknowledged`];
+        return seen < posts ? [`${nick} has seen ${seen} of ${posts} lines`] : [];
+      }),
+    );
+  }
+
+  stop(): void {
+    for (const timer of this.timers) clearInterval(timer);
+  }
+}
+
+async function withJson(person: Person, { config }: Cluster): Promise<Say> {
+  const client = new JsonClient(config, person.nick);
+  client.onEvent = (event) => {
+    const { type, id, text, lost, doubled } = event;
+    if (type === 'ack') person.ack(`${id}`);
+    else if (type === 'message') person.saw(`${text}`);
+    else if (type === 'error' || type === 'discontinuity' || lost || doubled) person.fail(JSON.stringify(event));
+  };
+  client.exited.then((end) => person.fail(`ended with ${end}: ${client.stderr}`));
+  await client.joined();
+  return (text) => client.post(text, text);
+}
+
+/** The echo of a line is its acknowledgement. */
+async function withIrc(person: Person, { doorPort }: Cluster): Promise<Say> {
+  const client = await new IrcClient(person.nick, ['CAP REQ echo-message', 'CAP END']).enter(doorPort);
+  await client.does('JOIN #lobby');
+  client.onLine = (line) => {
+    if (/^(\*closed|:\S+ (FAIL|[45]\d\d) )/.test(line)) person.fail(line);
+    const [, nick, text] = /^:([^!]+)\S* PRIVMSG #lobby :?(.*)$/.exec(line) ?? [];
+    if (text === undefined) return;
+    if (nick === person.nick) person.ack(text);
+    person.saw(text);
+  };
+  return (text) => client.send(`PRIVMSG #lobby :${text}`);
+}
+
+/**
+ * The tick on the screen is the acknowledgement. Lines can scroll by between two pictures, so what the window has shown
+ * is read from its log of the room.
+ */
+async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
+  const { nick, waiting } = person;
+  const logs = path.join(folder, `home-${nick}`, 'logs');
+  const settings = path.join(folder, `home-${nick}`, '.config', 'synod');
+  for (const one of [logs, settings]) mkdirSync(one, { recursive: true });
+  writeFileSync(path.join(settings, 'config.json'), JSON.stringify({ logs }));
+  const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 16 });
+  window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
+  await window.until(new RegExp(`${nick} has joined`));
+  // Each picture ends by restoring the cursor. Half a picture could have the tick of one line before the text of another.
+  window.terminal.parser.registerEscHandler({ final: '8' }, () => {
+    const screen = window.text;
+    for (const text of waiting) if (screen.includes(`✓ ${nick}: ${text}`)) person.ack(text);
+    if (/✗|LINES MISSING|HISTORY DIFFERS/.test(screen)) person.fail(`the window shows\n${screen}`);
+    return false;
+  });
+  followLogs(logs, (line) => {
+    const [, text] = / (\w+-\d+\.)$/.exec(line) ?? [];
+    if (text === undefined) return;
+    if (waiting.has(text)) person.ack(text);
+    person.saw(text);
+  });
+  return (text) => window.say(text);
+}
+
+/** There is a file for each day. */
+function followLogs(folder: string, onLine: (line: string) => void): void {
+  const opened = new Map<string, number>();
+  let rest = '';
+  setInterval(() => {
+    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.log'));
+    for (const name of names.sort()) {
+      const file = opened.get(name) ?? openSync(path.join(folder, name), 'r');
+      opened.set(name, file);
+      const lines = (rest + readFileSync(file, 'utf8')).split('\n');
+      rest = lines.pop() ?? '';
+      lines.forEach(onLine);
+    }
+  }, READ_LOG_MS);
+}

@@ -1,0 +1,38 @@
+/** The program that gives the histories of `npm run chaos` to Porcupine. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { historyOf, longHistory, NOT_LINEARIZABLE, RIGHT } from '../chaos/examples';
+import { type History, toJsonLines, violationsOf } from '../chaos/history';
+import { buildGo } from '../chaos/tools';
+
+const folder = mkdtempSync(path.join(tmpdir(), 'synod-porcupine-'));
+const removeFolder = () => rmSync(folder, { recursive: true });
+const lack = buildGo('porcupine', folder);
+if (lack) {
+  process.stderr.write(`skipped, as ${lack}: Porcupine\n`);
+  removeFolder();
+}
+
+function statusOf(history: History): number | null {
+  return spawnSync(path.join(folder, 'porcupine'), { input: toJsonLines(history) }).status;
+}
+
+(lack ? describe.skip : describe)('Porcupine', () => {
+  afterAll(removeFolder);
+
+  test.each(RIGHT)('accepts %s', (_, steps, kept) => expect(statusOf(historyOf(steps, kept))).toBe(0));
+
+  test.each(NOT_LINEARIZABLE)('finds "%s" in %s, if the room has %s', (_, steps, kept) => {
+    expect(statusOf(historyOf(steps, kept))).toBe(1);
+  });
+
+  test('refuses an empty history', () => expect(statusOf([])).toBe(2));
+
+  test("agrees with our checker on an hour's history, also with two lines swapped where a part ends", () => {
+    const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];
+    expect(verdicts(longHistory())).toEqual([0, 0]);
+    expect(verdicts(longHistory(57_999))).toEqual([1, 1]);
+  });
+});
