@@ -1,7 +1,10 @@
 /** What is specific to ZeroMQ: high-water marks, sizes, foreign peers, and closing. */
-import { connect, type Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as zmq from 'zeromq';
+import { connectBalancers } from '../../src/client/session/balancers';
+import { defaultLimits } from '../../src/config/limits';
+import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { readMonitor } from '../../src/transport/connection';
 import type { TransportLimits } from '../../src/transport/limits';
@@ -165,6 +168,30 @@ describe('the ZeroMQ transport', () => {
     await until('both are let in', () => [servers, clients].every((heard) => heard.join('').includes('READY')));
     await until('servers are asked', () => pings(servers) >= 20);
     expect(pings(clients)).toBe(0);
+  });
+
+  it('sends ZMTP heartbeats from a requester, but not from a client of one balancer', async () => {
+    const heard = new Map<Socket, string>();
+    const peer = createServer((socket) => {
+      socket.write(Buffer.concat([greeting('NULL'), Buffer.from(READY.toString().replace('DEALER', 'ROUTER'))]));
+      socket.on('error', ignore).on('data', (chunk) => heard.set(socket, `${heard.get(socket) ?? ''}${chunk}`));
+    });
+    peer.listen(Number(new URL(address).port), '127.0.0.1').unref();
+    const from = (type: string) => [...heard.values()].filter((all) => all.includes(type)).join();
+    const transport = create({ zmtpHeartbeatMs: 5 });
+    const balancers = {
+      endpoints: [address],
+      cluster: '',
+      limits: defaultLimits().client,
+      transport,
+      machine: thisMachine,
+    };
+    connectBalancers(balancers, () => undefined, ignore).send([bytes('hello')]);
+    await until('the client is let in', () => from('DEALER').includes('hello'));
+    transport.connectRequester(address);
+    await until('the requester asks', () => from('REQ').split('PING').length > 20);
+    peer.close();
+    expect(from('DEALER')).not.toContain('PING');
   });
 
   it('closes a connection that stays silent, and keeps one that sent something', async () => {

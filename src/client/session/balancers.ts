@@ -38,7 +38,7 @@ type OnFrames = (frames: Frames) => Promise<void> | undefined;
 /** Like `connectDealer` of a transport. The owner says hello at the start, and whenever the connection opens again. */
 export function connectBalancers(balancers: Balancers, onFrames: OnFrames, onLink: OnLink): Dealer {
   const [first = '', second] = balancers.endpoints;
-  if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onLink);
+  if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onLink, 'tcp');
   return new Failover(balancers, onFrames, onLink);
 }
 
