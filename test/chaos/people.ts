@@ -20,7 +20,13 @@ const PEOPLE = [
 ];
 /** Whoever waits for so many acknowledgements posts no more. */
 const MAX_WAITING = 16;
+/** Added to posts with `--json`. A full disk shows only when a file has to grow, and a snapshot needs enough bytes. */
+const PADDING = ' and so on'.repeat(36);
 const READ_LOG_MS = 250;
+
+export function withoutPadding(line: string): string {
+  return line.replace(PADDING, '');
+}
 
 class Person {
   readonly waiting = new Set<string>();
@@ -49,7 +55,7 @@ class Person {
 
   saw(text: string): void {
     this.seen += 1;
-    this.record('saw', text);
+    this.record('saw', withoutPadding(text));
   }
 
   private record(type: HistoryEvent['type'], text: string): void {
@@ -107,7 +113,7 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
   };
   client.exited.then((end) => person.fail(`ended with ${end}: ${client.stderr}`));
   await client.joined();
-  return (text) => client.post(text, text);
+  return (text) => client.post(text, text + PADDING);
 }
 
 /** The echo of a line is its acknowledgement. */
@@ -134,7 +140,7 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
   const settings = path.join(folder, `home-${nick}`, '.config', 'synod');
   for (const one of [logs, settings]) mkdirSync(one, { recursive: true });
   writeFileSync(path.join(settings, 'config.json'), JSON.stringify({ logs }));
-  const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 16 });
+  const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24 });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));
   // Each picture ends by restoring the cursor. Half a picture could have the tick of one line before the text of another.
@@ -145,7 +151,7 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
     return false;
   });
   followLogs(logs, (line) => {
-    const [, text] = / (\w+-\d+\.)$/.exec(line) ?? [];
+    const [, text] = / (\w+-\d+\..*)$/.exec(line) ?? [];
     if (text === undefined) return;
     if (waiting.has(text)) person.ack(text);
     person.saw(text);

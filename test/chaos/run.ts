@@ -8,7 +8,7 @@ import { Cluster } from './cluster';
 import { FAULTS, type Fault } from './faults';
 import { type HistoryEvent, toJsonLines, violationsOf } from './history';
 import { Network } from './network';
-import { People } from './people';
+import { People, withoutPadding } from './people';
 import { aim, episodesOf } from './plan';
 import { Processes } from './processes';
 import { type Lacks, run } from './tools';
@@ -100,7 +100,7 @@ async function cause(cluster: Cluster, candidates: readonly Fault[], random: Ran
 async function check(cluster: Cluster): Promise<void> {
   for (const line of (await cluster.synod('history', '--json')).split('\n')) {
     const { nick, text } = JSON.parse(line);
-    history.push({ type: 'kept', who: nick, text, atMs: Math.round(performance.now()) });
+    history.push({ type: 'kept', who: nick, text: withoutPadding(text), atMs: Math.round(performance.now()) });
   }
   const violations = violationsOf(history);
   if (violations.length > 0) {
