@@ -13,7 +13,7 @@ import { run, untilNone } from './tools';
 const LIMITS = { snapshotBytes: 64 * 1024, batchBytes: 64 * 1024 };
 
 interface Configuration {
-  balancer: { clients: string; servers: string };
+  balancers: { id: number; clients: string; servers: string }[];
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
 }
 
@@ -23,7 +23,7 @@ export function idOf(name: string): string {
 
 export class Cluster {
   readonly config: string;
-  readonly balancers = ['balancer-1'];
+  readonly balancers = ['balancer-1', 'balancer-2'];
   doorPort = 0;
   /** The last one that `synod status` has named. */
   leader = '';
@@ -57,13 +57,13 @@ export class Cluster {
   }
 
   async create(servers: number): Promise<void> {
-    await run(process.execPath, [BIN, 'init', '--servers', `${servers}`, '--out', this.folder]);
+    await run(process.execPath, [BIN, 'init', '--servers', `${servers}`, '--balancers', '2', '--out', this.folder]);
     const config = this.read();
     const addresses = async (name: string) => {
       const { host, port } = await this.addHost(name);
       return [`tcp://${host}:${port}`, `tcp://${host}:${port + 1}`] as const;
     };
-    [config.balancer.clients, config.balancer.servers] = await addresses('balancer-1');
+    for (const one of config.balancers) [one.clients, one.servers] = await addresses(`balancer-${one.id}`);
     for (const server of config.servers) [server.pub, server.rep] = await addresses(`server-${server.id}`);
     writeFileSync(this.config, JSON.stringify({ ...config, limits: LIMITS }, null, 2));
     for (const balancer of this.balancers) this.startBalancer(balancer);
@@ -99,7 +99,7 @@ export class Cluster {
   }
 
   startBalancer(name: string): void {
-    this.processes.start(name, [...this.nodeOn(name), ...this.command('balancer')]);
+    this.processes.start(name, [...this.nodeOn(name), ...this.command('balancer', '--id', idOf(name))]);
   }
 
   /** The door starts the next one by itself. */

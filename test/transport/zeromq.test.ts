@@ -3,7 +3,6 @@ import { connect, createServer, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as zmq from 'zeromq';
 import { connectBalancers } from '../../src/client/session/balancers';
-import { defaultLimits } from '../../src/config/limits';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { readMonitor } from '../../src/transport/connection';
@@ -182,7 +181,6 @@ describe('the ZeroMQ transport', () => {
     const balancers = {
       endpoints: [address],
       cluster: '',
-      limits: defaultLimits().client,
       transport,
       machine: thisMachine,
     };
