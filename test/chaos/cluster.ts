@@ -4,10 +4,11 @@ import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePorts } from '../../bench/ports';
+import { EXIT } from '../../src/lib/exit';
 import { BIN } from '../e2e/cluster';
 import type { Network } from './network';
 import type { Processes } from './processes';
-import { run, untilNone } from './tools';
+import { PATIENCE_S, run, untilNone } from './tools';
 
 /** Small, so that snapshots are taken and sent all the time, although people post slowly. */
 const LIMITS = { snapshotBytes: 64 * 1024, batchBytes: 64 * 1024 };
@@ -17,7 +18,7 @@ interface Configuration {
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
 }
 
-export function idOf(name: string): string {
+function idOf(name: string): string {
   return name.replace(/^\D+/, '');
 }
 
@@ -30,6 +31,7 @@ export class Cluster {
   private problems: readonly string[] = [];
   private killedWorkers = 0;
   private reports = 0;
+  private lastId = 0;
   private readonly ports = new Set<number>();
 
   /** @param hosts with them, each server has a network namespace and a file system of its own */
@@ -58,6 +60,7 @@ export class Cluster {
 
   async create(servers: number): Promise<void> {
     await run(process.execPath, [BIN, 'init', '--servers', `${servers}`, '--balancers', '2', '--out', this.folder]);
+    this.lastId = servers;
     const config = this.read();
     const addresses = async (name: string) => {
       const { host, port } = await this.addHost(name);
@@ -68,20 +71,42 @@ export class Cluster {
     writeFileSync(this.config, JSON.stringify({ ...config, limits: LIMITS }, null, 2));
     for (const balancer of this.balancers) this.startBalancer(balancer);
     for (const server of this.servers) await this.install(server);
-    await this.watch();
+    this.watch();
     await this.untilHealthy();
     this.doorPort = await this.freePair();
     this.processes.start('door', [process.execPath, ...this.command('irc', '--port', `${this.doorPort}`)]);
     await this.untilDoorWorks();
   }
 
+  /** Runs `synod members`, and starts the newcomers when it has admitted them. Those who leave must end by themselves. */
+  async changeMembers(action: 'add' | 'remove' | 'replace', leavers: readonly string[], comers: number): Promise<void> {
+    const newcomers = Array.from({ length: comers }, (_, at) => `server-${this.lastId + 1 + at}`);
+    this.lastId += comers;
+    const words = leavers.map(idOf);
+    for (const name of newcomers) {
+      const { host, port } = await this.addHost(name);
+      words.push(`${idOf(name)}=${host}:${port}`);
+    }
+    for (const name of leavers) this.processes.allow(name, EXIT.refused);
+    await this.processes.kill('status');
+    await Promise.all([
+      this.synod('members', action, ...words, '--timeout', `${PATIENCE_S}`),
+      ...newcomers.map(async (name) => {
+        await untilNone(() => (this.servers.includes(name) ? [] : [`${name} is not in the configuration`]));
+        await this.install(name);
+      }),
+    ]);
+    for (const name of leavers) await this.processes.untilEnded(name);
+    this.watch();
+  }
+
   /** @returns where a new process can listen, on this port and the next */
-  async addHost(name: string): Promise<{ host: string; port: number }> {
+  private async addHost(name: string): Promise<{ host: string; port: number }> {
     return { host: (await this.hosts?.network.add(name)) ?? '127.0.0.1', port: await this.freePair() };
   }
 
   /** Gives a server of the configuration its disk and its clock, and starts it. */
-  async install(server: string): Promise<void> {
+  private async install(server: string): Promise<void> {
     if (this.hosts) {
       const data = path.join(this.diskOf(server), 'data');
       mkdirSync(this.diskOf(server));
@@ -137,8 +162,7 @@ export class Cluster {
   }
 
   /** Follows the status of the servers that the configuration has now. */
-  async watch(): Promise<void> {
-    await this.processes.kill('status');
+  private watch(): void {
     const { stdout } = this.processes.start('status', [
       process.execPath,
       ...this.command('status', '--json', '--watch'),

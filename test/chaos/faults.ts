@@ -46,6 +46,8 @@ export const FAULTS: readonly Fault[] = [
   { name: 'stop-balancer', scope: 'balancer', happen: stop },
   { name: 'kill-irc-worker', scope: 'door', happen: ({ cluster }) => cluster.killWorker() },
   { name: 'rolling-restart', scope: 'cluster', happen: restartAll },
+  { name: 'replace-server', scope: 'cluster', happen: replaceServer },
+  { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },
 ];
 
 /** From less than an election timeout to more than it takes ZeroMQ to give up a connection. */
@@ -95,6 +97,30 @@ async function setClock(scene: Scene): Promise<void> {
   cluster.setClock(victim, 60_000 * minutes);
   await last(scene);
   cluster.setClock(victim, 0);
+}
+
+// ---- members --------------------------------------------------------------------------------------------------------
+
+async function replaceServer({ cluster, random, tell }: Scene): Promise<void> {
+  const old = pick(random, cluster.servers);
+  const isDead = random.next() < 0.5;
+  tell(`${old}, ${isDead ? 'killed first' : 'alive'}; ${cluster.leader} leads`);
+  if (isDead) await cluster.processes.kill(old);
+  await cluster.changeMembers('replace', [old], 1);
+}
+
+/** From three to five and back, or from five to three and back. */
+async function growAndShrink({ cluster, random, tell }: Scene): Promise<void> {
+  const grow = () => cluster.changeMembers('add', [], 2);
+  const shrink = () => {
+    const leavers = shuffled(random, cluster.servers).slice(0, 2);
+    tell(`without ${leavers}; ${cluster.leader} leads`);
+    return cluster.changeMembers('remove', leavers, 0);
+  };
+  const [first, second] = cluster.servers.length === 3 ? [grow, shrink] : [shrink, grow];
+  await first();
+  await cluster.untilHealthy();
+  await second();
 }
 
 // ---- the network ----------------------------------------------------------------------------------------------------
