@@ -1,7 +1,8 @@
 /** How commands ask a running server something. */
 import type { ClusterConfig, ServerConfig } from '../config/schema';
+import type { Change } from '../paxos/members';
 import type { Transport } from '../transport/transport';
-import { createPeerCodec, type PeerEnvelope } from '../wire/peer';
+import { createPeerCodec, type MemberReport, type PeerEnvelope } from '../wire/peer';
 
 /** How long to wait for an answer, milliseconds. */
 export const ANSWER_TIMEOUT_MS = 1500;
@@ -26,4 +27,20 @@ export function askingServer<Result>(
     return 'bad' in envelope ? 'not-understood' : envelope;
   };
   return act(ask).finally(() => requester.close());
+}
+
+/** The reports of those that answer. @param change they are to propose it */
+export async function askMembers(
+  config: ClusterConfig,
+  ids: readonly number[],
+  transport: Transport,
+  change?: Change,
+): Promise<readonly MemberReport[]> {
+  const asked = config.servers.filter(({ id }) => ids.includes(id));
+  const answers = await Promise.all(
+    asked.map((server) => askingServer(config, server, transport, (ask) => ask({ type: 'MembersRequest', change }))),
+  );
+  return answers.flatMap((answer) =>
+    typeof answer !== 'string' && answer.message.type === 'MembersReply' ? [answer.message.report] : [],
+  );
 }

@@ -25,7 +25,7 @@ export function followServers(
     const text = await readFile(config.file, 'utf8').catch(() => used);
     if (text === used) return;
     try {
-      const next = withServersOf(loadConfig(config.file), config);
+      const next = withServersOf(loadConfig(config.file), config, log);
       if (idsOf(next) !== idsOf(config)) {
         if (security instanceof Keyring) security.setServers(next);
         else insecureOn(next, () => {});
@@ -46,6 +46,7 @@ export function followServers(
 function withServersOf(
   { cluster, founders, generation, servers }: ClusterConfig,
   config: ClusterConfig,
+  log: Logger,
 ): ClusterConfig {
   if (cluster !== config.cluster || founders.join() !== config.founders.join()) {
     throw new ConfigError([
@@ -56,9 +57,12 @@ function withServersOf(
     throw new ConfigError([`${config.file}: is from before the last change of members`]);
   }
   const asBefore = servers.map((server) => config.servers.find(({ id }) => id === server.id) ?? server);
+  const moved = servers.filter(({ pub, rep }, at) => pub !== asBefore[at]?.pub || rep !== asBefore[at].rep);
+  for (const { id } of moved)
+    log.warn(`${config.file}: server ${id} has a new address; restart this process to use it`);
   return { ...config, generation, servers: asBefore };
 }
 
-function idsOf({ servers }: ClusterConfig): string {
+export function idsOf({ servers }: ClusterConfig): string {
   return servers.map(({ id }) => id).join(', ');
 }

@@ -140,6 +140,13 @@ export async function fillHostFolder(
   return folder;
 }
 
+/** A host that is set up again from its folder must not get the members of the past. */
+export async function updateHostFolders(config: ClusterConfig): Promise<void> {
+  for (const name of config.servers.map(({ pub }) => folderOf(new URL(pub).hostname))) {
+    if (existsSync(path.join(path.dirname(config.file), name, FILE))) await fillHostFolder(config, name, []);
+  }
+}
+
 /** The last port that the cluster needs. @throws ExitError if there are not enough ports */
 function lastPortOf({ basePort }: InitFlags, processes: number): number {
   const lastPort = basePort + PORTS_EACH * processes - 1;

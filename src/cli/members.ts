@@ -18,13 +18,12 @@ import { writeWhole } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
 import { freshRandom } from '../lib/machine';
-import type { Change } from '../paxos/members';
 import { ChangeOfMembers, latestOf } from '../server/member-change';
 import type { Transport } from '../transport/transport';
 import type { MemberReport } from '../wire/peer';
-import { askingServer } from './ask';
+import { askMembers } from './ask';
 import { type ConfigFlags, configOf, tell, transportOf } from './context';
-import { fillHostFolder, folderOf, isThisHost } from './init';
+import { fillHostFolder, folderOf, isThisHost, updateHostFolders } from './init';
 import { type SecurityFlags, statusKeys } from './security';
 
 /** Between two looks at the servers, milliseconds. */
@@ -55,14 +54,15 @@ export async function members(
     leavers,
   );
   const reports = await firstLook(config, flags);
+  refuseOlderFile(config, reports);
   const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
   const stranger = leavers.find((id) => !known.includes(id));
   const objection = stranger ? `there is no server ${stranger}; see synod members` : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
   config = await admit(config, newcomers, flags);
   const done = await connected(config, flags, (transport) => carryOut(change, config, transport, flags));
-  await rewrite(config, done.generation, (all) => all.filter(({ id }) => !leavers.includes(id)));
-  say(`The members are ${done.members.join(', ')}, and all of them vote.`);
+  await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
+  say(`The members are ${done.members.join(', ')}.`);
   if (!isOnOneHost(config)) say(`Copy ${config.file} to all hosts once more.`);
   if (leavers.length > 0) say('A removed server stops once it has this configuration. Then delete its data folder.');
 }
@@ -117,21 +117,10 @@ async function connected<Result>(
   return act(transport).finally(() => transport.close());
 }
 
-async function ask(config: ClusterConfig, ids: readonly number[], transport: Transport, change?: Change) {
-  const asked = config.servers.filter(({ id }) => ids.includes(id));
-  const question = { type: 'MembersRequest', change } as const;
-  const answers = await Promise.all(
-    asked.map((server) => askingServer(config, server, transport, (send) => send(question))),
-  );
-  return answers.flatMap((answer) =>
-    typeof answer !== 'string' && answer.message.type === 'MembersReply' ? [answer.message.report] : [],
-  );
-}
-
 /** @returns at least one report @throws ExitError */
 async function firstLook(config: ClusterConfig, flags: MembersFlags): Promise<readonly MemberReport[]> {
   const ids = config.servers.map(({ id }) => id);
-  const reports = await connected(config, flags, (transport) => ask(config, ids, transport));
+  const reports = await connected(config, flags, (transport) => askMembers(config, ids, transport));
   if (reports.length > 0) return reports;
   throw new ExitError(EXIT.unreachable, `${config.cluster}: no server answers; start them, or upgrade them`);
 }
@@ -160,11 +149,12 @@ async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transpor
     // Those who leave may be dead, and would slow each look down. They matter only if one of them leads.
     const needsLeavers = !reports.some(({ id, leads }) => leads && !change.remove.includes(id));
     const ids = config.servers.map(({ id }) => id).filter((id) => needsLeavers || !change.remove.includes(id));
-    reports = await ask(config, ids, transport);
+    reports = await askMembers(config, ids, transport);
+    refuseOlderFile(config, reports);
     const step = change.next(reports);
     if (step.type === 'done') return step;
     if (step.type === 'refuse') throw new ExitError(EXIT.failure, `${config.cluster}: ${step.reason}`);
-    if (step.type === 'propose') await ask(config, [step.to], transport, step.change);
+    if (step.type === 'propose') await askMembers(config, [step.to], transport, step.change);
     const progress = step.type === 'wait' ? step.reasons.join('; ') : 'the change is proposed';
     if (progress !== shown) say(`waiting: ${progress}`);
     shown = progress;
@@ -175,54 +165,73 @@ async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transpor
 
 // ---- the configuration ----------------------------------------------------------------------------------------------
 
+/** With an older copy this command would give an id away twice, or write a file that lacks a member. @throws ConfigError */
+function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, reports: readonly MemberReport[]): void {
+  const latest = latestOf(reports);
+  if (!latest || latest.generation < generation) return;
+  const missing = latest.members.find((id) => !servers.some((server) => server.id === id));
+  if (!missing) return;
+  throw new ConfigError([`${file}: is from before server ${missing} became a member; run this with the newest copy`]);
+}
+
 /** Lets the newcomers connect, and says how to start them. Does nothing twice. */
 async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flags: MembersFlags) {
   const unknown = newcomers
     .map(({ server }) => server)
     .filter(({ id }) => !before.servers.some((one) => one.id === id));
+  const edit: Edit = (all) => [...all, ...unknown];
   // Keys first: no server starts with a configuration that has a server without a key.
-  const config = await rewrite(
-    before,
-    before.generation ?? 0,
-    (all) => [...all, ...unknown],
-    async (next) => {
-      for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
-        if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
-      }
-    },
-  );
+  const next = checkConfig(before.file, edited(before, edit));
+  for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
+    if (!readPublicKeys(next, []).has(holder)) await writing(next, () => makeKeyFor(next, holder));
+  }
+  const config = await rewrite(before, edit);
   if (newcomers.length === 0) return config;
   if (!isOnOneHost(config)) say(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
   for (const { host, server } of newcomers) {
     const start = (file: string) => `synod server --config ${shellWord(file)} --id ${server.id}`;
     if (isThisHost(host)) say(`Start: ${start(config.file)}`);
     else {
-      const folder = await fillHostFolder(config, folderOf(host), [serverHolder(server.id)]);
+      const folder = await writing(config, () => fillHostFolder(config, folderOf(host), [serverHolder(server.id)]));
       say(`Copy ${folder} to ${host}, and start there: ${start(folderOf(host))}`);
     }
   }
   return config;
 }
 
-/** The file as it is, without defaults and overrides. */
-function written({ file }: ClusterConfig): { readonly servers: readonly ServerConfig[] } {
+type Edit = (servers: readonly ServerConfig[]) => readonly ServerConfig[];
+type Agreed = Pick<MemberReport, 'generation' | 'members'>;
+
+/** The file as it is now, without defaults and overrides. */
+function written({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-/** Replaces the file, if the result is a valid configuration. @param prepare runs just before that @throws ConfigError */
-async function rewrite(
-  config: ClusterConfig,
-  generation: number,
-  edit: (servers: readonly ServerConfig[]) => readonly ServerConfig[],
-  prepare?: (next: ClusterConfig) => Promise<void>,
-): Promise<ClusterConfig> {
-  const { file, founders } = config;
-  const before = written(config);
-  const content = { ...before, servers: edit(before.servers), founders, generation };
+/** The next content of the file. Another operator may have written a later generation meanwhile, which stays. */
+function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
+  const { founders } = config;
+  const now = written(config);
+  const before = 'founders' in now ? now : { generation: 0, members: founders };
+  const { generation, members } = agreed && agreed.generation >= (before.generation ?? 0) ? agreed : before;
+  return { ...now, servers: edit(now.servers), founders, generation, members };
+}
+
+/** Replaces the file and its copies in the hosts' folders beside it, if the result is valid. @throws ConfigError, ExitError */
+async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Promise<ClusterConfig> {
+  const { file } = config;
+  const content = edited(config, edit, agreed);
   const next = checkConfig(file, content);
-  try {
-    await prepare?.(next);
+  await writing(config, async () => {
     await writeWhole(realpathSync(file), content, statSync(file).mode);
+    await updateHostFolders(next);
+  });
+  return next;
+}
+
+/** Turns the system's errors into advice. */
+async function writing<Result>({ file }: ClusterConfig, write: () => Promise<Result>): Promise<Result> {
+  try {
+    return await write();
   } catch (cause) {
     const { code, path: where = file } = cause as NodeJS.ErrnoException;
     if (code === undefined) throw cause;
@@ -230,5 +239,4 @@ async function rewrite(
       cause,
     });
   }
-  return next;
 }

@@ -7,7 +7,6 @@
  * person has to see what can be saved.
  */
 
-import { votes } from '../client/text/cluster';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { HistoryError } from '../history/bytes';
 import { serverHolder } from '../keys/holders';
@@ -33,7 +32,7 @@ import { keygen } from './keygen';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
 import { type SecurityFlags, securityOf } from './security';
-import { askServers } from './status';
+import { look, votersOf } from './status';
 import { exitWithParent } from './supervise';
 
 export interface ServerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
@@ -173,10 +172,10 @@ async function repair(
   const owner = await ownerOf(disk);
   if (owner?.cluster !== config.cluster || owner.server !== id) throw damage;
   if (config.servers.length === 1) throw new ExitError(EXIT.data, damage.message, { cause: damage });
-  const servers = await askServers(config, transport);
-  const healthy = servers.filter((server) => server.id !== id && votes(server)).length;
-  if (!mayRepair(healthy, servers.length)) {
-    const needed = Math.floor(servers.length / 2) + 1;
+  const report = await look(config, transport, { servers: true, balancer: false });
+  const healthy = votersOf(report).filter((voter) => voter !== id).length;
+  if (!mayRepair(healthy, report.members.length)) {
+    const needed = Math.floor(report.members.length / 2) + 1;
     const when = `this server can repair itself once ${needed} others vote, now ${healthy} do`;
     throw new ExitError(EXIT.data, `${damage.message}; ${when}`, { cause: damage });
   }

@@ -1,16 +1,20 @@
 /** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
 import { healthInWords, table, votes } from '../client/text/cluster';
+import { ConfigError } from '../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
+import { readPublicKeys } from '../keys/public-keys';
 import { EXIT, ExitError } from '../lib/exit';
 import { balancerName, formatDuration } from '../lib/format';
 import { freshRandom } from '../lib/machine';
 import { type Look, Plots, type Rates } from '../monitor/plots';
+import { latestOf } from '../server/member-change';
 import type { Transport } from '../transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../wire/frames';
 import type { ServerStatus } from '../wire/peer';
-import { ANSWER_TIMEOUT_MS, askingServer } from './ask';
+import { ANSWER_TIMEOUT_MS, askingServer, askMembers } from './ask';
 import { type ConfigFlags, configOf, tell, transportOf } from './context';
 import { refuseOtherMembers } from './folders';
+import { idsOf } from './follow-servers';
 import { type SecurityFlags, type StatusKeys, statusKeys } from './security';
 
 /** How often --watch asks, milliseconds. */
@@ -41,8 +45,10 @@ export type BalancerReport =
 /** What `--json` prints, one object on each line. */
 export interface ClusterReport {
   readonly cluster: string;
-  /** The id of the leader that a majority of the servers follow; 0: none. */
+  /** The id of the leader that a majority of the members follow; 0: none. */
   readonly leader: number;
+  /** The ids that the log lets vote. During a change the configuration has more servers. */
+  readonly members: readonly number[];
   readonly servers: readonly ServerReport[];
   readonly balancers: readonly (BalancerReport & { readonly id: number })[];
   /** The first balancer that serves, or else the first that answers, or else the first. */
@@ -58,15 +64,28 @@ export async function status(flags: StatusFlags): Promise<number> {
   const transport = transportOf(config, freshRandom(), keys.security);
   const watch = flags.watch && keys.servers ? new Watch(config, transport) : undefined;
   try {
-    for (;;) {
+    do {
       const report = await look(config, transport, keys);
       const problems = problemsOf(report, config.limits.server.servingLagRounds);
       print(report, problems, flags, await watch?.next(report));
       if (!flags.watch) return statusOf(report, flags.check ? problems : []);
       await new Promise((resolve) => setTimeout(resolve, WATCH_MS));
-    }
+    } while (!hasOtherServers(config, flags));
   } finally {
     await transport.close();
+  }
+  return status(flags);
+}
+
+/** Whether the file names other servers by now, and their keys are here. */
+function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
+  try {
+    const now = configOf(flags);
+    if (!flags.insecure) readPublicKeys(now);
+    return idsOf(now) !== idsOf(config);
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
   }
 }
 
@@ -88,10 +107,24 @@ export async function look(
   ]);
   const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
   const balancer = best ?? (balancers[0] as BalancerReport);
-  return { cluster: config.cluster, leader: leaderOf(servers), servers, balancers, balancer };
+  const members = await membersOf(config, servers, transport);
+  return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-export function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
+/** Asks only if the configuration or a ballot shows a change, because servers of the version before would log the question. */
+async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
+  const answered = servers.filter((server) => 'pid' in server);
+  const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
+  const latest = latestOf(await askMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
+  return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
+}
+
+/** The members that vote now. */
+export function votersOf({ servers, members }: ClusterReport): readonly number[] {
+  return members.filter((id) => servers.some((server) => server.id === id && votes(server)));
+}
+
+function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
   return Promise.all(config.servers.map((server) => askServer(config, server, transport)));
 }
 
@@ -127,14 +160,14 @@ function ofCluster(cluster: string, info: BalancerInfo): BalancerInfo | ForeignB
   return info.cluster === cluster ? info : { phase: 'other-cluster', cluster: info.cluster };
 }
 
-/** The leader that more than half of the servers follow; 0: none. */
-function leaderOf(servers: readonly ServerReport[]): number {
+/** The leader that more than half of the members follow; 0: none. */
+function leaderOf(servers: readonly ServerReport[], members: readonly number[]): number {
   const followers = new Map<number, number>();
   for (const server of servers) {
     if ('leader' in server && server.leader !== 0)
       followers.set(server.leader, (followers.get(server.leader) ?? 0) + 1);
   }
-  for (const [leader, count] of followers) if (count > servers.length / 2) return leader;
+  for (const [leader, count] of followers) if (count > members.length / 2) return leader;
   return 0;
 }
 
@@ -167,10 +200,9 @@ export function checkLine({ cluster, servers, leader }: ClusterReport, problems:
 /** The report as lines for people. */
 export function showReport(report: ClusterReport): string[] {
   const { balancers } = report;
-  const voting = report.servers.filter(votes).length;
   const isAsked = report.servers.every(({ state }) => state !== 'not-asked');
   const health = isAsked
-    ? healthInWords(voting, report.servers.length, report.leader)
+    ? healthInWords(votersOf(report).length, report.members.length, report.leader)
     : 'the servers were not asked, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const most = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
@@ -276,14 +308,19 @@ const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
  * @param lagRounds how many committed rounds a server may be behind
  * @returns a sentence for each problem
  */
-export function problemsOf({ leader, servers, balancers }: ClusterReport, lagRounds: number): readonly string[] {
+export function problemsOf(
+  { leader, members, servers, balancers }: ClusterReport,
+  lagRounds: number,
+): readonly string[] {
   const answered = servers.filter((server) => 'pid' in server);
   const most = answered.reduce<ServerStatus | undefined>((best, server) => {
     return best && best.committed >= server.committed ? best : server;
   }, undefined);
   const ofServers = servers.flatMap((server) => {
+    const isMember = members.includes(server.id);
     const words = [
-      PROBLEM_OF_STATE[server.state],
+      isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
+      isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
       ...('pid' in server && most ? differences(server, most, leader, lagRounds) : []),
     ];
     return words.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
@@ -292,7 +329,10 @@ export function problemsOf({ leader, servers, balancers }: ClusterReport, lagRou
   const ofBalancers = balancers.flatMap((one) =>
     problemsOfBalancer(balancerName(one.id, balancers.length), one, servers),
   );
-  return [...noLeader, ...ofServers, ...ofBalancers];
+  const unknown = members
+    .filter((id) => !servers.some((server) => server.id === id))
+    .map((id) => `server ${id} is a member, but not in this configuration: get the newest copy`);
+  return [...unknown, ...noLeader, ...ofServers, ...ofBalancers];
 }
 
 /** How a server differs from the one that has committed the most. */

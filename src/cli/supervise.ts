@@ -67,7 +67,7 @@ class Supervisor {
   private kill: NodeJS.Timeout | undefined;
   private signalledAtMs: number | undefined;
   private stopListening = () => {};
-  private hasRestarted = false;
+  private retriesConfig = false;
 
   constructor(
     private readonly name: string,
@@ -100,9 +100,10 @@ class Supervisor {
     this.child = undefined;
     const status = signal ? 128 + constants.signals[signal] : (code ?? EXIT.failure);
     // A wrong configuration at the first start is final. Later it means that somebody is editing it, so try again.
-    const isFinal = FINAL.includes(status) || (status === EXIT.config && !this.hasRestarted);
+    const isFinal = FINAL.includes(status) || (status === EXIT.config && !this.retriesConfig);
     if (this.signalledAtMs !== undefined || isFinal) return this.end(status);
-    this.hasRestarted = true;
+    // A server that was removed is not in the configuration any more.
+    this.retriesConfig = status !== EXIT.refused;
     const pauseMs = this.pause.after(ranMs);
     announce('synod supervise', 'error', `${this.name}: ended with ${signal ?? code}; starting again in ${pauseMs} ms`);
     this.restart = setTimeout(() => this.startChild(), pauseMs);

@@ -69,6 +69,13 @@ function resolve(reading: Reading, written: ClusterFile): ClusterConfig {
   if (broken.length > 0) {
     throw new ConfigError(broken.map(({ path, found, allowed }) => showProblem(reading.nameOf(path), found, allowed)));
   }
+  // Running processes follow the file, so this mistake would cut a member off at once.
+  const missing = written.founders && written.members?.find((id) => !servers.some((server) => server.id === id));
+  if (missing) {
+    throw new ConfigError([
+      `${reading.file}: servers: member ${missing} is missing; put it back, and remove it with synod members`,
+    ]);
+  }
   return {
     file: reading.file,
     cluster: written.cluster,

@@ -113,7 +113,7 @@ const SIZES = { error: `a list of ${CLUSTER_SIZES.slice(0, -1).join(', ')} or ${
 /** While members change, the old ones and the new ones are in the file. */
 const MOST_SERVERS = 14;
 
-function areFounders(ids: readonly number[]): boolean {
+function areMembers(ids: readonly number[]): boolean {
   return CLUSTER_SIZES.includes(ids.length) && new Set(ids).size === ids.length;
 }
 
@@ -123,9 +123,10 @@ export const clusterSchema = z
     {
       cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
       servers: z.array(server, SIZES).max(MOST_SERVERS, SIZES),
-      // `synod members` writes these two.
-      founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areFounders, SIZES).optional(),
+      // `synod members` writes these three. The other two count only with `founders`.
+      founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
       generation: wholeNumber(0, MAX_ID).default(0),
+      members: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
       balancers: z.array(listedBalancer, BALANCERS).min(1, BALANCERS).max(MAX_BALANCERS, BALANCERS).optional(),
       /** Short for a list of one, with the id 1. */
       balancer: balancer.optional(),

@@ -1,7 +1,7 @@
 /** Reads and writes the text files that contain keys, and checks who may read or change them. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { z } from 'zod';
 import { ConfigError } from '../config/problems';
@@ -90,6 +90,8 @@ export async function writeWhole(file: string, content: unknown, mode: number): 
   const next = `${file}.${randomBytes(4).toString('hex')}`;
   const opened = await open(next, 'wx', mode);
   try {
+    await opened.chmod(mode);
+    if (process.getuid?.() === 0) await keepOwner(opened, file);
     await opened.writeFile(`${JSON.stringify(content, null, 2)}\n`);
     await opened.sync();
     await rename(next, file);
@@ -100,4 +102,14 @@ export async function writeWhole(file: string, content: unknown, mode: number): 
     await opened.close();
   }
   await syncDirectory(path.dirname(file));
+}
+
+/** What root writes must stay readable for the user of the servers: it gets the owner of the file before, or of the folder. */
+async function keepOwner(opened: FileHandle, file: string): Promise<void> {
+  const folder = statSync(path.dirname(file));
+  // Anybody may have put a file there.
+  if ((folder.mode & STICKY) !== 0) return;
+  const { uid, gid } = statSync(file, { throwIfNoEntry: false }) ?? folder;
+  // In containers and on network disks even root may lack this right.
+  await opened.chown(uid, gid).catch(() => {});
 }

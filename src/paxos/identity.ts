@@ -135,7 +135,7 @@ export class Identity {
   }
 
   /** A peer is there, and may not have answered yet. */
-  onSign(peer: ServerId): void {
+  private onSign(peer: ServerId): void {
     if (this.recovery) this.recovery.onSign(peer);
     else if (!this.mayVote && !this.answers.has(peer)) this.questions.askSoon(peer);
   }

@@ -273,6 +273,9 @@ export class Replica {
     const { memory, outbox } = this.parts;
     const { committed, log } = memory;
     this.parts.ignore('other generation');
+    // The cluster exists. A server that still waits to found it would never ask for a snapshot.
+    if (memory.standing === 'new' && (senderGeneration(message) ?? 0) > 0)
+      memory.become('recovering', memory.incarnation);
     if ('committed' in message) this.notePeerCommitted(from, message.committed);
     // The members of the next generation may be waiting for this server.
     if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
@@ -290,7 +293,8 @@ export class Replica {
     if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, question);
     if (generation !== undefined && this.awaited.delete(from)) {
       this.election.onArrived(from);
-      this.identity.onSign(from);
+      // A voter asks as well: its whole machine may have been put back to a time before the change.
+      this.identity.onLinkUp(from);
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
     else if (!isQuestion(message)) this.onAnswer(from, message);

@@ -94,7 +94,7 @@ export class ServerCore {
     );
     const { servers } = this.replica.view();
     this.logClock.members = servers.length;
-    this.foreignLogs = new ForeignLogs(() => this.replica.view().servers.length, send);
+    this.foreignLogs = new ForeignLogs(() => this.replica.view().servers, send);
     this.files = new FileWork(send, limits.server, (file) => this.mend(file));
     this.parts = {
       options,
@@ -466,14 +466,13 @@ export class ServerCore {
 
 /**
  * Finds peers whose log has another birth id. What they say is about another log, so it is ignored. If a majority of
- * the cluster has the same other birth id, this server has the wrong log.
+ * the members has the same other birth id, this server has the wrong log.
  */
 class ForeignLogs {
   private readonly claimed = new Map<number, string>();
 
   constructor(
-    /** The number of servers in the cluster. */
-    private readonly servers: () => number,
+    private readonly members: () => readonly number[],
     private readonly send: (effect: ServerEffect) => void,
   ) {}
 
@@ -492,8 +491,9 @@ class ForeignLogs {
       this.send({ type: 'log', level: 'warn', text });
     }
     this.claimed.set(from, birth);
-    const agreeing = [...this.claimed.values()].filter((other) => other === birth).length;
-    if (agreeing > this.servers() / 2) {
+    const members = this.members();
+    const agreeing = members.filter((id) => this.claimed.get(id) === birth).length;
+    if (agreeing > members.length / 2) {
       this.send({ type: 'damaged', reason: `the log here is not that of the cluster (birth ${own}, there ${birth})` });
     }
     return true;

@@ -45,14 +45,13 @@ export class LogClock {
   /** By how much each peer's clock is ahead of the monotonic clock here. */
   private readonly heard = new Map<number, { readonly offsetMs: number; readonly atMs: number }>();
   private readonly wrong = new Map<number, WrongClock>();
+  /** How many servers vote. */
+  members: number;
 
   /**
    * @param last the times of the last batch here; 0 if there is none
    * @param warn logs a problem with the clocks
    */
-  /** How many servers vote. */
-  members: number;
-
   constructor(
     private readonly options: Pick<ServerCoreOptions, 'id' | 'servers' | 'clock'>,
     last: LogTime,

@@ -17,7 +17,7 @@ export type NextStep =
   | { readonly type: 'wait'; readonly reasons: readonly string[] }
   /** Send the change to this server. */
   | { readonly type: 'propose'; readonly to: number; readonly change: Change }
-  /** The new members vote and have a leader. The others may be stopped. */
+  /** The members have a leader, and need the others no more. */
   | { readonly type: 'done'; readonly generation: number; readonly members: readonly number[] };
 
 export class ChangeOfMembers {
@@ -51,6 +51,7 @@ export class ChangeOfMembers {
     const reason = this.refusal(leader);
     if (reason !== undefined) return { type: 'refuse', reason };
     const members = this.futureOf(leader);
+    if (this.givesUp(leader)) return { type: 'done', generation, members };
     const reportOf = (id: number) => reports.find((report) => report.id === id);
     const reasons = members.flatMap((id) => {
       const lack = this.lackOf(reportOf(id), leader);
@@ -65,6 +66,11 @@ export class ChangeOfMembers {
 
   private futureOf({ members }: MemberReport): readonly number[] {
     return [...new Set([...members, ...this.add])].filter((id) => !this.remove.includes(id)).sort((a, b) => a - b);
+  }
+
+  /** Only newcomers leave. That must not wait for the dead member whom they were to replace. */
+  private givesUp({ used }: MemberReport): boolean {
+    return this.add.length === 0 && !this.remove.some((id) => used.includes(id));
   }
 
   private isAgreed(report: MemberReport): boolean {

@@ -75,6 +75,7 @@ function report(fields: Partial<ClusterReport> = {}, third: Partial<ServerStatus
   return {
     cluster: 'ours',
     leader: 1,
+    members: [1, 2, 3],
     servers: [server(1), server(2), server(3, third)],
     balancer,
     balancers: [{ id: 1, ...balancer }],
@@ -126,4 +127,12 @@ const PROBLEMS: readonly (readonly [ClusterReport, string])[] = [
 test.each(PROBLEMS.map(([found, problem]) => [problem, found] as const))('reports: %s', (problem, found) => {
   expect(problemsOf(found, LAG)).toEqual([problem]);
   expect(checkLine(found, [problem])).toBe(`SYNOD PROBLEM - ours: ${problem}`);
+});
+
+test('a configuration that differs from the members of the log is a problem', () => {
+  const after = report({ members: [1, 2, 4] }, { state: 'new', leader: 0 });
+  expect(problemsOf(after, LAG)).toEqual([
+    'server 4 is a member, but not in this configuration: get the newest copy',
+    'server 3 is not a member: finish the change with synod members, or remove it',
+  ]);
 });

@@ -309,7 +309,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, founders, generation, balancers, balancer, storage, keys, access, people, timeouts, limits',
+      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, people, timeouts, limits',
     ],
     [
       'a timeout that nobody knows',

@@ -1,5 +1,5 @@
 /** `synod members` with real processes. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { freePorts } from '../../bench/ports';
 import { EXIT } from '../../src/lib/exit';
 import { Cluster, synod } from './cluster';
@@ -33,11 +33,17 @@ test('three grow to five, shrink to three and replace a dead one, while people t
 
   expect(await refusal('add', at(4))).toMatch(/^1 .*would have 4 members/);
   expect(await refusal('add', '4')).toMatch(/^2 .*like: synod members add/);
+  const older = `${cluster.config}.older`;
+  writeFileSync(older, readFileSync(cluster.config));
   await change([4, 5], 'add', at(4), at(5));
+  expect((await synod(['members', 'remove', '1', '2', '--config', older])).stderr).toContain('before server 4 became');
   await change([], 'remove', '1', '2');
   for (const id of [1, 2]) expect(await cluster.ended(`server ${id}`)).toBe(EXIT.refused);
   await cluster.signal('server 3', 'SIGKILL');
   expect(await refusal('replace', '3', at(2))).toMatch(/^1 .*the id 2 was used before; take 6/);
+  // Two of four configured servers are a majority of the members.
+  await members('replace', '3', at(6), '--timeout', '1');
+  await cluster.until(({ leader, servers }) => leader !== 0 && servers.length === 4, 'the status shows a leader');
   await change([6], 'replace', '3', at(6));
 
   // No founder is left. A server without a disk finds its way all the same.

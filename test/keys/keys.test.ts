@@ -1,5 +1,6 @@
 import {
   chmodSync,
+  chownSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -11,7 +12,7 @@ import {
 } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { init } from '../../src/cli/init';
+import { init, updateHostFolders } from '../../src/cli/init';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
 import { BALANCER, CLIENT, isAdmitted, keyFileOf, neededBy, roleOf } from '../../src/keys/holders';
@@ -402,4 +403,23 @@ test('a server that is not in the configuration may connect to nobody, and can b
 
 test('the balancer may connect to nobody', () => {
   expect(['servers', 'clients'].filter((domain) => isAdmitted(config, 'balancer', domain))).toEqual([]);
+});
+
+(process.getuid?.() === 0 ? test : test.skip)('the user of the servers can read what root writes', async () => {
+  chownSync(config.keys, 1234, 1234);
+  chownSync(publicKeysFile(config), 0, 4321);
+  await makeKeyFor(config, 'client-new');
+  expect(statSync(keyFileOf(config, 'client-new'))).toMatchObject({ uid: 1234, gid: 1234 });
+  expect(statSync(publicKeysFile(config))).toMatchObject({ uid: 0, gid: 4321 });
+});
+
+test("the hosts' folders get a changed configuration, and no further secret", async () => {
+  const out = path.join(root, 'hosts');
+  await init({ hosts: 'a,b,c', basePort: 40_000, out });
+  const file = path.join(out, 'cluster.json');
+  const keys = readdirSync(path.join(out, 'c/keys'));
+  change(file, '{', '{"founders": [1, 2, 3], "generation": 2,');
+  await updateHostFolders(loadConfig(file, {}, {}));
+  expect(loadConfig(path.join(out, 'c/cluster.json'), {}, {}).generation).toBe(2);
+  expect(readdirSync(path.join(out, 'c/keys'))).toEqual(keys);
 });

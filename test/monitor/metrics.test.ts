@@ -38,6 +38,11 @@ test('a server counts each post once, and no join', () => {
   });
 });
 
+test('a newcomer does not count itself among the members', () => {
+  const metrics = serverMetrics({ ...new ServerHarness().core.figures(), members: 3 }, undefined);
+  expect(metrics.find(({ name }) => name === 'synod_server_members')?.values).toMatchObject([{ value: 3 }]);
+});
+
 test('the time to agree includes the wait for the disk, in seconds', () => {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');

@@ -1,7 +1,7 @@
 import { floorOf, showBallot } from '../../src/paxos/ballot';
 import type { Change } from '../../src/paxos/members';
-import type { Values } from '../../src/paxos/messages';
-import { accepted, Bench, type BenchOptions, ballot, bytes } from './bench';
+import type { RecoverReply, Values } from '../../src/paxos/messages';
+import { accepted, Bench, type BenchOptions, ballot, bytes, knowsNothing, ofType } from './bench';
 
 const OLD = ballot(1, 2);
 const NEW = ballot(floorOf(1).counter + 1, 4);
@@ -63,7 +63,26 @@ test('the candidate asks a member again as soon as that has entered the generati
   const bench = server('first');
   bench.step(2, TOLD);
   const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0 });
-  expect(effects).toMatchObject([{ type: 'ask', to: 4, message: { type: 'PreVote' } }]);
+  expect(ofType(effects, 'ask')).toMatchObject([{ type: 'ask', to: 4, message: { type: 'PreVote' } }]);
+});
+
+test('a machine that was put back to before the change, with its process, notices what it forgot', () => {
+  const bench = server('first');
+  bench.step(2, TOLD);
+  bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 1, beat: 1, clients: 0 });
+  bench.flush();
+  const { vector, incarnation } = bench.replica.parts.memory;
+  const reply = knowsNothing(1, vector) as RecoverReply;
+  bench.step(4, { ...reply, promised: NEW, known: incarnation, spoken: { ballot: NEW, end: 5 } });
+  expect(bench.replica.view().standing).toBe('starting');
+});
+
+test('a founder with an empty disk that was not told of the change asks for a snapshot', () => {
+  const bench = server('second', { empty: true });
+  bench.step(4, { type: 'Heartbeat', ballot: NEW, committed: 9, beat: 1, clients: 0 });
+  bench.waitFor('RequestValue');
+  const effects = bench.step(4, { ...TOLD, values: [], committed: 9, first: 5 });
+  expect(ofType(effects, 'behind')).toHaveLength(1);
 });
 
 test('a removed server does not vote, and still tells what is committed', () => {

@@ -506,3 +506,9 @@ test('a server that does not hear the balancer says that it cannot serve, until 
   server.pass(10);
   expect(says()).toBe(true);
 });
+
+test('newcomers with another log cannot make a member give up its own', () => {
+  const { core } = new ServerHarness();
+  const effects = [4, 5].flatMap((id) => core.onPeer(id, '00'.repeat(8), { type: 'RequestValue', from: 0 }));
+  expect(effects.map(({ type }) => type)).toEqual(['log', 'log']);
+});

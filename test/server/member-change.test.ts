@@ -50,3 +50,8 @@ test.each([
 ])('adding %j and removing %j with %j is refused', (add, remove, state, reason) => {
   expect(new ChangeOfMembers(add, remove).objection(reports([2, 3, 4], state))).toContain(reason);
 });
+
+test('giving up a replacement does not wait for the dead server, but the end of a real change does', () => {
+  expect(new ChangeOfMembers([], [5]).next(reports([2, 3])).type).toBe('done');
+  expect(new ChangeOfMembers([], [1]).next(reports([2, 3])).type).toBe('wait');
+});

@@ -1,0 +1,41 @@
+import { Members } from '../../src/server/members';
+import type { ServerParts } from '../../src/server/parts';
+import { encodeEntry } from '../../src/wire/batch';
+import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+
+/** Server 1 leads 1, 2 and 3. */
+function leader(version: number) {
+  const [propose, issueTicket] = [jest.fn(), jest.fn()];
+  const parts = {
+    options: { limits: { server: { retryMs: 100 } } },
+    chat: { birth: 'a', cluster: { version } },
+    view: () => ({ role: 'leader', generation: 0, peers: [{ id: 2 }, { id: 3 }] }),
+    send: () => {},
+    propose,
+  };
+  return { members: new Members(parts as unknown as ServerParts, issueTicket), propose, issueTicket };
+}
+
+test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
+  const { members, propose } = leader(OLDEST_VERSION);
+  for (const peer of [2, 3]) members.onSpeaks(peer, PROTOCOL_VERSION);
+  members.onLink(3, 'down');
+  members.tick(0);
+  expect(propose).not.toHaveBeenCalled();
+  members.onSpeaks(3, PROTOCOL_VERSION + 1);
+  for (const nowMs of [0, 99, 100]) members.tick(nowMs);
+  const entry = encodeEntry({ type: 'version', version: PROTOCOL_VERSION });
+  expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
+});
+
+test.each([
+  [MEMBERS_VERSION - 1, 0],
+  [MEMBERS_VERSION, 1],
+])('at version %d there are %d tickets, and as many changes to the next generation', (version, times) => {
+  const { members, propose, issueTicket } = leader(version);
+  for (const generation of [1, 2]) {
+    members.tick(0);
+    members.propose({ generation, tickets: [{ id: 1, disk: 'a', process: 'a' }] });
+  }
+  for (const act of [issueTicket, propose]) expect(act).toHaveBeenCalledTimes(times);
+});
