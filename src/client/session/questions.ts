@@ -10,7 +10,7 @@ import type { PersonKey } from '../../chat/commands';
 import { eventsOf } from '../../chat/events';
 import { utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
-import { showBallot } from '../../paxos/ballot';
+import { type Ballot, showBallot } from '../../paxos/ballot';
 import { type ClientRequest, type ServerMessage, TOO_MANY_QUESTIONS, type WireEvent } from '../../wire/client';
 import type { EffectQueue } from './effects';
 import { type ClientEvent, type FoundEvent, idOf, NO_ORIGIN, type Origin } from './events';
@@ -253,7 +253,7 @@ export class Questions {
           type: 'why',
           room: question.room,
           ...known,
-          ballot: showBallot(ballot),
+          ballot: ballotText(ballot),
           leader: ballot.server,
           steps: steps.map(({ what, server, timeUs }) => ({ what, server, time: timeUs / 1000 })),
           ...this.own.deliveryOf(known.position),
@@ -262,7 +262,7 @@ export class Questions {
       case 'cluster': {
         if (question.type !== 'cluster') return undefined;
         const { server, ballot, servers } = answer;
-        return { type: 'cluster', server, leader: ballot.server, ballot: showBallot(ballot), servers };
+        return { type: 'cluster', server, leader: ballot.server, ballot: ballotText(ballot), servers };
       }
       case 'digest': {
         if (question.type !== 'digest') return undefined;
@@ -286,3 +286,8 @@ function nameIn(question: Question): string {
 }
 
 /** `counter.server`; '' for none. */
+
+/** '' if there is none. */
+function ballotText(ballot: Ballot): string {
+  return ballot.server === 0 ? '' : showBallot(ballot);
+}
