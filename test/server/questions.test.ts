@@ -137,7 +137,8 @@ test('an answer carries the number of its question, and a question from a strang
   const { logged, others } = await alone();
   const requester = others.connectRequester('tcp://r:1');
   const ask = (from: number, question: number) => {
-    const message = { type: 'RequestValue', from: 0 } as const;
+    // Not a question that `synod backup` may ask.
+    const message = { type: 'PreVote', ballot: { counter: 1, server: from }, committed: 0 } as const;
     return requester.ask(codec.encodePeer({ from, birth: '', question, wallMs: 0, message }), 5000);
   };
   for (const number of [7, 9_000_000]) {
