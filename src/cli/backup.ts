@@ -5,6 +5,8 @@ import { withBackup } from '../backup/folder';
 import { restoreServer } from '../backup/restore';
 import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { ConfigError } from '../config/problems';
+import type { ClusterConfig, ServerConfig } from '../config/schema';
+import { keyFileOf, serverHolder } from '../keys/holders';
 import { EXIT, ExitError } from '../lib/exit';
 import { counted } from '../lib/format';
 import { freshRandom, thisMachine } from '../lib/machine';
@@ -44,9 +46,7 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
   if (config.storage === 'memory') {
     throw new ConfigError([`${config.file}: storage: found "memory", but a restored cluster needs "disk"`]);
   }
-  const here = config.servers.filter((server) =>
-    flags.id === undefined ? existsSync(server.dataDir) || isOnThisHost(server) : server.id === flags.id,
-  );
+  const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
   if (here.length === 0) {
     const what = flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`;
     const ids = config.servers.map(({ id }) => id).join(', ');
@@ -55,7 +55,7 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
   for (const { dataDir } of here) await refuseUsedFolder(dataDir);
   if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
     const why = 'a restored cluster begins anew with its "servers"';
-    throw new ConfigError([`${config.file}: ${why}; remove "founders" and "generation", on all hosts`]);
+    throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
   const lines: string[] = [];
   await withBackup(folder, 'read', async (from) => {
@@ -67,6 +67,13 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
   });
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
   return [...lines, `${others} start the cluster`].join('\n');
+}
+
+/** A host may not know itself by the name that the others use. But its folder has the key of only one server. */
+function serversHere(config: ClusterConfig): readonly ServerConfig[] {
+  const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
+  if (withKey.length === 1) return withKey;
+  return config.servers.filter((server) => existsSync(server.dataDir) || isOnThisHost(server));
 }
 
 /** What a backup has, for people. */

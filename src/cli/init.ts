@@ -6,7 +6,7 @@ import path from 'node:path';
 import { loadConfig } from '../config/load';
 import { showPath } from '../config/problems';
 import { CLUSTER_SIZES, type ClusterConfig, clusterSchema, isAddress } from '../config/schema';
-import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../keys/holders';
+import { BALANCER, CLIENT, keyFileOf, partsOf, serverHolder } from '../keys/holders';
 import { makeKeys } from '../keys/make';
 import { publicKeysFile } from '../keys/public-keys';
 import { BY_UMASK, makeFolder } from '../lib/directories';
@@ -140,10 +140,12 @@ export async function fillHostFolder(
   return folder;
 }
 
-/** A host that is set up again from its folder must not get the members of the past. */
+/** A host that is set up again from its folder must not get the members or the keys of the past. */
 export async function updateHostFolders(config: ClusterConfig): Promise<void> {
   for (const name of config.servers.map(({ pub }) => folderOf(new URL(pub).hostname))) {
-    if (existsSync(path.join(path.dirname(config.file), name, FILE))) await fillHostFolder(config, name, []);
+    const folder = path.join(path.dirname(config.file), name);
+    const held = partsOf(config).filter((part) => existsSync(keyFileOf({ keys: path.join(folder, KEYS) }, part)));
+    if (existsSync(path.join(folder, FILE))) await fillHostFolder(config, name, held);
   }
 }
 

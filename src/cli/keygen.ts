@@ -8,6 +8,7 @@ import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
 import { type ConfigFlags, configOf } from './context';
 import { otherMembers } from './folders';
+import { updateHostFolders } from './init';
 
 export interface KeygenFlags extends ConfigFlags {
   /** Who gets a new key. By default everybody, if the cluster has no keys yet. */
@@ -28,7 +29,9 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
     throw new ExitError(EXIT.usage, '--for and --remove: use only one of them');
   }
   try {
-    return await change(config, flags);
+    const told = await change(config, flags);
+    if (flags.for || flags.remove || flags.addresses) await updateHostFolders(config);
+    return told;
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     if (typeof code !== 'string' || cause instanceof ExitError) throw cause;
@@ -48,7 +51,7 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   }
   if (remove !== undefined) {
     await removeKeyOf(config, remove);
-    return `removed the key of ${remove}; all other clients reconnect within a second`;
+    return `removed the key of ${remove}; all other ${roleOf(remove)}s reconnect within a second\n${copyList(config)}`;
   }
   if (holder === undefined) {
     if (await makeKeys(config)) return `created the keys of ${config.cluster} in ${config.keys}`;
@@ -68,18 +71,25 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
 }
 
 function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
-  const list = path.basename(publicKeysFile(config));
   if (roleOf(holder) === 'client') {
     const file = shellWord(keyFileOf(config, holder));
-    return [`Give this file to the person who will use it. They chat with: npx synod chat --key ${file}`];
+    return [
+      `Give this file to the person who will use it. They chat with: npx synod chat --key ${file}`,
+      copyList(config),
+    ];
   }
   const shared =
     roleOf(holder) === 'balancer' && config.balancers.length > 1 ? ' with this file on each host that has one' : '';
   return [
-    `Copy ${list} to the other hosts of the cluster, if there are any. Running processes read it by themselves.`,
+    copyList(config),
     `Then restart ${holder}${shared}, because the others refuse its old key.`,
     ...(roleOf(holder) === 'balancer'
       ? ['Give everybody who chats from another host a new copy of their key file.']
       : []),
   ];
+}
+
+function copyList(config: ClusterConfig): string {
+  const list = path.basename(publicKeysFile(config));
+  return `Copy ${list} to the other hosts of the cluster, if there are any. Running processes read it by themselves.`;
 }

@@ -15,7 +15,7 @@ import { announce, setLogFormat } from '../lib/log';
 import { type EndingSignal, isEnding, onEndingSignal, onForemanGone } from './lifetime';
 
 /** After these exit statuses it would not help to start again. */
-const FINAL: readonly number[] = [EXIT.ok, EXIT.usage];
+const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
 /** The environment variable that tells a child that it is supervised. */
 const SUPERVISED = 'SYNOD_SUPERVISED';
 /**
@@ -67,7 +67,7 @@ class Supervisor {
   private kill: NodeJS.Timeout | undefined;
   private signalledAtMs: number | undefined;
   private stopListening = () => {};
-  private retriesConfig = false;
+  private hasRestarted = false;
 
   constructor(
     private readonly name: string,
@@ -100,10 +100,9 @@ class Supervisor {
     this.child = undefined;
     const status = signal ? 128 + constants.signals[signal] : (code ?? EXIT.failure);
     // A wrong configuration at the first start is final. Later it means that somebody is editing it, so try again.
-    const isFinal = FINAL.includes(status) || (status === EXIT.config && !this.retriesConfig);
+    const isFinal = FINAL.includes(status) || (status === EXIT.config && !this.hasRestarted);
     if (this.signalledAtMs !== undefined || isFinal) return this.end(status);
-    // A server that was removed is not in the configuration any more.
-    this.retriesConfig = status !== EXIT.refused;
+    this.hasRestarted = true;
     const pauseMs = this.pause.after(ranMs);
     announce('synod supervise', 'error', `${this.name}: ended with ${signal ?? code}; starting again in ${pauseMs} ms`);
     this.restart = setTimeout(() => this.startChild(), pauseMs);

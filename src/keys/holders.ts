@@ -52,6 +52,6 @@ export function holdersOf(config: ClusterConfig): readonly string[] {
 }
 
 /** The file with the secret key of a holder. */
-export function keyFileOf({ keys }: ClusterConfig, holder: string): string {
+export function keyFileOf({ keys }: Pick<ClusterConfig, 'keys'>, holder: string): string {
   return path.join(keys, `${holder}.key`);
 }

@@ -29,10 +29,12 @@ export const EXIT = {
   unconfirmed: 75,
   /** More than f servers lost their data. Somebody must reset the cluster. */
   reset: 76,
-  /** The balancer refused this server: its id is unknown, or another running server has it. */
+  /** The balancer refused this server: it is of another cluster or version, or another running server has its id. */
   refused: 77,
   /** The configuration is wrong. */
   config: 78,
+  /** This server is not in the cluster any more. Nothing should start it again. */
+  removed: 79,
 } as const;
 
 export type ExitStatus = (typeof EXIT)[keyof typeof EXIT];

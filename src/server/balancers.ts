@@ -81,11 +81,19 @@ export class Balancers {
     const isNews = !balancer.refuses;
     balancer.refuses = true;
     const reason = `${balancer.name} refused this server: ${REFUSAL_WORDS[why]}`;
-    // A newcomer may start before any balancer has read the new configuration.
-    const mayBeEarly = why === 'unknown-server' && !this.parts.options.servers.includes(this.parts.options.id);
-    if (why === 'duplicate-server' || (!mayBeEarly && this.all.every(({ refuses }) => refuses))) {
+    const byAll = this.all.every(({ refuses }) => refuses);
+    if (why === 'unknown-server' && byAll && !this.mayBeEarly()) {
+      this.parts.send({ type: 'stop', status: EXIT.removed, reason: `${reason}, unless this server was removed` });
+    } else if (why === 'duplicate-server' || (why !== 'unknown-server' && byAll)) {
       this.parts.send({ type: 'stop', status: EXIT.refused, reason });
     } else if (isNews) this.parts.send({ type: 'log', level: 'warn', text: reason });
+  }
+
+  /** A newcomer may start, and even vote, before any balancer has read the new configuration. */
+  private mayBeEarly(): boolean {
+    const { options, chat, view } = this.parts;
+    const hasLeft = chat.cluster?.used.includes(options.id) && !view().servers.includes(options.id);
+    return !options.servers.includes(options.id) && !hasLeft;
   }
 
   /** Only when some balancer has answered: while none does, clients have no way to come back. */

@@ -161,7 +161,7 @@ class ServerProcess implements RunningServer {
   setServers(servers: readonly ServerConfig[]): void {
     if (this.ended) return;
     const peers = servers.filter(({ id }) => id !== this.self.id);
-    if (peers.length === servers.length) return this.stop(EXIT.refused, 'it was removed from the cluster');
+    if (peers.length === servers.length) return this.stop(EXIT.removed, 'it was removed from the cluster');
     const ids = peers.map(({ id }) => id);
     for (const id of this.requesters.keys()) if (!ids.includes(id)) this.disconnect(id);
     for (const peer of peers.filter(({ id }) => !this.requesters.has(id))) {

@@ -99,6 +99,7 @@ export function* readRecords(file: string, lines: Iterable<string>): Iterable<Ch
     number += 1;
     if (line.trim() === '') continue;
     const record = parse(ChatRecord, line, `${file}:${number}`);
+    if (record.type === 'synod' && lacksEnd) break;
     if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
     yield record;
   }

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
 import { restoreServer } from '../../src/backup/restore';
 import { restore as restoreCommand } from '../../src/cli/backup';
+import { init } from '../../src/cli/init';
 import { examine } from '../../src/server/examine';
 import { loadStored } from '../../src/server/stored';
 import { createStorage, openStorage } from '../../src/storage/server-storage';
@@ -76,4 +77,12 @@ test('a configuration that still tells of changes of members is refused', async 
   const servers = [{ ...written.servers[0], dataDir: 'data' }];
   writeFileSync(config, JSON.stringify({ ...written, servers, founders: [1], generation: 2 }));
   await expect(restoreCommand(await backupOf(talked()), { config })).rejects.toThrow('remove "founders"');
+});
+
+test('a host that does not know its name restores the server whose key it has', async () => {
+  const [out, from] = [newFolder(), await backupOf(talked())];
+  await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });
+  const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
+  expect(told.match(/^server \d/gm)).toEqual(['server 2']);
+  await expect(restoreCommand(from, { config: out })).rejects.toThrow('no server is on this host');
 });

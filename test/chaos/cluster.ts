@@ -87,7 +87,7 @@ export class Cluster {
       const { host, port } = await this.addHost(name);
       words.push(`${idOf(name)}=${host}:${port}`);
     }
-    for (const name of leavers) this.processes.allow(name, EXIT.refused);
+    for (const name of leavers) this.processes.allow(name, EXIT.removed);
     await this.processes.kill('status');
     await Promise.all([
       this.synod('members', action, ...words, '--timeout', `${PATIENCE_S}`),

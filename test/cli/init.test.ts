@@ -4,6 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { identityOf } from '../../src/cli/folders';
 import { init } from '../../src/cli/init';
+import { keygen } from '../../src/cli/keygen';
 import { loadConfig } from '../../src/config/load';
 import { targetOfKey } from '../../src/keys/key-file';
 import { ExitError } from '../../src/lib/exit';
@@ -173,6 +174,20 @@ describe('on several hosts', () => {
     );
     expect((await failure(init(flags))).message).toBe('--servers or --hosts: one of them is required');
   });
+
+  test.each([{ for: 'client-bob' }, { for: 'balancer' }, { for: 'server-1' }, { remove: 'client-ann' }])(
+    'after keygen %j, a host that is set up again gets the new keys, and only its own',
+    async (flags) => {
+      const out = next();
+      await init({ hosts: 'a,b,c', basePort: 7400, out });
+      for (const name of ['client-ann', 'client-eve']) await keygen({ config: out, for: name });
+      expect(await keygen({ config: out, ...flags })).toContain('Copy public.json to the other hosts');
+      const names = readdirSync(path.join(out, 'a/keys')).sort();
+      expect(names).toEqual(['balancer.key', 'client.key', 'public.json', 'server-1.key']);
+      const read = (folder: string) => names.map((name) => readFileSync(path.join(out, folder, name), 'utf8'));
+      expect(read('a/keys')).toEqual(read('keys'));
+    },
+  );
 
   test('a host has at most one balancer', async () => {
     const { status, message } = await failure(init({ hosts: 'a,b,c', balancers: 4, basePort: 7400, out: next() }));

@@ -126,10 +126,10 @@ describe('supervise', () => {
 
   it('ends when its server was removed from the configuration', async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-supervise-'));
-    const script = `cd '${folder}'; test -e ran && exit 78; touch ran; exit 77`;
+    const script = `cd '${folder}'; test -e ran && exit 0; touch ran; exit 79`;
     const one = new Running(process.execPath, [SUPERVISOR, '/bin/sh', '-c', script]);
     all.push(one);
-    expect(await one.ended.finally(() => rmSync(folder, { recursive: true }))).toBe(78);
+    expect(await one.ended.finally(() => rmSync(folder, { recursive: true }))).toBe(79);
   });
 
   it('keeps trying if a child that ran before finds a wrong configuration', async () => {

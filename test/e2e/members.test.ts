@@ -38,7 +38,7 @@ test('three grow to five, shrink to three and replace a dead one, while people t
   await change([4, 5], 'add', at(4), at(5));
   expect((await synod(['members', 'remove', '1', '2', '--config', older])).stderr).toContain('before server 4 became');
   await change([], 'remove', '1', '2');
-  for (const id of [1, 2]) expect(await cluster.ended(`server ${id}`)).toBe(EXIT.refused);
+  for (const id of [1, 2]) expect(await cluster.ended(`server ${id}`)).toBe(EXIT.removed);
   await cluster.signal('server 3', 'SIGKILL');
   expect(await refusal('replace', '3', at(2))).toMatch(/^1 .*the id 2 was used before; take 6/);
   // Two of four configured servers are a majority of the members.

@@ -58,3 +58,9 @@ test('it stops when one knows another server with its id', () => {
   const effects = withTwo().core.onBalancer({ type: 'refused', reason: 'duplicate-server' }, 1);
   expect(effects).toMatchObject([{ type: 'stop', status: 77, reason: expect.stringMatching(/^balancer 2 refused/) }]);
 });
+
+test('it stops for good when none knows its id', () => {
+  const { core } = withTwo();
+  const effects = [0, 1].flatMap((at) => core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at));
+  expect(effects).toMatchObject([{ type: 'log' }, { type: 'stop', status: 79 }]);
+});

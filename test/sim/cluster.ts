@@ -317,7 +317,7 @@ export class VirtualCluster {
 
   private onEnded(slot: ServerSlot, process: VirtualProcess, { status, message, cause }: ExitError): void {
     this.note(slot.host.name, `ends with ${status}: ${message}`);
-    if (status !== EXIT.disk && status !== EXIT.data && status !== EXIT.refused) {
+    if (status !== EXIT.disk && status !== EXIT.data && status !== EXIT.refused && status !== EXIT.removed) {
       this.violate(new Violation('no errors', `${slot.host.name} ended with ${status}: ${message}`));
     }
     if (status === EXIT.data && !slot.isForgetful) {

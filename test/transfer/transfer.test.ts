@@ -138,6 +138,7 @@ describe('JSON Lines', () => {
     ['all:1: Unrecognized key: "private"', jsonl({ ...room, private: true })],
     ['all:1: version', jsonl({ type: 'synod', version: 2 })],
     ['the export is cut off', jsonl({ type: 'synod', version: 1 }, room)],
+    ['is cut off', jsonl({ type: 'synod', version: 1 }, room, { type: 'synod', version: 1 }, { type: 'end' })],
     ['the room "a" is there twice', jsonl(room, room)],
     ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
     ['neither JSON Lines nor a log', 'hello'],
