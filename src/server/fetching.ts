@@ -10,6 +10,8 @@ import type { ServerParts } from './parts';
 const SILENCE_TIMEOUTS = 6;
 /** Another peer has to begin with the file again. So that only happens if nothing came for this many question timeouts. */
 const PATIENCE_TIMEOUTS = 6;
+/** A file can get damaged on its way. A peer's own copy counts as damaged once it has arrived wrong this often. */
+const MOST_WRONG_COPIES = 4;
 
 /** A file that is on its way. */
 interface Transfer {
@@ -26,6 +28,8 @@ interface Transfer {
   writing: number;
   /** Peers that do not have the file, or have a wrong copy. */
   readonly without: Set<number>;
+  /** The sender of each copy that arrived wrong. */
+  readonly wrong: number[];
   /** Peers that did not answer. */
   readonly silent: Set<number>;
 }
@@ -134,6 +138,7 @@ export class Fetching {
         askedAtMs: undefined,
         writing: 1,
         without: new Set(),
+        wrong: [],
         silent: new Set(),
       };
       this.transfers = [...this.transfers, transfer];
@@ -162,7 +167,9 @@ export class Fetching {
       this.refused += 1;
       const text = `server ${transfer.peer} sent a damaged file (${this.refused} so far): ${transfer.file.name}`;
       this.parts.send({ type: 'log', level: 'warn', text });
-      this.leave(transfer);
+      transfer.wrong.push(transfer.peer);
+      if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MOST_WRONG_COPIES) this.restart(transfer);
+      else this.leave(transfer);
       this.ask();
     });
   }

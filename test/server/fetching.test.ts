@@ -100,6 +100,14 @@ test.each([
   expect(logs.some((text) => text.startsWith('server 1 sent a damaged file'))).toBe(peer === lying);
 });
 
+test('the only copy of a file is fetched again if it got damaged on its way', async () => {
+  let pieces = 0;
+  const unlucky: Peer = (asked, file) => (++pieces === 2 ? lying : honest)(asked, file);
+  const { fetched, gone, pass } = await setUp(FILES.slice(0, 1), [unlucky, without]);
+  await pass(1000);
+  expect([fetched, gone]).toEqual([[NAMES[0]], []]);
+});
+
 test('a file that no peer sends is given up, and for certain once all have said that they do not have it', async () => {
   let isSilent = true;
   const [file] = FILES as [PeerFile];
