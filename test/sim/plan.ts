@@ -37,6 +37,7 @@ export const FAULT_KINDS = [
   'replaced-leader',
   'one-ahead',
   'duel',
+  'two-values',
 ] as const;
 
 /** Those that aim at one path need several things to be well: each that is on comes, and is tried until it can. */
@@ -48,6 +49,7 @@ export const TARGETED: readonly FaultKind[] = [
   'replaced-leader',
   'one-ahead',
   'duel',
+  'two-values',
   'damaged-file',
 ];
 

@@ -40,6 +40,8 @@ const AHEAD_TALK_MS = 40;
 const MISSED_MS = 120;
 /** Two stand at the same time: so long nobody hears the leader, and so long they do not hear each other. Milliseconds. */
 const STAND_MS = { alone: 500, both: 1500 };
+/** A leader is cut off for at most so long, until its successor proposes. Milliseconds. */
+const SUCCESSOR_MS = 2000;
 
 export class TargetedTrouble {
   constructor(private readonly scene: Scene) {}
@@ -78,6 +80,33 @@ export class TargetedTrouble {
     this.scene.later(fault.forMs, end);
     this.haveAllTalk();
     return `nobody hears of ${lost} rounds of ${leader.host.name}, which is gone then`;
+  }
+
+  /**
+   * A leader proposes while nobody hears it. Its successor gets another value chosen, and is gone before anybody else knows
+   * that. The third leader finds both values.
+   */
+  leaveTwoValues(fault: Fault): string | undefined {
+    const { leader, servers } = this.scene.cluster;
+    if (!leader || servers.length < 3) return undefined;
+    const { name } = leader.host;
+    let successor: ServerSlot | undefined;
+    const end = this.network.sift({
+      fate: 'lost',
+      catches: ({ type }, from, to) => {
+        if (from === name || to === name) return true;
+        if (successor) return type !== 'Accept' && to !== successor.host.name;
+        const slot = servers.find(({ host }) => host.name === from);
+        if (type !== 'Accept' || !slot) return false;
+        successor = slot;
+        this.scene.later(2 * ACCEPTED_MS, () => this.remove(slot, fault));
+        this.scene.later(4 * ACCEPTED_MS, end);
+        return false;
+      },
+    });
+    this.scene.later(SUCCESSOR_MS, end);
+    this.haveAllTalk(2);
+    return `${name} and its successor propose different values`;
   }
 
   /** A leader is replaced while it hears nobody, and is told what was chosen before it is told by whom. */

@@ -168,6 +168,8 @@ export class Trouble implements Scene {
         return targeted.replaceLeader(fault);
       case 'one-ahead':
         return targeted.letOneAhead(fault);
+      case 'two-values':
+        return targeted.leaveTwoValues(fault);
       case 'duel':
         return targeted.haveTwoStand(fault);
       case 'forgotten-words':
