@@ -1,6 +1,6 @@
 /** What can be typed as a place in a conversation. */
 import fc from 'fast-check';
-import { linkTo, parsePlace } from '../../../src/client/commands/place';
+import { linkedRoom, linkTo, parseLink, parsePlace } from '../../../src/client/commands/place';
 
 /** Ten past nine where the tests run. */
 const NOW = new Date(2026, 10, 23, 9, 10).getTime();
@@ -47,7 +47,15 @@ test('a link leads to its place, whatever the name of the room', () => {
   const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 }).filter((room) => room.isWellFormed());
   fc.assert(
     fc.property(name, fc.integer({ min: 1, max: 10 ** 15 - 1 }), (room, position) => {
-      expect(parsePlace(linkTo(room, position), NOW)).toEqual({ type: 'position', position, room });
+      // A link into a conversation names both people.
+      const named = room.replace(/^@/, 'ann+');
+      expect(parsePlace(linkTo(room, position, 'ann'), NOW)).toEqual({ type: 'position', position, room: named });
     }),
+    { examples: [['@ ', 1]] },
   );
+});
+
+test('a link into a conversation leads each of the two to the other, and nobody else anywhere', () => {
+  const room = parseLink(linkTo('@bob', 7, 'ann'))?.room ?? '';
+  expect(['Ann', 'bob', 'eve'].map((nick) => linkedRoom(room, nick))).toEqual(['@bob', '@ann', undefined]);
 });
