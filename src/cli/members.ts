@@ -28,6 +28,8 @@ import { type SecurityFlags, statusKeys } from './security';
 
 /** Between two looks at the servers, milliseconds. */
 const LOOK_MS = 100;
+/** A busy server may miss a question. It counts as down when it has missed this many. */
+const FIRST_LOOKS = 3;
 
 export interface MembersFlags extends ConfigFlags, SecurityFlags {
   readonly json?: boolean;
@@ -119,8 +121,13 @@ async function connected<Result>(
 
 /** @returns at least one report @throws ExitError */
 async function firstLook(config: ClusterConfig, flags: MembersFlags): Promise<readonly MemberReport[]> {
-  const ids = config.servers.map(({ id }) => id);
-  const reports = await connected(config, flags, (transport) => askMembers(config, ids, transport));
+  const reports: MemberReport[] = [];
+  await connected(config, flags, async (transport) => {
+    for (let look = 0; look < FIRST_LOOKS; look += 1) {
+      const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
+      reports.push(...(await askMembers(config, silent, transport)));
+    }
+  });
   if (reports.length > 0) return reports;
   throw new ExitError(EXIT.unreachable, `${config.cluster}: no server answers; start them, or upgrade them`);
 }

@@ -8,6 +8,9 @@ import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../wire/frame
 import type { MemberReport } from '../wire/peer';
 import type { ServerParts } from './parts';
 
+/** A server that has not found the present members after this time says so, milliseconds. */
+const LOST_MS = 10_000;
+
 export class Members {
   /** Undefined until it is durable. */
   ticket: Ticket | undefined;
@@ -16,6 +19,7 @@ export class Members {
   private readonly linked = new Set<number>();
   private hasAskedForTicket = false;
   private proposeDueMs = 0;
+  private hasCheckedStart = false;
 
   constructor(
     private readonly parts: ServerParts,
@@ -39,6 +43,7 @@ export class Members {
   }
 
   tick(nowMs: number): void {
+    if (!this.hasCheckedStart && nowMs - this.parts.startedAtMs >= LOST_MS) this.warnIfLost();
     if (this.version < PROTOCOL_VERSION && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
     // An older version cannot read a journal that has a ticket.
     if (this.hasAskedForTicket || this.version < MEMBERS_VERSION) return;
@@ -71,6 +76,16 @@ export class Members {
       leads: role === 'leader',
       ticket: this.ticket,
     };
+  }
+
+  /** Once the members have changed, servers with empty or older folders never begin by themselves. */
+  private warnIfLost(): void {
+    const { options, send, view } = this.parts;
+    const { generation, committed, behind } = view();
+    this.hasCheckedStart = true;
+    if (options.generation === undefined || behind > 0 || (committed > 0 && generation >= options.generation)) return;
+    const text = 'waits for a server that has the log of the present members; if none is left, see synod restore';
+    send({ type: 'log', level: 'warn', text });
   }
 
   private maybeSwitchOn(nowMs: number): void {

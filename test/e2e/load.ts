@@ -16,7 +16,7 @@ export class Load {
     const load = new Load();
     for (let number = 1; number <= clients; number += 1) load.clients.push(cluster.client(`poster${number}`));
     await Promise.all(load.clients.map((client) => client.joined()));
-    load.timer = setInterval(() => load.postOnce(), BETWEEN_POSTS_MS);
+    load.timer = setInterval(() => load.postOnce(), BETWEEN_POSTS_MS).unref();
     return load;
   }
 

@@ -4,16 +4,17 @@ import { encodeEntry } from '../../src/wire/batch';
 import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
 
 /** Server 1 leads 1, 2 and 3. */
-function leader(version: number) {
-  const [propose, issueTicket] = [jest.fn(), jest.fn()];
+function leader(version: number, generation?: number) {
+  const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const parts = {
-    options: { limits: { server: { retryMs: 100 } } },
+    startedAtMs: 0,
+    options: { generation, limits: { server: { retryMs: 100 } } },
     chat: { birth: 'a', cluster: { version } },
-    view: () => ({ role: 'leader', generation: 0, peers: [{ id: 2 }, { id: 3 }] }),
-    send: () => {},
+    view: () => ({ role: 'leader', generation: 0, committed: 5, behind: 0, peers: [{ id: 2 }, { id: 3 }] }),
+    send,
     propose,
   };
-  return { members: new Members(parts as unknown as ServerParts, issueTicket), propose, issueTicket };
+  return { members: new Members(parts as unknown as ServerParts, issueTicket), propose, issueTicket, send };
 }
 
 test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
@@ -38,4 +39,14 @@ test.each([
     members.propose({ generation, tickets: [{ id: 1, disk: 'a', process: 'a' }] });
   }
   for (const act of [issueTicket, propose]) expect(act).toHaveBeenCalledTimes(times);
+});
+
+test.each([
+  [undefined, 0],
+  [0, 0],
+  [1, 1],
+])('a server that stays at generation 0 while %s is configured warns %d times', (generation, times) => {
+  const { members, send } = leader(PROTOCOL_VERSION, generation);
+  for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
+  expect(send).toHaveBeenCalledTimes(times);
 });
