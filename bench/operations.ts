@@ -19,6 +19,8 @@ import { installVersionBefore } from './version-before';
 const RUNS = 5;
 /** How long to go on watching after each piece of work, milliseconds. */
 const AFTER_MS = 2000;
+/** How long it takes to install the package on the next host, milliseconds. */
+const INSTALL_MS = 1000;
 const COLUMNS = ['while the operator does this', 'longest wait, ms: median', 'worst run'];
 
 /** The longest wait of each run, by the work. */
@@ -66,6 +68,7 @@ async function run(cluster: BenchCluster): Promise<void> {
       await cluster.end(id, 'SIGTERM');
       cluster.startServer(id);
       await cluster.until(({ servers }) => servers.every(({ state }) => state === 'leader' || state === 'follower'));
+      await sleep(INSTALL_MS);
     }
   });
   await measure('upgrade the only balancer', () => cluster.restartBalancer());

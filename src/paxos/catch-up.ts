@@ -47,6 +47,13 @@ export class CatchUp {
     if (!this.asked) this.ask(peer);
   }
 
+  /** The connection to a peer closed, so its answer will not come. */
+  onLinkDown(peer: ServerId): void {
+    if (this.asked?.peer !== peer) return;
+    this.asked = undefined;
+    if (this.behind > 0) this.ask(this.nextPeer());
+  }
+
   onRequest(from: ServerId, request: RequestValue, question: QuestionId): void {
     const { memory, limits, outbox } = this.parts;
     const { log } = memory;
@@ -114,7 +121,7 @@ export class CatchUp {
 
   /**
    * The leader first, then the others in turn. Peers that have committed more than this server come before those that
-   * have not.
+   * have not. Those without a connection come last: only their broadcasts may be cut off.
    */
   private nextPeer(): ServerId | undefined {
     const { membership, memory, peers } = this.parts;
@@ -122,6 +129,9 @@ export class CatchUp {
     const ahead = peers.having(memory.committed);
     const able = ahead.length > 0 ? ahead : membership.peers;
     const order = able.includes(leader) ? [leader, ...able.filter((id) => id !== leader)] : able;
-    return order[this.failures % order.length];
+    const isLinked = (id: ServerId) => peers.get(id).linked;
+    const first = (order.some(isLinked) ? order : membership.peers).filter(isLinked);
+    const all = [...first, ...order.filter((id) => !isLinked(id))];
+    return all[this.failures % all.length];
   }
 }

@@ -291,10 +291,12 @@ export class Election {
   onAlive(from: ServerId, { ballot, beat }: Alive): void {
     this.note(ballot);
     if (this.role !== 'leader') return;
-    if (sameBallot(ballot, this.ballot)) this.heartbeats.onAlive(from, beat);
     // A peer has promised, or follows, a higher ballot. The pre-votes show whether that ballot has a leader. If not,
     // this server leads again in a ballot above it, in which the peer can vote.
-    else if (compareBallots(ballot, this.ballot) > 0) this.stand('a higher ballot was seen');
+    if (compareBallots(ballot, this.ballot) > 0) return this.stand('a higher ballot was seen');
+    if (!sameBallot(ballot, this.ballot)) return;
+    this.heartbeats.onAlive(from, beat);
+    this.proposer.onAlive(from);
   }
 
   // ---- changes of role ----------------------------------------------------------------------------------------------

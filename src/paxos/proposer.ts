@@ -62,6 +62,8 @@ export class Proposer {
   private lastCommands = 0;
   /** When `tick` will be called for that. */
   private wakeMs = 0;
+  /** The peers that have answered a heartbeat in this ballot, on their present connection. */
+  private readonly listening = new Set<ServerId>();
 
   constructor(
     private readonly parts: Parts,
@@ -79,6 +81,7 @@ export class Proposer {
     this.next = this.parts.memory.committed;
     this.measured = this.next;
     this.tripMs = 0;
+    this.listening.clear();
     this.adoptedEnd = this.next;
     for (const round of adopted.keys()) this.adoptedEnd = Math.max(this.adoptedEnd, round + 1);
   }
@@ -136,13 +139,25 @@ export class Proposer {
       const flight = this.flight(round);
       const lateMs = Math.min(mostMs, patienceMs * 2 ** Math.min(flight.repeats, MOST_DOUBLINGS));
       if (nowMs - flight.sentMs < lateMs) continue;
-      const entry = memory.log.get(round);
-      invariant(entry, `round ${round} is proposed and its value is not here`);
       // Repeated rounds are not measured, so count how long this one has taken already.
       if (flight.repeats === 0) this.tripMs = Math.max(this.tripMs, nowMs - flight.sentMs);
-      flight.repeats += 1;
-      this.send(round, entry.value);
+      this.repeat(round);
     }
+  }
+
+  /** A peer answered a heartbeat. Before its first answer it may not have heard the Accepts, so those that wait are repeated. */
+  onAlive(peer: ServerId): void {
+    const { memory, nowMs, limits } = this.parts;
+    if (this.listening.has(peer)) return;
+    this.listening.add(peer);
+    for (let round = memory.committed; round < this.next; round += 1) {
+      const { sentMs, repeats } = this.flight(round);
+      if (repeats > 0 || nowMs - sentMs >= limits.heartbeatMs / 2) this.repeat(round);
+    }
+  }
+
+  onLinkDown(peer: ServerId): void {
+    this.listening.delete(peer);
   }
 
   /** When the Accept of a round was last sent; undefined if the round is not in flight. */
@@ -211,6 +226,13 @@ export class Proposer {
     this.flight(round).repeats = 0;
     this.send(round, value);
     this.acceptor.accept({ round, ballot: this.ballot, value });
+  }
+
+  private repeat(round: Round): void {
+    const entry = this.parts.memory.log.get(round);
+    invariant(entry, `round ${round} is proposed and its value is not here`);
+    this.flight(round).repeats += 1;
+    this.send(round, entry.value);
   }
 
   private send(round: Round, value: Uint8Array): void {

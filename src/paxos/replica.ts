@@ -186,8 +186,11 @@ export class Replica {
     this.parts.nowMs = nowMs;
     if (!this.isPeer(id)) return [];
     this.parts.peers.get(id).linked = state === 'up';
-    if (state === 'down') this.election.onLinkDown(id);
-    else {
+    if (state === 'down') {
+      this.election.onLinkDown(id);
+      this.proposer.onLinkDown(id);
+      this.catchUp.onLinkDown(id);
+    } else {
       if (this.votesWith(id)) this.identity.onLinkUp(id);
       this.catchUp.check(id);
     }

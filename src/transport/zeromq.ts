@@ -117,7 +117,7 @@ class ZeroMqTransport implements Transport {
   }
 
   connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onLink: OnLink): ZeroMqSubscriber {
-    const socket = new Subscriber({ ...this.connectingTo(address), ...this.receiving });
+    const socket = new Subscriber({ ...this.connectingToServer(address), ...this.receiving });
     socket.subscribe();
     const link = new ZeroMqSubscriber(socket, this.guard(address));
     const subscriber = this.connected(address, socket, link, linkEvents(socket, onLink));
@@ -136,7 +136,7 @@ class ZeroMqTransport implements Transport {
   connectRequester(address: string): ZeroMqRequester {
     const { peerQuestions } = this.options.limits;
     const socket = new Request({
-      ...this.connectingTo(address),
+      ...this.connectingToServer(address),
       ...this.receiving,
       relaxed: true,
       correlate: true,
@@ -285,6 +285,11 @@ class ZeroMqTransport implements Transport {
 
   private connectingTo(address: string) {
     return { ...this.allAt(address), ...this.connecting };
+  }
+
+  /** Only a few connect to a server, so their pauses stay short. A server that returns may be needed for a majority at once. */
+  private connectingToServer(address: string) {
+    return { ...this.connectingTo(address), reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
   }
 
   /**

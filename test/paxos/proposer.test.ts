@@ -88,6 +88,18 @@ describe('the proposer', () => {
     expect(acceptsOf(bench.wait(20))).toEqual(['1:b']);
   });
 
+  test('repeats at once for a peer that answers for the first time on its connection', () => {
+    const bench = new Bench();
+    const alive = { type: 'Alive', ballot: bench.lead(), committed: 0, beat: 1, clients: 0 } as const;
+    bench.propose('a');
+    bench.wait(60);
+    expect(acceptsOf(bench.step(2, alive))).toEqual(['0:a']);
+    expect(acceptsOf(bench.step(2, alive))).toEqual([]);
+    bench.link(2, 'down');
+    bench.link(2, 'up');
+    expect(acceptsOf(bench.step(2, alive))).toEqual(['0:a']);
+  });
+
   test('waits longer with each repeat, and longer if rounds usually take longer', () => {
     const bench = new Bench();
     const own = bench.lead();
