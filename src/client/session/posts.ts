@@ -54,12 +54,8 @@ export class Posts {
   /** The sequence number of the last command that is neither a post nor a read marker. Questions wait for its outcome. */
   private lastChangeSeq = 0;
   private openPosts = 0;
-  /**
-   * How the latest acknowledged posts got into the log, by position, and the same of those before them. Two maps in turn,
-   * because taking the oldest entry out of one map for each post is slow.
-   */
-  private deliveries = new Map<number, Delivery>();
-  private olderDeliveries: ReadonlyMap<number, Delivery> = new Map();
+  /** How the latest acknowledged posts got into the log. Each post adds to this, and it is rarely searched. */
+  private deliveries: (Delivery & { readonly position: number })[] = [];
 
   /**
    * @param isSaved whether commands without an outcome are saved for the next process
@@ -102,13 +98,13 @@ export class Posts {
 
   /** How the post at this position got into the log; undefined: another process posted it, or it was long ago. */
   deliveryOf(position: number): Delivery | undefined {
-    return this.deliveries.get(position) ?? this.olderDeliveries.get(position);
+    const found = this.deliveries.findLast((delivery) => delivery.position === position);
+    return found && { resends: found.resends, afterMs: found.afterMs };
   }
 
   /** To be called when the log was replaced: positions of the old one are no longer valid. */
   forgetDeliveries(): void {
-    this.deliveries = new Map();
-    this.olderDeliveries = new Map();
+    this.deliveries = [];
   }
 
   /** Commands without an outcome. */
@@ -333,11 +329,8 @@ export class Posts {
 
   private remember(position: number, { sends, postedMs }: OutstandingCommand, nowMs: number): void {
     if (postedMs === undefined) return; // An earlier process posted it, and may have sent it more than once.
-    if (this.deliveries.size >= MAX_REMEMBERED_POSTS) {
-      this.olderDeliveries = this.deliveries;
-      this.deliveries = new Map();
-    }
-    this.deliveries.set(position, { resends: sends - 1, afterMs: Math.round(nowMs - postedMs) });
+    if (this.deliveries.length >= 2 * MAX_REMEMBERED_POSTS) this.deliveries.splice(0, MAX_REMEMBERED_POSTS);
+    this.deliveries.push({ position, resends: sends - 1, afterMs: Math.round(nowMs - postedMs) });
   }
 
   private refuseMore(): { readonly code: string; readonly message: string } | undefined {
@@ -361,7 +354,9 @@ export class Posts {
       if (!first) return;
       const commands = group.map(({ command }) => command);
       this.submit(first.seq, this.settledThrough, commands);
-      const posts = group.filter(isPost).flatMap(({ id, sends }) => (id === '' ? [] : [{ id, again: sends - 1 }]));
+      const posts = group
+        .filter((open) => isPost(open) && open.id !== '')
+        .map(({ id, sends }) => ({ id, again: sends - 1 }));
       if (posts.length > 0) this.out.emit({ type: 'sent', posts });
     }
   }
