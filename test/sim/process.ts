@@ -44,6 +44,8 @@ export class VirtualProcess implements Machine {
   readonly timers: Timers;
   isAlive = true;
   private resumesAtMs = 0;
+  /** What came during a pause. It keeps its order if the pause gets longer. */
+  private readonly waiting: (() => void)[] = [];
   private readonly onKilled: (() => void)[] = [];
 
   constructor(
@@ -92,13 +94,17 @@ export class VirtualProcess implements Machine {
 
   /** What is done in this process: not at all once it is dead, later while it is paused. */
   guard(act: () => void): () => void {
-    const guarded = () => {
-      if (!this.isAlive) return;
-      if (this.isPaused) this.agenda.at(this.resumesAtMs, guarded);
-      else this.watch(this, act);
+    return () => {
+      this.waiting.push(act);
+      this.runNext();
     };
-    return guarded;
   }
+
+  private readonly runNext = (): void => {
+    if (!this.isAlive) this.waiting.length = 0;
+    else if (this.isPaused) this.agenda.at(this.resumesAtMs, this.runNext);
+    else this.watch(this, this.waiting.shift() as () => void);
+  };
 
   private timer(ms: number, act: () => void, repeats: boolean): () => void {
     let isOver = false;
