@@ -119,6 +119,11 @@ export class Outages {
     this.outage.resent.clear();
   }
 
+  /** The cluster has another log now. Nobody can count what was lost, so there is no summary. */
+  onOtherLog(): void {
+    this.outage = undefined;
+  }
+
   /** @param posts how many own posts are not in the log, or have an outcome that nobody will ever know */
   onPostsLost(posts: number): void {
     if (this.outage) this.outage.lostPosts += posts;

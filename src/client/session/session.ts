@@ -430,6 +430,7 @@ export class ClientSession {
       this.markers.restart(sameLog);
     }
     if (!sameLog) {
+      this.outages.onOtherLog();
       this.comparison.restart();
       posts.forgetDeliveries();
       this.reader.restart(0);

@@ -405,6 +405,12 @@ describe('resuming', () => {
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9, 10, 12]);
   });
 
+  test.each(['log-put-back', 'other-birth'])('after %s, no summary claims that nothing was lost', (code) => {
+    const script = new Script().online().attached(2, 'lost').refused(code);
+    script.welcome({ position: 60 }).page({ after: 60, through: 60, live: true });
+    expect(eventsIn(script.look(), 'seam')).toEqual([]);
+  });
+
   test('if the next session is gone as well, no line is shown again', () => {
     const script = new Script().online();
     const events = [ownJoin(1, 0), line(40, 9), line(50, 10)];
