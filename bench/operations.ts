@@ -63,14 +63,16 @@ async function run(cluster: BenchCluster): Promise<void> {
   };
 
   await measure('nothing', () => sleep(AFTER_MS));
-  await measure('upgrade all servers', async () => {
+  const restartAll = async (pauseMs: number) => {
     for (const { id } of cluster.config.servers) {
       await cluster.end(id, 'SIGTERM');
       cluster.startServer(id);
       await cluster.until(({ servers }) => servers.every(({ state }) => state === 'leader' || state === 'follower'));
-      await sleep(INSTALL_MS);
+      await sleep(pauseMs);
     }
-  });
+  };
+  await measure('upgrade all servers', () => restartAll(INSTALL_MS));
+  await measure('restart them without a pause', () => restartAll(0));
   await measure('upgrade the only balancer', () => cluster.restartBalancer());
   await measure('back up', () => command('backup', path.join(folder, 'backup')));
   const port = await freePorts(4);

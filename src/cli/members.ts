@@ -55,7 +55,7 @@ export async function members(
     newcomers.map(({ server }) => server.id),
     leavers,
   );
-  const reports = await firstLook(config, flags);
+  const reports = await firstLook(config, flags, leavers);
   refuseOlderFile(config, reports);
   const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
   const stranger = leavers.find((id) => !known.includes(id));
@@ -119,13 +119,18 @@ async function connected<Result>(
   return act(transport).finally(() => transport.close());
 }
 
-/** @returns at least one report @throws ExitError */
-async function firstLook(config: ClusterConfig, flags: MembersFlags): Promise<readonly MemberReport[]> {
+/** @param leavers are asked only once, as they are often dead @returns at least one report @throws ExitError */
+async function firstLook(
+  config: ClusterConfig,
+  flags: MembersFlags,
+  leavers: readonly number[] = [],
+): Promise<readonly MemberReport[]> {
   const reports: MemberReport[] = [];
   await connected(config, flags, async (transport) => {
     for (let look = 0; look < FIRST_LOOKS; look += 1) {
       const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
-      reports.push(...(await askMembers(config, silent, transport)));
+      const asked = silent.filter((id) => look === 0 || !leavers.includes(id));
+      reports.push(...(await askMembers(config, asked, transport)));
     }
   });
   if (reports.length > 0) return reports;

@@ -36,7 +36,7 @@ export class CatchUp {
 
   tick(): void {
     const { memory, nowMs, limits } = this.parts;
-    if (this.asked && nowMs - this.asked.sinceMs >= limits.questionTimeoutMs) this.onNoProgress();
+    if (this.asked && nowMs - this.asked.sinceMs >= this.patienceMs(this.asked.peer)) this.onNoProgress();
     if (this.behind === 0) this.goal = undefined;
     else if (!this.goal || memory.committed >= this.goal.round) this.setGoal();
     else if (!this.asked && nowMs - this.goal.sinceMs >= limits.heartbeatMs) this.ask(this.nextPeer());
@@ -45,13 +45,6 @@ export class CatchUp {
   /** Asks a peer whether it knows more. While a connection was down, broadcasts were lost. */
   check(peer: ServerId): void {
     if (!this.asked) this.ask(peer);
-  }
-
-  /** The connection to a peer closed, so its answer will not come. */
-  onLinkDown(peer: ServerId): void {
-    if (this.asked?.peer !== peer) return;
-    this.asked = undefined;
-    if (this.behind > 0) this.ask(this.nextPeer());
   }
 
   onRequest(from: ServerId, request: RequestValue, question: QuestionId): void {
@@ -101,6 +94,12 @@ export class CatchUp {
     outbox.emit({ type: 'behind', peer, first });
   }
 
+  /** A peer whose connection has closed is probably down. If it answers later all the same, its values are used. */
+  private patienceMs(peer: ServerId): number {
+    const { peers, limits } = this.parts;
+    return peers.get(peer).linked ? limits.questionTimeoutMs : limits.heartbeatMs;
+  }
+
   private onNoProgress(): void {
     this.asked = undefined;
     this.failures += 1;
@@ -121,7 +120,7 @@ export class CatchUp {
 
   /**
    * The leader first, then the others in turn. Peers that have committed more than this server come before those that
-   * have not. Those without a connection come last: only their broadcasts may be cut off.
+   * have not.
    */
   private nextPeer(): ServerId | undefined {
     const { membership, memory, peers } = this.parts;
@@ -129,9 +128,6 @@ export class CatchUp {
     const ahead = peers.having(memory.committed);
     const able = ahead.length > 0 ? ahead : membership.peers;
     const order = able.includes(leader) ? [leader, ...able.filter((id) => id !== leader)] : able;
-    const isLinked = (id: ServerId) => peers.get(id).linked;
-    const first = (order.some(isLinked) ? order : membership.peers).filter(isLinked);
-    const all = [...first, ...order.filter((id) => !isLinked(id))];
-    return all[this.failures % all.length];
+    return order[this.failures % order.length];
   }
 }

@@ -64,6 +64,7 @@ export class Proposer {
   private wakeMs = 0;
   /** The peers that have answered a heartbeat in this ballot, on their present connection. */
   private readonly listening = new Set<ServerId>();
+  private hasNewListener = false;
 
   constructor(
     private readonly parts: Parts,
@@ -138,22 +139,23 @@ export class Proposer {
     for (let round = memory.committed; round < this.next; round += 1) {
       const flight = this.flight(round);
       const lateMs = Math.min(mostMs, patienceMs * 2 ** Math.min(flight.repeats, MOST_DOUBLINGS));
-      if (nowMs - flight.sentMs < lateMs) continue;
+      const waitedMs = nowMs - flight.sentMs;
+      const wasMissed = this.hasNewListener && (flight.repeats > 0 || waitedMs >= limits.heartbeatMs);
+      if (waitedMs < lateMs && !wasMissed) continue;
+      const entry = memory.log.get(round);
+      invariant(entry, `round ${round} is proposed and its value is not here`);
       // Repeated rounds are not measured, so count how long this one has taken already.
-      if (flight.repeats === 0) this.tripMs = Math.max(this.tripMs, nowMs - flight.sentMs);
-      this.repeat(round);
+      if (flight.repeats === 0) this.tripMs = Math.max(this.tripMs, waitedMs);
+      if (waitedMs >= lateMs) flight.repeats += 1;
+      this.send(round, entry.value);
     }
+    this.hasNewListener = false;
   }
 
-  /** A peer answered a heartbeat. Before its first answer it may not have heard the Accepts, so those that wait are repeated. */
+  /** A peer answered a heartbeat. Before its first answer it may have missed Accepts, so the next tick repeats those that wait. */
   onAlive(peer: ServerId): void {
-    const { memory, nowMs, limits } = this.parts;
-    if (this.listening.has(peer)) return;
+    this.hasNewListener ||= !this.listening.has(peer);
     this.listening.add(peer);
-    for (let round = memory.committed; round < this.next; round += 1) {
-      const { sentMs, repeats } = this.flight(round);
-      if (repeats > 0 || nowMs - sentMs >= limits.heartbeatMs / 2) this.repeat(round);
-    }
   }
 
   onLinkDown(peer: ServerId): void {
@@ -226,13 +228,6 @@ export class Proposer {
     this.flight(round).repeats = 0;
     this.send(round, value);
     this.acceptor.accept({ round, ballot: this.ballot, value });
-  }
-
-  private repeat(round: Round): void {
-    const entry = this.parts.memory.log.get(round);
-    invariant(entry, `round ${round} is proposed and its value is not here`);
-    this.flight(round).repeats += 1;
-    this.send(round, entry.value);
   }
 
   private send(round: Round, value: Uint8Array): void {

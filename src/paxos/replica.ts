@@ -189,7 +189,6 @@ export class Replica {
     if (state === 'down') {
       this.election.onLinkDown(id);
       this.proposer.onLinkDown(id);
-      this.catchUp.onLinkDown(id);
     } else {
       if (this.votesWith(id)) this.identity.onLinkUp(id);
       this.catchUp.check(id);

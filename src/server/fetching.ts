@@ -209,13 +209,14 @@ export class Fetching {
   private ask(): void {
     const nowMs = this.nowMs();
     for (const transfer of this.transfers) {
-      const { file, offset, askedAtMs, writing, without } = transfer;
+      const { file, offset, askedAtMs, writing, without, wrong, silent } = transfer;
       if (askedAtMs !== undefined || !isOnItsWay(transfer)) continue;
       if (transfer.peer === 0) {
         // Pieces of another peer must not be written over those of the next one.
         if (writing > 0) continue;
         const others = this.transfers.filter(isOnItsWay).map(({ peer }) => peer);
-        transfer.peer = this.sources.next(nowMs, [...without, ...others]) ?? 0;
+        const hasUntried = new Set([...without, ...wrong, ...silent]).size < this.sources.count;
+        transfer.peer = this.sources.next(nowMs, [...without, ...others, ...(hasUntried ? wrong : [])]) ?? 0;
       }
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
       transfer.askedAtMs = nowMs;

@@ -8,7 +8,7 @@ import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../wire/frame
 import type { MemberReport } from '../wire/peer';
 import type { ServerParts } from './parts';
 
-/** A server that has not found the present members after this time says so, milliseconds. */
+/** A server that has not found the present members and gets no rounds for this long says so, milliseconds. */
 const LOST_MS = 10_000;
 
 export class Members {
@@ -19,7 +19,9 @@ export class Members {
   private readonly linked = new Set<number>();
   private hasAskedForTicket = false;
   private proposeDueMs = 0;
-  private hasCheckedStart = false;
+  /** When `warnIfLost` last looked, and how many rounds were committed then. */
+  private looked: { readonly atMs: number; readonly committed: number } | undefined;
+  private hasWarned = false;
 
   constructor(
     private readonly parts: ServerParts,
@@ -43,7 +45,7 @@ export class Members {
   }
 
   tick(nowMs: number): void {
-    if (!this.hasCheckedStart && nowMs - this.parts.startedAtMs >= LOST_MS) this.warnIfLost();
+    if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
     if (this.version < PROTOCOL_VERSION && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
     // An older version cannot read a journal that has a ticket.
     if (this.hasAskedForTicket || this.version < MEMBERS_VERSION) return;
@@ -79,12 +81,16 @@ export class Members {
   }
 
   /** Once the members have changed, servers with empty or older folders never begin by themselves. */
-  private warnIfLost(): void {
+  private warnIfLost(nowMs: number): void {
     const { options, send, view } = this.parts;
-    const { generation, committed, behind } = view();
-    this.hasCheckedStart = true;
-    if (options.generation === undefined || behind > 0 || (committed > 0 && generation >= options.generation)) return;
-    const text = 'waits for a server that has the log of the present members; if none is left, see synod restore';
+    const { generation, committed } = view();
+    const isStuck = committed === this.looked?.committed;
+    this.looked = { atMs: nowMs, committed };
+    const isLost = options.generation !== undefined && (committed === 0 || generation < options.generation);
+    if (!isLost || !isStuck || this.hasWarned) return;
+    this.hasWarned = true;
+    const text =
+      'still waits for the log: synod members shows whether the others run; they need this configuration, too';
     send({ type: 'log', level: 'warn', text });
   }
 

@@ -18,6 +18,7 @@ export interface TransportLimits {
   readonly peerQuestions: number;
   /**
    * The pause before connecting again. It doubles from the first to the last value. Each process adds a random time.
+   * For connections to a server it doubles only once.
    */
   readonly reconnectMs: number;
   readonly reconnectMaxMs: number;

@@ -75,19 +75,16 @@ describe('catch-up', () => {
     expect(askedOf(bench.link(3, 'up'), 'RequestValue')).toEqual([3]);
   });
 
-  test('asks another peer at once if the connection to the one that it asked closes', () => {
-    const bench = new Bench();
-    for (const peer of [2, 3]) bench.link(peer, 'up');
-    bench.step(2, heartbeat(3));
-    expect(askedOf(bench.link(2, 'down'), 'RequestValue')).toEqual([3]);
-  });
-
-  test('does not wait for a leader whose connection has closed', () => {
+  test.each([
+    [2, 80, 3],
+    [3, 350, 2],
+  ])('does not wait long for server %d once its connection has closed', (gone, askedAfterMs, other) => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
     bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0 });
-    bench.link(2, 'down');
-    expect(askedOf(bench.wait(80), 'RequestValue')).toEqual([3]);
+    expect(askedOf(bench.wait(askedAfterMs), 'RequestValue').at(-1)).toBe(gone);
+    bench.link(gone, 'down');
+    expect(askedOf(bench.wait(110), 'RequestValue')).toEqual([other]);
   });
 
   test('works in the same way for a server that may not vote', () => {

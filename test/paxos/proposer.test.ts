@@ -88,16 +88,19 @@ describe('the proposer', () => {
     expect(acceptsOf(bench.wait(20))).toEqual(['1:b']);
   });
 
-  test('repeats at once for a peer that answers for the first time on its connection', () => {
-    const bench = new Bench();
+  test('repeats once for peers that answer for the first time on their connections, without backing off', () => {
+    const bench = new Bench({ servers: 5 });
     const alive = { type: 'Alive', ballot: bench.lead(), committed: 0, beat: 1, clients: 0 } as const;
+    const afterAnswers = (ms: number) =>
+      acceptsOf([...[2, 3, 4, 5].flatMap((peer) => bench.step(peer, alive)), ...bench.wait(ms)]);
     bench.propose('a');
-    bench.wait(60);
-    expect(acceptsOf(bench.step(2, alive))).toEqual(['0:a']);
-    expect(acceptsOf(bench.step(2, alive))).toEqual([]);
+    bench.wait(50);
+    expect(afterAnswers(10)).toEqual(['0:a']);
+    expect(afterAnswers(100)).toEqual([]);
+    expect(afterAnswers(30)).toEqual(['0:a']);
     bench.link(2, 'down');
     bench.link(2, 'up');
-    expect(acceptsOf(bench.step(2, alive))).toEqual(['0:a']);
+    expect(afterAnswers(10)).toEqual(['0:a']);
   });
 
   test('waits longer with each repeat, and longer if rounds usually take longer', () => {

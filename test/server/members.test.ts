@@ -7,10 +7,9 @@ import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wir
 function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const parts = {
-    startedAtMs: 0,
     options: { generation, limits: { server: { retryMs: 100 } } },
     chat: { birth: 'a', cluster: { version } },
-    view: () => ({ role: 'leader', generation: 0, committed: 5, behind: 0, peers: [{ id: 2 }, { id: 3 }] }),
+    view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
     send,
     propose,
   };
