@@ -77,7 +77,7 @@ describe('catch-up', () => {
 
   test.each([
     [2, 80, 3],
-    [3, 350, 2],
+    [3, 280, 2],
   ])('does not wait long for server %d once its connection has closed', (gone, askedAfterMs, other) => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
