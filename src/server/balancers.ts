@@ -140,7 +140,7 @@ export class Balancers {
 
   /** Whether the balancer may leave clients on this server and add more. */
   private takesClients(at: number, nowMs: number): boolean {
-    const unheardMs = nowMs - (this.get(at).heardMs ?? nowMs);
+    const unheardMs = nowMs - (this.get(at).heardMs ?? this.parts.startedAtMs);
     return this.housekeeping.serving() && unheardMs < UNANSWERED_BEATS * this.parts.options.limits.server.beatMs;
   }
 

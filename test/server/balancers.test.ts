@@ -45,6 +45,16 @@ test('the clients of a silent one are given up, and it is told if it returns', (
   expect(beat(1)).toEqual([]);
 });
 
+test('one that has never answered is told to send no clients, until it answers', () => {
+  const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
+  const lastBeat = () => server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === 1);
+  server.pass(3000, 100);
+  expect(lastBeat()).toMatchObject({ frame: { serving: false } });
+  server.core.onBalancer({ type: 'beat', instance: 'first', connected: 1, needed: 1 }, 1);
+  server.pass(10);
+  expect(lastBeat()).toMatchObject({ frame: { serving: true } });
+});
+
 test('the server stops only when both refuse it at the same time', () => {
   const { core, beat } = withTwo();
   const refuse = (at: number) =>
