@@ -122,8 +122,8 @@ export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: (
       await Journal.create(disk);
       await writeOwner(disk, place, identity, 'ready');
     }
-    // Whoever wrote "ready" may have been killed before that was durable.
-    await disk.syncFolder('');
+    // The last process may have been killed before "ready", or the name of a file, was durable. This one relies on them.
+    for (const folder of ['', JOURNAL, ...KINDS]) await disk.syncFolder(folder);
     return new ServerStorage(disk, place, new Journal(disk, options), onClosed);
   } catch (error) {
     throw systemFailure(place, 'cannot be read', error);

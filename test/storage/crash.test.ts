@@ -3,9 +3,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { seededRandom } from '../../src/lib/prng';
+import { KINDS } from '../../src/storage/files';
 import { FORMAT, ownerOf } from '../../src/storage/folder';
 import { FolderDisk } from '../../src/storage/folder-disk';
+import { openDisk } from '../../src/storage/server-storage';
 import { hardState, value } from '../contract/storage';
+import { diskOf, VirtualFiles } from '../sim/files';
 import { Folders, IDENTITY, read } from './folders';
 
 const folders = new Folders();
@@ -45,6 +49,21 @@ test('what a killed server had acknowledged is there, and each batch as a whole'
       const batch = Math.floor(round / 3);
       expect(Buffer.from(bytes).toString()).toBe(`batch ${batch} `.repeat(1 + (batch % 500)));
     }
+  }
+});
+
+test.each(KINDS)('a file in %s that a start has found survives a loss of power', async (kind) => {
+  const options = { identity: IDENTITY, place: 'disk', journalFileBytes: 4096, randomBytes: Buffer.alloc };
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const files = new VirtualFiles();
+    const disk = diskOf(files);
+    const killed = await openDisk(disk, options);
+    // It ends after the file got its name, and before that is durable.
+    jest.spyOn(disk, 'syncFolder').mockRejectedValueOnce(new Error('killed'));
+    await expect(killed.keep(kind, 1, [Buffer.from('a')])).rejects.toThrow();
+    const [found] = await (await openDisk(disk, options)).list(kind);
+    files.losePower(seededRandom(seed));
+    expect(files.paths(kind)).toContain(found?.name);
   }
 });
 
