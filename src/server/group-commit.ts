@@ -3,7 +3,7 @@
  * Writes become durable in the order in which they were added. What waits for them follows in the same order.
  */
 import type { DurableWrite, Effect } from '../paxos/effects';
-import { type Storage, StorageError } from '../storage/storage';
+import { type Storage, StorageError, valueBytesOf } from '../storage/storage';
 import type { ServerLimits } from './limits';
 
 interface Waiting {
@@ -33,7 +33,7 @@ export class GroupCommit {
 
   add(write: DurableWrite, then: readonly Effect[]): void {
     if (this.failed) return;
-    const bytes = bytesOf(write);
+    const bytes = valueBytesOf(write);
     this.waiting.push({ write, bytes, then });
     this.bytes += bytes;
     // A slow disk gets larger writes and keeps up. A stuck one would fill the memory while the other servers go on.
@@ -76,10 +76,6 @@ export class GroupCommit {
 function stuck(bytes: number): StorageError {
   const megabytes = Math.round(bytes / 1024 ** 2);
   return new StorageError('failed', `the disk is stuck: ${megabytes} MiB are waiting to be written`);
-}
-
-function bytesOf({ accepted = [] }: DurableWrite): number {
-  return accepted.reduce((sum, { value }) => sum + value.length, 0);
 }
 
 function holdsSomething(write: DurableWrite): boolean {

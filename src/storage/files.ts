@@ -16,8 +16,10 @@ export const KINDS: readonly FileKind[] = ['history', 'snapshots'];
 const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
 const HASH_DIGITS = 32;
 const PART = '.part';
-/** Chunks are written together until they have so many bytes. */
+/** Chunks are written together until they have so many bytes, or more while the log grows fast. */
 const WRITE_BYTES = 32 * 1024;
+/** Files are written so many times as fast as the log grows. If they fell behind, their content would fill the memory. */
+const TIMES_THE_LOG = 2;
 /** The journal's syncs wait for a sync of a file. So none has much more than this. */
 const SYNC_BYTES = 1024 * 1024;
 const HASHED_AT_ONCE = 256 * 1024;
@@ -25,6 +27,8 @@ const HASHED_AT_ONCE = 256 * 1024;
 const TRAILER_BYTES = 4;
 
 export class KeptFiles {
+  /** The size of all values that were written to the log. */
+  protected logBytes = 0;
   private made = 0;
   /** What came so far of files that peers send, if their pieces came in order. So they need not be read again for their hash. */
   private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
@@ -53,7 +57,7 @@ export class KeptFiles {
       // A killed process may have left one.
       await this.disk.remove(path);
       const { hash, bytes } = await using(await this.disk.open(path, true), (file) =>
-        writeChunks(file, sumOf(begin), this.untilStopped(chunks)),
+        writeContent(file, this.contentFor(chunks, sumOf(begin))),
       );
       const name = `${begin}-${hash}`;
       await this.disk.rename(path, name);
@@ -144,11 +148,24 @@ export class KeptFiles {
     received.bytes += piece.length;
   }
 
-  private *untilStopped(chunks: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  /** The bytes of a file with these chunks, one write at a time. All writes share one buffer, so use each before the next. */
+  private *contentFor(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
+    let [buffer, length, last] = [Buffer.allocUnsafe(2 * WRITE_BYTES), 0, 0];
+    let logBytesBefore = this.logBytes;
     for (const chunk of chunks) {
       if (this.isStopping) throw new Error('the storage is closed');
-      yield chunk;
+      const needed = length + CHUNK_EXTRA_BYTES + chunk.length + TRAILER_BYTES;
+      if (needed > buffer.length) buffer = Buffer.concat([buffer.subarray(0, length)], 2 * needed);
+      length = buffer.writeUInt32BE(crc32(chunk, sum), length);
+      buffer.set(chunk, length);
+      last = chunk.length;
+      length += last;
+      if (length < Math.max(WRITE_BYTES, TIMES_THE_LOG * (this.logBytes - logBytesBefore))) continue;
+      logBytesBefore = this.logBytes;
+      yield buffer.subarray(0, length);
+      length = 0;
     }
+    yield buffer.subarray(0, buffer.writeUInt32BE(last, length));
   }
 
   private async during<Result>(work: Promise<Result>): Promise<Result> {
@@ -206,14 +223,10 @@ function kindOf(name: string): FileKind {
 }
 
 /** Writes a file, and syncs it. @returns the hash in its name, and its size */
-async function writeChunks(
-  file: DiskFile,
-  sum: number,
-  chunks: Iterable<Uint8Array>,
-): Promise<{ hash: string; bytes: number }> {
+async function writeContent(file: DiskFile, writes: Iterable<Buffer>): Promise<{ hash: string; bytes: number }> {
   const hash = createHash('sha256');
   let [bytes, synced] = [0, 0];
-  for (const content of contentFor(chunks, sum)) {
+  for (const content of writes) {
     hash.update(content);
     await file.write(bytes, [content]);
     bytes += content.length;
@@ -223,23 +236,6 @@ async function writeChunks(
   }
   await file.sync();
   return { hash: hashText(hash), bytes };
-}
-
-/** All bytes of a file with these chunks, so many at once as are written together. All are in one buffer, so use them before the next ones. */
-function* contentFor(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
-  let [buffer, length, last] = [Buffer.allocUnsafe(2 * WRITE_BYTES), 0, 0];
-  for (const chunk of chunks) {
-    const needed = length + CHUNK_EXTRA_BYTES + chunk.length + TRAILER_BYTES;
-    if (needed > buffer.length) buffer = Buffer.concat([buffer.subarray(0, length)], 2 * needed);
-    length = buffer.writeUInt32BE(crc32(chunk, sum), length);
-    buffer.set(chunk, length);
-    last = chunk.length;
-    length += last;
-    if (length < WRITE_BYTES) continue;
-    yield buffer.subarray(0, length);
-    length = 0;
-  }
-  yield buffer.subarray(0, buffer.writeUInt32BE(last, length));
 }
 
 async function hashOf(file: DiskFile, bytes: number): Promise<string> {

@@ -13,7 +13,7 @@ import { examineFolder, isOfServer, LOCK, ownerOf, writeOwner } from './folder';
 import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
-import { type Storage, StorageError, type StorageIdentity } from './storage';
+import { type Storage, StorageError, type StorageIdentity, valueBytesOf } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
@@ -153,6 +153,7 @@ class ServerStorage extends KeptFiles implements Storage {
   async write(writes: readonly DurableWrite[]): Promise<void> {
     invariant(this.phase === 'idle', `a storage that is ${this.phase} is not written to`);
     this.phase = 'writing';
+    for (const write of writes) this.logBytes += valueBytesOf(write);
     try {
       await this.journal?.write(writes);
     } catch (cause) {

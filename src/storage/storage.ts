@@ -110,3 +110,8 @@ export class StorageError extends Error {
 export function isDamagedFile(error: unknown): error is StorageError {
   return error instanceof StorageError && error.code === 'damaged-file';
 }
+
+/** The size of the values in a write. */
+export function valueBytesOf({ accepted = [] }: DurableWrite): number {
+  return accepted.reduce((sum, { value }) => sum + value.length, 0);
+}

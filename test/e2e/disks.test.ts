@@ -239,9 +239,9 @@ test('a server whose history is damaged gets those files again, while its client
   const damaged = 2;
   const history = path.join(cluster.folder, `server-${damaged}`, 'history');
   // Without those that are being written.
-  const names = readdirSync(history).filter((name) => /^\d/.test(name));
-  const volumes = names.map((name) => path.join(history, name));
-  expect(volumes.length).toBeGreaterThan(5);
+  const names = () => readdirSync(history).filter((name) => /^\d/.test(name));
+  await cluster.until(() => names().length >= 11, 'a volume for each megabyte');
+  const volumes = names().map((name) => path.join(history, name));
   for (const [at, volume] of volumes.entries()) {
     if (at % 3 === 0) rmSync(volume);
     else flip(volume, statSync(volume).size >> 1);

@@ -1,7 +1,7 @@
 /** All storages do what every storage must. */
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage, openDisk } from '../../src/storage/server-storage';
-import type { Storage } from '../../src/storage/storage';
+import type { KeptFile, Storage } from '../../src/storage/storage';
 import { filesContract, hardState, journalContract, type StorageHarness, value } from '../contract/storage';
 import { Folders, IDENTITY } from './folders';
 
@@ -95,3 +95,21 @@ test('once a storage is closed, nothing changes in its folder any more, even if 
   await kept;
   expect(await disk.list('history')).toEqual(names);
 });
+
+test.each([10_000, 300_000])(
+  'files are written faster than a journal that gets %d bytes in each write',
+  async (bytes) => {
+    const storage = await openDisk(new MemoryDisk(), { ...options, journalFileBytes: 4_000_000 });
+    await storage.load();
+    const chunks = Array.from({ length: 400 }, () => Buffer.alloc(10_000));
+    let kept: KeptFile | undefined;
+    void storage.keep('history', 1, chunks).then((file) => {
+      kept = file;
+    });
+    let rounds = 0;
+    for (; !kept; rounds += 1) {
+      await storage.write([{ state: hardState(1), accepted: [value(rounds, 'x'.repeat(bytes))] }]);
+    }
+    expect(rounds * bytes).toBeLessThan(kept.bytes);
+  },
+);
