@@ -26,6 +26,8 @@ const NUMBERS_BYTES = 80;
 /** What a length takes at most, and a UTF-16 unit. */
 const UNIT_BYTES = 3;
 const FIRST_BYTES = 256;
+/** Texts of a run that have so many bytes are not copied: the log keeps them in memory anyway, until after their volume. */
+const VIEWED_BYTES = 4096;
 
 export interface Block {
   readonly room: string;
@@ -39,8 +41,10 @@ export interface Block {
   readonly position: number;
   /** Of the last event. */
   readonly last: number;
-  /** Its runs. */
-  readonly content: Uint8Array;
+  /** Its runs, in one or more pieces, … */
+  readonly pieces: readonly Uint8Array[];
+  /** … and the size of these. */
+  readonly bytes: number;
 }
 
 interface Author {
@@ -57,6 +61,9 @@ interface Author {
 export class BlockWriter {
   private readonly writer = new Writer(FIRST_BYTES);
   private readonly authors = new Map<string, Author>();
+  /** What comes before the content of the writer, and its size. */
+  private pieces: Uint8Array[] = [];
+  private bytes = 0;
   private room = '';
   private digest: RoomDigest = { a: 0, b: 0 };
   private start = 0;
@@ -87,30 +94,37 @@ export class BlockWriter {
     invariant(linesBefore === this.lines && position >= this.position, `${room}: position ${position} is out of order`);
     const { writer } = this;
     const author = this.authorOf(run, KIND_NAMES.indexOf(kind));
-    writer.reserve(NUMBERS_BYTES + UNIT_BYTES * texts.count + texts.bytes.length);
+    const isCopied = texts.bytes.length < VIEWED_BYTES;
+    writer.reserve(NUMBERS_BYTES + UNIT_BYTES * texts.count + (isCopied ? texts.bytes.length : 0));
     writer.number(position - this.position);
     writer.number(round - this.round);
     writer.signed(time - this.time);
     writer.signed(run.seq - author.seq);
     writer.number(texts.count);
     for (let at = 0; at < texts.count; at += 1) writer.number(texts.lengthOf(at));
-    writer.raw(texts.bytes);
+    if (isCopied) writer.raw(texts.bytes);
+    else {
+      this.bytes += writer.length + texts.bytes.length;
+      this.pieces.push(writer.take(), texts.bytes);
+    }
     author.seq = run.seq + texts.count;
     this.position = position + texts.count;
     this.round = round;
     this.time = time;
     if (isLine) this.lines += texts.count;
     this.events += texts.count;
-    if (this.events < BLOCK_EVENTS && writer.length < BLOCK_BYTES) return undefined;
+    if (this.events < BLOCK_EVENTS && this.bytes + writer.length < BLOCK_BYTES) return undefined;
     const block = this.blockOf(writer.take());
     this.authors.clear();
-    this.known = this.events = this.round = this.time = 0;
+    this.pieces = [];
+    this.bytes = this.known = this.events = this.round = this.time = 0;
     return block;
   }
 
-  private blockOf(content: Uint8Array): Block {
+  private blockOf(rest: Uint8Array): Block {
     const { room, digest, linesBefore, lines, start, position } = this;
-    return { room, digest, linesBefore, lines, position: start, last: position - 1, content };
+    const [pieces, bytes] = [[...this.pieces, rest], this.bytes + rest.length];
+    return { room, digest, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
   }
 
   /** Writes who the author is, and the kind. */
@@ -131,8 +145,9 @@ export class BlockWriter {
   }
 }
 
-export function writeBlock({ room, digest, content, ...block }: Block, writer: Writer): void {
-  writer.reserve(NUMBERS_BYTES + UNIT_BYTES * room.length + content.length);
+export function writeBlock(block: Block, writer: Writer): void {
+  const { room, digest, bytes } = block;
+  writer.reserve(NUMBERS_BYTES + UNIT_BYTES * room.length + bytes);
   writer.text(room);
   writer.word(digest.a);
   writer.word(digest.b);
@@ -140,8 +155,8 @@ export function writeBlock({ room, digest, content, ...block }: Block, writer: W
   writer.number(block.lines - block.linesBefore);
   writer.number(block.position);
   writer.number(block.last - block.position);
-  writer.number(content.length);
-  writer.raw(content);
+  writer.number(bytes);
+  for (const piece of block.pieces) writer.raw(piece);
 }
 
 // ---- Reading -------------------------------------------------------------------------------------------------------
@@ -161,11 +176,14 @@ export function readBlock(reader: Reader): Block {
   const lines = linesBefore + reader.number();
   const position = reader.number();
   const last = position + reader.number();
-  return { room, digest, linesBefore, lines, position, last, content: reader.raw(reader.number()) };
+  const bytes = reader.number();
+  return { room, digest, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
 }
 
 /** What happened in a block. Its texts are views of it. @throws HistoryError */
-export function runsOf({ room, content, ...block }: Block): readonly EventRun[] {
+export function runsOf(block: Block): readonly EventRun[] {
+  const { room, pieces } = block;
+  const content = pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);
   const authors: Author[] = [];
   const runs: EventRun[] = [];
   let { position, linesBefore: lines } = block;

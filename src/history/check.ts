@@ -74,7 +74,7 @@ export function* checkHistory(
   const onBlock = (block: Block) => {
     const { room, position, last } = block;
     blocks += 1;
-    bytes += block.content.length;
+    bytes += block.bytes;
     // Of what is gone, some may be left.
     if (last <= (floors.get(room) ?? NO_FLOOR).position) return;
     const known = reached.get(room)?.lines ?? 0;

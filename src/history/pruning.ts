@@ -56,9 +56,9 @@ export function* withoutDead(
   const alive: Block[] = [];
   let [all, dead] = [0, 0];
   const isWhole = yield* readBlocks(info, (block) => {
-    all += block.content.length;
+    all += block.bytes;
     if (block.last > floorOf(block.room)) alive.push(block);
-    else dead += block.content.length;
+    else dead += block.bytes;
   });
   if (!isWhole) return 'as it is';
   if (alive.length === 0) return undefined;

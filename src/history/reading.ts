@@ -255,7 +255,7 @@ function* readUp(history: History, { room, from, to }: Interval, most: number, p
           if (block.last < from) continue;
           events.push(...eventsIn(block, from, to).filter(({ kind }) => kind !== 'lost'));
           blocks += 1;
-          bytes += block.content.length;
+          bytes += block.bytes;
           isFull = blocks >= most || events.length >= page.events || bytes >= page.bytes;
         }
       }
