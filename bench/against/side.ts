@@ -52,27 +52,36 @@ async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
   await cluster.startAll();
-  const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
-  process.on('message', (turn: Turn) => void post(load, settings.window, turn).then(answer, fail));
+  // A post is quicker at the leader, and chance decides who leads. So a lone client is at each server in turn.
+  const loads: Load[] = [];
+  while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {
+    loads.push(await Load.online(cluster.client, { ...settings, name: `bench${loads.length}` }));
+  }
+  process.on('message', (turn: Turn) => void post(loads, settings.window, turn).then(answer, fail));
   const { servers } = await cluster.status();
   return { pids: servers.flatMap((server) => ('pid' in server ? [server.pid] : [])) };
 }
 
 /** Ends when every post is confirmed and was delivered. */
-async function post(load: Load, window: number, { warmUpMs, ms }: Turn): Promise<TurnReport> {
-  const postedBefore = load.posted;
-  load.start(window);
-  await sleep(warmUpMs);
-  load.reset();
-  const startedAt = performance.now();
-  await sleep(ms);
-  const seconds = (performance.now() - startedAt) / 1000;
-  const latencies = Float64Array.from(load.posters.flatMap(({ latenciesMs }) => latenciesMs));
-  const { deliveries } = load;
-  await load.finish();
-  latencies.sort();
+async function post(loads: readonly Load[], window: number, { warmUpMs, ms }: Turn): Promise<TurnReport> {
+  let [posted, deliveries, seconds] = [0, 0, 0];
+  let times: readonly number[] = [];
+  for (const load of loads) {
+    const postedBefore = load.posted;
+    load.start(window);
+    await sleep(warmUpMs / loads.length);
+    load.reset();
+    const startedAt = performance.now();
+    await sleep(ms / loads.length);
+    seconds += (performance.now() - startedAt) / 1000;
+    times = times.concat(...load.posters.map(({ latenciesMs }) => latenciesMs));
+    deliveries += load.deliveries;
+    await load.finish();
+    posted += load.posted - postedBefore;
+  }
+  const latencies = Float64Array.from(times).sort();
   return {
-    posted: load.posted - postedBefore,
+    posted,
     postsPerSec: latencies.length / seconds,
     deliveriesPerSec: deliveries / seconds,
     p50Ms: quantile(latencies, 0.5),
