@@ -29,9 +29,7 @@ export async function* storedEvents(
 
 async function* inVolume(storage: Storage, info: VolumeInfo): AsyncGenerator<readonly ChatEvent[], void> {
   const volume = await finish(openVolume(info), storage);
-  for (let chunk = 0; chunk < volume.chunks; chunk += 1) {
-    for (const block of await finish(volume.readChunk(chunk), storage)) yield eventsOf(runsOf(block));
-  }
+  for (const block of await finish(volume.readChunks(0, volume.chunks), storage)) yield eventsOf(runsOf(block));
 }
 
 /** By letting its rounds happen again. */

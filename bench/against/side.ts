@@ -52,7 +52,7 @@ async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
   await cluster.startAll();
-  // A post is quicker at the leader, and chance decides who leads. So a lone client is at each server in turn.
+  // A post is quicker at the leader, and chance decides who leads. So if one client posts, each server gets one, and they take turns.
   const loads: Load[] = [];
   while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {
     loads.push(await Load.online(cluster.client, { ...settings, name: `bench${loads.length}` }));

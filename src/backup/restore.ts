@@ -59,9 +59,7 @@ function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
 /** All of a volume, which is about as large as `limits.snapshotBytes`. */
 export function* blocksOf(info: VolumeInfo): Work<readonly Block[]> {
   const volume = yield* openVolume(info);
-  const blocks: Block[] = [];
-  for (let chunk = 0; chunk < volume.chunks; chunk += 1) blocks.push(...(yield* volume.readChunk(chunk)));
-  return blocks;
+  return yield* volume.readChunks(0, volume.chunks);
 }
 
 /** The digests of a room's lines begin with the birth id, so they are computed again. */

@@ -74,7 +74,7 @@ const ONES = 0x01010101;
 /**
  * One or more texts in a row, kept as UTF-8 in one array from the client to the disk and to the readers. Strings
  * are made only when somebody looks at one. Never changes. The array may be a view of the message that the texts came in, so
- * they are not for keeping.
+ * whoever keeps them keeps all of that message in memory.
  */
 export class Texts {
   /**

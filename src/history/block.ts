@@ -26,8 +26,8 @@ const NUMBERS_BYTES = 80;
 /** What a length takes at most, and a UTF-16 unit. */
 const UNIT_BYTES = 3;
 const FIRST_BYTES = 256;
-/** Texts of a run that have so many bytes are not copied: the log keeps them in memory anyway, until after their volume. */
-const VIEWED_BYTES = 4096;
+/** Texts of at least this size are not copied: the log keeps them in memory until their volume is written. */
+const MIN_VIEW_BYTES = 4096;
 
 export interface Block {
   readonly room: string;
@@ -41,9 +41,9 @@ export interface Block {
   readonly position: number;
   /** Of the last event. */
   readonly last: number;
-  /** Its runs, in one or more pieces, … */
+  /** Its runs, in one or more pieces. */
   readonly pieces: readonly Uint8Array[];
-  /** … and the size of these. */
+  /** The total size of the pieces. */
   readonly bytes: number;
 }
 
@@ -61,7 +61,7 @@ interface Author {
 export class BlockWriter {
   private readonly writer = new Writer(FIRST_BYTES);
   private readonly authors = new Map<string, Author>();
-  /** What comes before the content of the writer, and its size. */
+  /** The finished pieces of this block, and their size. The writer has the rest. */
   private pieces: Uint8Array[] = [];
   private bytes = 0;
   private room = '';
@@ -94,7 +94,7 @@ export class BlockWriter {
     invariant(linesBefore === this.lines && position >= this.position, `${room}: position ${position} is out of order`);
     const { writer } = this;
     const author = this.authorOf(run, KIND_NAMES.indexOf(kind));
-    const isCopied = texts.bytes.length < VIEWED_BYTES;
+    const isCopied = texts.bytes.length < MIN_VIEW_BYTES;
     writer.reserve(NUMBERS_BYTES + UNIT_BYTES * texts.count + (isCopied ? texts.bytes.length : 0));
     writer.number(position - this.position);
     writer.number(round - this.round);

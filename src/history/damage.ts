@@ -12,6 +12,8 @@ import { CHUNK_BYTES, Events, hashOf, keepVolume, openVolume, type Volume, type 
 
 /** No chunk has more. */
 const MOST_CHUNK_BYTES = 1024 * 1024;
+/** Each read waits for the event loop. With fewer chunks in it, a busy server would prune more slowly than its log grows. */
+const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*' };
 const TEXT = 'this line is lost, because a disk was damaged';
 
@@ -36,12 +38,25 @@ export interface Moment {
 /** Passes on all blocks of a volume that can be read. @returns whether these are all */
 export function* readBlocks(info: VolumeInfo, onBlock: (block: Block) => void): Work<boolean> {
   const volume = yield* unlessDamaged(openVolume(info));
-  if (!volume) yield* readWithoutDirectory(info, onBlock);
-  let isWhole = volume !== undefined;
-  for (let chunk = 0; chunk < (volume?.chunks ?? 0); chunk += 1) {
-    const blocks = yield* unlessDamaged((volume as Volume).readChunk(chunk));
-    blocks?.forEach(onBlock);
-    isWhole &&= blocks !== undefined;
+  if (volume) return yield* readInSteps(volume, 0, volume.chunks, CHUNKS_AT_ONCE, onBlock);
+  yield* readWithoutDirectory(info, onBlock);
+  return false;
+}
+
+/** Reads `step` chunks at a time, and one by one where any of them is damaged. @returns whether all could be read */
+function* readInSteps(
+  volume: Volume,
+  from: number,
+  to: number,
+  step: number,
+  onBlock: (block: Block) => void,
+): Work<boolean> {
+  let isWhole = true;
+  for (let first = from; first < to; first += step) {
+    const count = Math.min(step, to - first);
+    const blocks = yield* unlessDamaged(volume.readChunks(first, count));
+    if (blocks) blocks.forEach(onBlock);
+    else if (count === 1 || !(yield* readInSteps(volume, first, first + count, 1, onBlock))) isWhole = false;
   }
   return isWhole;
 }
@@ -52,7 +67,7 @@ function* readWithoutDirectory({ name }: VolumeInfo, onBlock: (block: Block) => 
     const bytes = yield* unlessDamaged(call('readPiece', name, offset + CHUNK_EXTRA_BYTES, MOST_CHUNK_BYTES));
     chunk = undefined;
     for (const length of lengthsIn(bytes ?? new Uint8Array(0))) {
-      chunk = yield* unlessDamaged(call('read', name, offset, length));
+      chunk = (yield* unlessDamaged(call('read', name, offset, [length])))?.[0];
       if (chunk) break;
     }
     if (!chunk) return;

@@ -110,9 +110,10 @@ export class Volume {
     return parts;
   }
 
-  /** @throws HistoryError */
-  *readChunk(chunk: number): Work<readonly Block[]> {
-    return blocksIn(yield* call('read', this.info.name, this.field(chunk, 3), this.lengthOf(chunk)));
+  /** The blocks of some chunks in a row, with one read. @throws HistoryError */
+  *readChunks(first: number, count: number): Work<readonly Block[]> {
+    const lengths = Array.from({ length: count }, (_, at) => this.lengthOf(first + at));
+    return (yield* call('read', this.info.name, this.field(first, 3), lengths)).flatMap(blocksIn);
   }
 
   /** About how much of it is dead. @param floorOf the last line that a room with that hash deleted; -1: none */
@@ -140,7 +141,7 @@ export class Volume {
     const positionOf = (piece: number) => this.info.after + this.field(first + piece, 2);
     const linesBefore = (piece: number) => linesAt(this.table, CHUNK_WORDS * (first + piece));
     const start = (piece: number) => this.startOf(first + piece) >>> 1;
-    const readChunk = (piece: number) => this.readChunk(first + piece);
+    const readChunk = (piece: number) => this.readChunks(first + piece, 1);
     return {
       pieces,
       pieceAt: (position) => lowest(pieces - 1, (piece) => positionOf(piece + 1) > position),

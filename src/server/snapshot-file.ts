@@ -56,7 +56,8 @@ export function* openSnapshot(file: KeptFile): Work<Snapshot | Bad> {
   const opened: unknown[] = [];
   let offset = 0;
   for (const length of head.chunks) {
-    const chunk = unpack(yield* call('read', file.name, offset, length), (row) => ({ row }));
+    const [bytes] = yield* call('read', file.name, offset, [length]);
+    const chunk = unpack(bytes as Uint8Array, (row) => ({ row }));
     if ('bad' in chunk) return chunk;
     opened.push(chunk.row);
     offset += CHUNK_EXTRA_BYTES + length;

@@ -16,11 +16,12 @@ export const KINDS: readonly FileKind[] = ['history', 'snapshots'];
 const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
 const HASH_DIGITS = 32;
 const PART = '.part';
-/** Chunks are written together until they have so many bytes, or more while the log grows fast. */
-const WRITE_BYTES = 32 * 1024;
-/** Files are written so many times as fast as the log grows. If they fell behind, their content would fill the memory. */
-const TIMES_THE_LOG = 2;
-/** The journal's syncs wait for a sync of a file. So none has much more than this. */
+/** A write is small, so that posts do not wait for it. It is larger only while the log grows fast. */
+const MIN_WRITE_BYTES = 32 * 1024;
+const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+/** Files have to grow faster than the log. If they fell behind, their content would fill the memory. */
+const FILE_BYTES_PER_LOG_BYTE = 2;
+/** A file is synced each time that it has grown by this much, because the journal's syncs wait for those of files. */
 const SYNC_BYTES = 1024 * 1024;
 const HASHED_AT_ONCE = 256 * 1024;
 /** The length of the last chunk. */
@@ -57,7 +58,7 @@ export class KeptFiles {
       // A killed process may have left one.
       await this.disk.remove(path);
       const { hash, bytes } = await using(await this.disk.open(path, true), (file) =>
-        writeContent(file, this.contentFor(chunks, sumOf(begin))),
+        writeContent(file, this.writesOf(chunks, sumOf(begin))),
       );
       const name = `${begin}-${hash}`;
       await this.disk.rename(path, name);
@@ -66,8 +67,8 @@ export class KeptFiles {
     });
   }
 
-  read(name: string, offset: number, length: number): Promise<Uint8Array> {
-    return this.reading(name, (file) => readChunk(name, file, offset, length));
+  read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]> {
+    return this.reading(name, (file) => readChunks(name, file, offset, lengths));
   }
 
   readLast(name: string): Promise<Uint8Array> {
@@ -76,7 +77,7 @@ export class KeptFiles {
       const length = end < CHUNK_EXTRA_BYTES ? end : (await file.read(end, TRAILER_BYTES)).readUInt32BE();
       const offset = end - length - CHUNK_EXTRA_BYTES;
       if (offset < 0) throw new DamagedChunk();
-      return readChunk(name, file, offset, length);
+      return (await readChunks(name, file, offset, [length]))[0] as Uint8Array;
     });
   }
 
@@ -149,8 +150,8 @@ export class KeptFiles {
   }
 
   /** The bytes of a file with these chunks, one write at a time. All writes share one buffer, so use each before the next. */
-  private *contentFor(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
-    let [buffer, length, last] = [Buffer.allocUnsafe(2 * WRITE_BYTES), 0, 0];
+  private *writesOf(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
+    let [buffer, length, last] = [Buffer.allocUnsafe(2 * MIN_WRITE_BYTES), 0, 0];
     let logBytesBefore = this.logBytes;
     for (const chunk of chunks) {
       if (this.isStopping) throw new Error('the storage is closed');
@@ -160,7 +161,8 @@ export class KeptFiles {
       buffer.set(chunk, length);
       last = chunk.length;
       length += last;
-      if (length < Math.max(WRITE_BYTES, TIMES_THE_LOG * (this.logBytes - logBytesBefore))) continue;
+      const dueBytes = FILE_BYTES_PER_LOG_BYTE * (this.logBytes - logBytesBefore);
+      if (length < Math.min(Math.max(dueBytes, MIN_WRITE_BYTES), MAX_WRITE_BYTES)) continue;
       logBytesBefore = this.logBytes;
       yield buffer.subarray(0, length);
       length = 0;
@@ -210,12 +212,24 @@ function sumOf(name: string): number {
   return crc32(name.replace(/-.*/, ''));
 }
 
-async function readChunk(name: string, file: DiskFile, offset: number, length: number): Promise<Uint8Array> {
-  const chunk = await file.read(offset, CHUNK_EXTRA_BYTES + length);
-  const content = chunk.subarray(CHUNK_EXTRA_BYTES);
-  const isWhole = chunk.length === CHUNK_EXTRA_BYTES + length && chunk.readUInt32BE() === crc32(content, sumOf(name));
-  if (!isWhole) throw new DamagedChunk();
-  return content;
+async function readChunks(
+  name: string,
+  file: DiskFile,
+  offset: number,
+  lengths: readonly number[],
+): Promise<Uint8Array[]> {
+  const size = lengths.reduce((sum, length) => sum + CHUNK_EXTRA_BYTES + length, 0);
+  const bytes = await file.read(offset, size);
+  if (bytes.length < size) throw new DamagedChunk();
+  const sum = sumOf(name);
+  let end = 0;
+  return lengths.map((length) => {
+    const start = end;
+    end += CHUNK_EXTRA_BYTES + length;
+    const content = bytes.subarray(start + CHUNK_EXTRA_BYTES, end);
+    if (bytes.readUInt32BE(start) !== crc32(content, sum)) throw new DamagedChunk();
+    return content;
+  });
 }
 
 function kindOf(name: string): FileKind {

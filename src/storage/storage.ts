@@ -55,10 +55,10 @@ export interface Storage {
    */
   keep(kind: FileKind, start: number, chunks: Iterable<Uint8Array>): Promise<KeptFile>;
   /**
-   * The content of the chunk that begins at an offset, and has so many bytes.
+   * The contents of chunks that follow each other from an offset on, and have these sizes.
    * @throws StorageError `damaged-file` if the file is missing or is not what was written
    */
-  read(name: string, offset: number, length: number): Promise<Uint8Array>;
+  read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]>;
   /** The last chunk of a file. @throws StorageError `damaged-file` */
   readLast(name: string): Promise<Uint8Array>;
   /** A piece of a file as it lies on the disk, for a peer; shorter at the end. @throws StorageError `damaged-file` */

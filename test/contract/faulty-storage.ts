@@ -55,8 +55,8 @@ export class FaultyStorage implements Storage {
     return this.inner.keep(kind, start, chunks);
   }
 
-  read(name: string, offset: number, length: number) {
-    return this.inner.read(name, offset, length);
+  read(name: string, offset: number, lengths: readonly number[]) {
+    return this.inner.read(name, offset, lengths);
   }
 
   readLast(name: string) {

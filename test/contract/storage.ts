@@ -183,7 +183,10 @@ export function filesContract(name: string, harness: StorageHarness): void {
       const file = await storage.keep('history', 17, chunks);
       expect(file.name).toMatch(/^history\/000000000000017-[0-9a-f]{32}$/);
       for (const [at, chunk] of chunks.entries()) {
-        expect(await storage.read(file.name, offsetOf(at, chunks), chunk.length)).toEqual(chunk);
+        expect(await storage.read(file.name, offsetOf(at, chunks), [chunk.length])).toEqual([chunk]);
+        const rest = chunks.slice(at);
+        const lengths = rest.map(({ length }) => length);
+        expect(await storage.read(file.name, offsetOf(at, chunks), lengths)).toEqual(rest);
       }
       expect(await storage.readLast(file.name)).toEqual(chunks.at(-1));
       expect(await storage.list('history')).toEqual([file]);
@@ -262,17 +265,18 @@ export function filesContract(name: string, harness: StorageHarness): void {
     test('a range that is not what was written is refused', async () => {
       const chunks = text('one', 'two');
       const file = await storage.keep('history', 0, chunks);
-      for (const [offset, length] of [
+      for (const [offset, ...lengths] of [
+        [0, 3, 2],
         [0, 2],
         [0, 4],
         [1, 3],
         [14, 3],
         [100, 3],
       ] as const) {
-        const read = storage.read(file.name, offset, length);
+        const read = storage.read(file.name, offset, lengths);
         await expect(read).rejects.toMatchObject({ code: 'damaged-file', file: file.name });
       }
-      expect(await storage.read(file.name, offsetOf(1, chunks), 3)).toEqual(chunks[1]);
+      expect(await storage.read(file.name, offsetOf(1, chunks), [3])).toEqual([chunks[1]]);
     });
 
     test('many files are read at once', async () => {

@@ -23,10 +23,14 @@ export class Store {
     switch (task.call) {
       case 'read': {
         this.reads += 1;
-        const [name, offset, length] = task.args;
-        const chunk = this.chunkAt(name, offset);
-        expect(chunk).toHaveLength(length);
-        return chunk;
+        const [name, start, lengths] = task.args;
+        let offset = start;
+        return lengths.map((length) => {
+          const chunk = this.chunkAt(name, offset);
+          expect(chunk).toHaveLength(length);
+          offset += CHUNK_EXTRA_BYTES + length;
+          return chunk;
+        });
       }
       case 'readLast':
         this.reads += 1;

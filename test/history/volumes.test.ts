@@ -100,6 +100,15 @@ test('a volume is written again once half of it is dead, and goes when all is', 
   expect(upTo(8000, 8000)).toEqual([]);
 });
 
+test('pruning reads about a megabyte at a time, so that it keeps up with a busy log', () => {
+  const events = eventsFrom(Array.from({ length: 1000 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(4000) })));
+  const { history, store } = filled(events, { every: 1000, late: 0 });
+  const readsBefore = store.reads;
+  prune(history, store, floorsAt(events, [1000]), new Map());
+  expect(history.volumes).toEqual([]);
+  expect(store.reads - readsBefore).toBeLessThan(6);
+});
+
 test('rooms with the same hash do not get in each other’s way', () => {
   const seen = new Map<number, string>();
   let pair: readonly string[] = [];

@@ -232,8 +232,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('damaged-volumes-served', {
     path: 'src/storage/files.ts',
-    from: 'chunk.readUInt32BE() === crc32(content, sumOf(name))',
-    to: 'sumOf(name) >= 0',
+    from: 'bytes.readUInt32BE(start) !== crc32(content, sum)',
+    to: 'sum < 0',
   }),
   mutant('snapshots-counted-from-the-start-of-the-process', {
     path: 'src/server/checkpoints.ts',
