@@ -265,7 +265,7 @@ export class ServerCore {
     this.carry(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
     this.balancers.tick(this.nowMs());
-    this.members.tick(this.nowMs());
+    this.members.tick(this.nowMs(), this.restoring.permille !== undefined);
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.requests.tick();
     this.presence.tick(this.nowMs());

@@ -44,8 +44,10 @@ export class Members {
     else this.linked.delete(peer);
   }
 
-  tick(nowMs: number): void {
-    if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
+  /** @param isRestoring a peer's history is being fetched, and nothing is committed until all of it is here */
+  tick(nowMs: number, isRestoring = false): void {
+    if (isRestoring) this.looked = undefined;
+    else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
     if (this.version < PROTOCOL_VERSION && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
     // An older version cannot read a journal that has a ticket.
     if (this.hasAskedForTicket || this.version < MEMBERS_VERSION) return;

@@ -49,3 +49,11 @@ test.each([
   for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
   expect(send).toHaveBeenCalledTimes(times);
 });
+
+test('a newcomer does not warn while it fetches a long history', () => {
+  const { members, send } = leader(PROTOCOL_VERSION, 1);
+  members.tick(0);
+  for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);
+  members.tick(20_010);
+  expect(send).not.toHaveBeenCalled();
+});
