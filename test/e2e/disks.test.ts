@@ -198,7 +198,7 @@ test.each(DAMAGES)(
     cluster = await Cluster.start();
     const load = await Load.start(cluster);
     await load.acks(200);
-    const { leader } = await cluster.status();
+    const { leader } = await cluster.untilServing();
     const id = leader === 3 ? 2 : 3;
     const folder = path.join(cluster.folder, `server-${id}`);
     // Killed amid a write it would not know of that one: to lose it would be no damage.

@@ -65,7 +65,7 @@ test('an impostor at the addresses of a server that is down is not heard, whatev
   const config = loadConfig(cluster.config, {}, {});
   const client = cluster.client('still');
   await client.joined();
-  const { leader } = await cluster.status();
+  const { leader } = await cluster.untilServing();
   const away = [3, 2].find((id) => id !== leader) ?? 3;
   const living = [1, 2, 3].filter((id) => id !== away);
   const names = living.map((id) => `server ${id}`);
@@ -87,7 +87,11 @@ test('an impostor at the addresses of a server that is down is not heard, whatev
   }
   watch.check();
   for (const name of names) expect(cluster.logs.get(name)).toMatch(WHY);
-  const after = await cluster.status();
+  const after = await cluster.until(
+    ({ servers }) =>
+      new Set(servers.filter(({ id }) => living.includes(id)).map(({ position }) => position)).size === 1,
+    'the same position at both servers',
+  );
   const stateOf = ({ servers }: typeof after) => servers.map(({ state, ballot, pid }) => [state, ballot, pid]);
   expect([after.leader, stateOf(after)]).toEqual([before.leader, stateOf(before)]);
   const [one, two] = after.servers.filter(({ id }) => living.includes(id));

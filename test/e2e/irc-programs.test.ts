@@ -30,7 +30,7 @@ testWith(
       closedLater(await ircFramework(port, 'fra')),
     ];
     const conversation = new Conversation(people);
-    const { leader } = await cluster.status();
+    const { leader } = await cluster.untilServing();
     await conversation.talk(20, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
     await conversation.talk(30, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
     await conversation.expectComplete(() => cluster.history());
@@ -82,7 +82,7 @@ testWith(
         shown: () => page.innerText('#buffer'),
       },
     ]);
-    const { leader } = await cluster.status();
+    const { leader } = await cluster.untilServing();
     await conversation.talk(12, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
     await conversation.talk(12, () => cluster.replaceWorker('killed'));
     await conversation.expectComplete(() => cluster.history());

@@ -59,7 +59,7 @@ test('three clients lose nothing while the leader, the balancer and the door fai
   const before = people.map(({ lines }) => lines.length);
 
   await talk(people, '#office', 0, 60, async () => {
-    const { leader } = await cluster.status();
+    const { leader } = await cluster.untilServing();
     await cluster.signal(`server ${leader}`, 'SIGKILL');
     cluster.startServer(leader);
   });

@@ -96,7 +96,7 @@ test('a post is in the log once, even if its server dies', async () => {
     const isSame = read.every(([text, position], index) => text === String(index) && position === positions[index]);
     await chat.close();
     console.log(isSame, await chat.post('late').catch(({ code }) => code));`;
-  const { leader } = await cluster.status();
+  const { leader } = await cluster.untilServing();
   const watcher = cluster.client('watcher', '--room', 'once');
   await watcher.joined('once');
   const done = evaluate(code, key);

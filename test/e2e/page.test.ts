@@ -140,7 +140,7 @@ testWith(
         shown: () => shown(page),
       })),
     ]);
-    const { leader } = await cluster.status();
+    const { leader } = await cluster.untilServing();
     await conversation.talk(5, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
     await conversation.talk(4, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
     await conversation.talk(4, () => cluster.replaceWorker('killed'));

@@ -15,8 +15,10 @@ test('the balancer and the leader are aborted, and take too much memory', async 
   await load.acks(50);
   for (const signal of ['SIGABRT', 'SIGUSR2'] as const) {
     for (const victim of ['balancer', 'leader']) {
-      const { balancer, servers, leader } = await cluster.status();
+      const { balancer, servers, leader } = await cluster.untilServing();
       const pid = victim === 'balancer' ? balancer.pid : (servers.find(({ id }) => id === leader)?.pid ?? 0);
+      // A signal to 0 would reach this process, too.
+      expect(pid).toBeGreaterThan(0);
       process.kill(pid, signal);
       await cluster.until((status) => {
         const pids = [status.balancer, ...status.servers].map((one) => one.pid);

@@ -1,4 +1,5 @@
 /** A log that is cut: what a server has that comes back to it, restarted or wiped, and what the folders then hold. */
+import { readdirSync } from 'node:fs';
 import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
 
@@ -60,11 +61,18 @@ test('the log is cut behind snapshots, and a restart goes on from there', async 
   await client.joined();
   await say(client, LINES);
   await running.untilEqual();
+  // Files are written in the background, and the cut after the second snapshot is stored with the next round.
+  const snapshotsOf = (id: number) =>
+    readdirSync(`${running.folder}/server-${id}/snapshots`).filter((name) => /^\d/.test(name));
+  await running.until(() => running.serverIds.every((id) => snapshotsOf(id).length >= 2), 'two snapshots everywhere');
+  await running.untilEqual();
+  await say(client, 1);
+  await running.untilEqual();
   await stopAll(running);
   for (const id of running.serverIds) expect(await firstRound(running, id)).toBeGreaterThan(0);
   await verified(running);
   for (const id of running.serverIds) running.startServer(id);
-  await say(client, 100);
+  await say(client, 99);
   await running.untilEqual();
   const late = running.client('bob', '--history', '500');
   await late.joined();

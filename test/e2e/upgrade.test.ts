@@ -1,6 +1,8 @@
 /** The version before and this one in one cluster, with real processes. */
+import { readFileSync } from 'node:fs';
 import { installVersionBefore } from '../../bench/version-before';
 import { EXIT } from '../../src/lib/exit';
+import { FORMAT } from '../../src/storage/folder';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
 import { BIN, Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';
@@ -22,6 +24,7 @@ test('a cluster is upgraded one process at a time under load, and goes back once
   await newer.joined();
   const members = (...words: string[]) => synod(['members', ...words, '--config', cluster.config]);
   const version = async () => JSON.parse((await members('--json')).stdout).version;
+  const formatOf = (id: number) => JSON.parse(readFileSync(`${cluster.folder}/server-${id}/owner.json`, 'utf8')).format;
   const restart = async (id: number, bin: string, isWiped = false) => {
     await cluster.signal(`server ${id}`, 'SIGTERM');
     if (isWiped) cluster.wipe(id);
@@ -41,6 +44,7 @@ test('a cluster is upgraded one process at a time under load, and goes back once
   await restart(3, BIN);
   expect(await version()).toBe(OLDEST_VERSION);
   await restart(2, BIN);
+  for (const id of cluster.serverIds) await cluster.until(() => formatOf(id) === FORMAT, `a new format at ${id}`);
   expect(await version()).toBe(PROTOCOL_VERSION);
   await cluster.signal('balancer', 'SIGTERM');
   cluster.startBalancer();
