@@ -74,6 +74,16 @@ export class Checkpoints {
     return this.kept.at(-1);
   }
 
+  /**
+   * Whether so much waits in memory for its files that posts have to wait, too. Not while the files wait for a damaged one: that
+   * may take days.
+   */
+  get isFarBehind(): boolean {
+    const { files, options } = this.parts;
+    const { snapshotBytes, waitingBytes } = options.limits.server;
+    return this.due.length > KEPT && this.due.length * snapshotBytes >= waitingBytes && !files.isOwnWorkHeld;
+  }
+
   /** A file by its name, if it is still of use. */
   find(name: string): KeptFile | undefined {
     return [...this.kept.map(({ file }) => file), ...this.usedVolumes()].find((file) => file.name === name);

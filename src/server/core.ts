@@ -340,7 +340,7 @@ export class ServerCore {
 
   /** Returns the effects so far. */
   private take(): readonly ServerEffect[] {
-    this.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
+    if (!this.checkpoints.isFarBehind) this.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
     const effects = this.out;
     this.out = [];
     return effects;

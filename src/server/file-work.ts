@@ -105,6 +105,11 @@ export class FileWork {
     );
   }
 
+  /** Whether work of the server's own waits for a damaged file. */
+  get isOwnWorkHeld(): boolean {
+    return [...this.held.values()].flat().some(({ isOwn }) => isOwn);
+  }
+
   /** The result of a task that a `files` effect asked for. */
   onResult(id: number, result: unknown): void {
     this.take(id)?.next(result);

@@ -10,7 +10,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly opensPerSecond: number;
   /**
    * Bytes that may wait for the disk, including what it is writing. With more than that the disk counts as stuck, and
-   * the server stops.
+   * the server stops. As much again may wait to become volumes; then posts wait.
    */
   readonly waitingBytes: number;
   /** Readings of the store that run or wait. More are refused. */

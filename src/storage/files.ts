@@ -20,7 +20,7 @@ const PART = '.part';
 const MIN_WRITE_BYTES = 32 * 1024;
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
 /** Files have to grow faster than the log. If they fell behind, their content would fill the memory. */
-const FILE_BYTES_PER_LOG_BYTE = 2;
+const FILE_BYTES_PER_LOG_BYTE = 4;
 /** A file is synced each time that it has grown by this much, because the journal's syncs wait for those of files. */
 const SYNC_BYTES = 1024 * 1024;
 const HASHED_AT_ONCE = 256 * 1024;

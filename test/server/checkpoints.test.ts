@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import type { FileWork } from '../../src/server/file-work';
+import type { ServerLimits } from '../../src/server/limits';
 import type { Restoring } from '../../src/server/restoring';
 import { StorageError } from '../../src/storage/storage';
 import { personKey } from '../people';
@@ -16,8 +17,8 @@ class Server extends ServerHarness {
   readonly snapshots = new Map<string, string>();
   private seq = 2;
 
-  constructor() {
-    super(LIMITS, undefined, { ...OPEN_TO_ALL, operators: [personKey(1)] });
+  constructor(limits: Partial<ServerLimits> = {}) {
+    super({ ...LIMITS, ...limits }, undefined, { ...OPEN_TO_ALL, operators: [personKey(1)] });
     this.enter(7, 1, 'alice');
     for (const room of ROOMS.slice(1)) this.post({ type: 'join', room });
     ROOMS.forEach((room, at) => {
@@ -37,6 +38,16 @@ class Server extends ServerHarness {
       this.snapshots.set(name.slice(0, name.indexOf('-')), name);
     }
   }
+}
+
+/** No volume can be read, and no peer answers. */
+function damageVolumes(server: Server) {
+  const parts = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
+  const asked = jest.spyOn(parts.restoring, 'mend').mockReturnValue(undefined);
+  const reading = jest.spyOn(server.storage, 'read').mockImplementation(async (file) => {
+    throw new StorageError('damaged-file', 'it is damaged', { file });
+  });
+  return { parts, asked, reading };
 }
 
 const step = fc.record({ room: fc.nat(ROOMS.length - 1), lines: fc.integer({ min: 1, max: 12 }), tasks: fc.nat(12) });
@@ -65,11 +76,7 @@ test('a server that writes its files late writes the same ones, though rooms hav
 
 test('a server that waits long for a damaged volume writes the same snapshots in the end, and no other ones before', async () => {
   const [whole, damaged] = [new Server(), new Server()];
-  const parts = damaged.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
-  const asked = jest.spyOn(parts.restoring, 'mend').mockReturnValue(undefined);
-  const reading = jest.spyOn(damaged.storage, 'read').mockImplementation(async (file) => {
-    throw new StorageError('damaged-file', 'it is damaged', { file });
-  });
+  const { parts, asked, reading } = damageVolumes(damaged);
   const talk = async (times: number) => {
     for (let time = 0; time < times; time += 1) {
       for (const server of [whole, damaged]) {
@@ -88,4 +95,28 @@ test('a server that waits long for a damaged volume writes the same snapshots in
   await talk(6);
   expect(damaged.snapshots.size).toBeGreaterThan(early);
   for (const [round, name] of damaged.snapshots) expect(name).toBe(whole.snapshots.get(round));
+});
+
+test('posts wait while the files are far behind, and go on when these have caught up', async () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const { position } = server.core.status();
+  const applied = () => server.core.status().position - position;
+  for (let line = 0; line < 40; line += 1) server.post(say('x'.repeat(1000)));
+  expect(applied()).toBeGreaterThan(10);
+  expect(applied()).toBeLessThanOrEqual(15);
+  await server.write(Number.POSITIVE_INFINITY);
+  expect(applied()).toBe(40);
+});
+
+test('posts do not wait for a damaged volume', async () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const { asked } = damageVolumes(server);
+  for (let time = 0; time < 60; time += 1) {
+    const { position } = server.core.status();
+    for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100)));
+    server.pass(200);
+    await server.write(Number.POSITIVE_INFINITY);
+    expect(server.core.status().position).toBe(position + 8);
+  }
+  expect(asked).toHaveBeenCalled();
 });
