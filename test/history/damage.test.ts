@@ -3,12 +3,12 @@ import fc from 'fast-check';
 import { emptyRoomDigest, type RoomDigest } from '../../src/chat/digest';
 import { type ChatEvent, digestAfterLine, eventsOf } from '../../src/chat/events';
 import { checkHistory, type RoomLines } from '../../src/history/check';
-import { withoutDamage } from '../../src/history/damage';
+import { readBlocks, withoutDamage } from '../../src/history/damage';
 import { History } from '../../src/history/history';
 import { readDigest } from '../../src/history/places';
 import { isLine, readMissed, readPage } from '../../src/history/reading';
 import { searchRoom } from '../../src/history/search';
-import { type VolumeInfo, writeVolume } from '../../src/history/volume';
+import { type Events, type VolumeInfo, writeVolume } from '../../src/history/volume';
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage } from '../../src/storage/server-storage';
 import { finish, type Work } from '../../src/storage/work';
@@ -94,4 +94,22 @@ test('repaired volumes have every line that can be read, and one of its own kind
     }),
     { numRuns: 25 },
   );
+});
+
+test('a flipped bit costs one chunk, and not all that are read with it', async () => {
+  const disk = new MemoryDisk();
+  const storage = memoryStorage(disk);
+  const history = new History([], 0);
+  // Each of these lines fills a block and a chunk.
+  const events = eventsFrom(Array.from({ length: 100 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(40_000) })));
+  history.append(runsFrom(events));
+  const { info } = await finish(writeVolume(history.takeVolume() as Events), storage);
+  await (await disk.open(info.name, false)).write(100_000, [Buffer.from('y')]);
+  const found: number[] = [];
+  const isWhole = await finish(
+    readBlocks(info, ({ lines }) => found.push(lines)),
+    storage,
+  );
+  expect(isWhole).toBe(false);
+  expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
 });
