@@ -196,7 +196,12 @@ export class Painter {
   private keepQuiet(): void {
     const { screen } = this;
     const [alloc, render] = [screen.alloc.bind(screen), screen.render.bind(screen)];
-    screen.alloc = () => this.isGiven || alloc();
+    screen.alloc = () => {
+      if (this.isGiven) return;
+      alloc();
+      // That clears the terminal, so its lines have to be written again, even if its size is the same.
+      this.bare &&= CLEAR;
+    };
     screen.render = () => this.isGiven || this.bare !== undefined || render();
   }
 

@@ -53,7 +53,8 @@ test.each(Object.keys(STORIES))(
         expect(await shown.screen.allCells()).toEqual(await fresh.screen.allCells());
         disposeShown();
       }),
-      { numRuns: RUNS },
+      // The first run is the example: a terminal may report a resize after which its size is the same.
+      { numRuns: RUNS + 1, examples: [[[SIZES[0] as Size]]] },
     );
   },
 );
