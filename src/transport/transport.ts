@@ -97,7 +97,10 @@ export interface Transport {
   ): Dealer;
   /** The public key, in Z85, that the process at this address must have; '' without encryption. */
   keyAt(address: string): string;
-  /** Closes all sockets. Waits at most `lingerMs` until queued messages are sent. */
+  /**
+   * Closes all sockets. Waits at most `lingerMs` until queued messages are sent. A peer that is slow to read may still lose them:
+   * its next heartbeat resets the connection. So wait for an answer to whatever has to arrive.
+   */
   close(lingerMs?: number): Promise<void>;
 }
 

@@ -407,8 +407,10 @@ describe('the ZeroMQ transport', () => {
   });
 
   it('sends everything that is queued before it closes, if it gets the time', async () => {
-    const { heard } = await recordingRouter(create({ receiveHighWaterMark: 10 }));
-    const leaving = create();
+    // A heartbeat to the closed socket would reset the connection (findings/zeromq-linger.sh).
+    const withoutHeartbeats = { zmtpHeartbeatMs: 0 };
+    const { heard } = await recordingRouter(create({ ...withoutHeartbeats, receiveHighWaterMark: 10 }));
+    const leaving = create(withoutHeartbeats);
     const dealer = leaving.connectDealer(address, ignore, ignore);
     // More than the socket takes at once, and more than the connection holds when it is closed.
     const load = Buffer.alloc(2000);
