@@ -6,9 +6,8 @@ import { ChatState } from '../src/chat/state';
 import { openFolderOf } from '../src/cli/folders';
 import type { ClusterConfig, ServerConfig } from '../src/config/schema';
 import { runsOf } from '../src/history/block';
-import { openVolume, type VolumeInfo } from '../src/history/volume';
+import { readVolume } from '../src/history/volume';
 import { loadStored, type StoredServer } from '../src/server/stored';
-import type { Storage } from '../src/storage/storage';
 import { finish } from '../src/storage/work';
 import { decodeBatch } from '../src/wire/batch';
 
@@ -20,16 +19,13 @@ export async function* storedEvents(
   const storage = await openFolderOf(config, server);
   try {
     const stored = await loadStored(storage);
-    for (const volume of stored.snapshot?.volumes ?? []) yield* inVolume(storage, volume);
+    for (const volume of stored.snapshot?.volumes ?? []) {
+      for (const block of await finish(readVolume(volume), storage)) yield eventsOf(runsOf(block));
+    }
     yield inLog(stored);
   } finally {
     await storage.close();
   }
-}
-
-async function* inVolume(storage: Storage, info: VolumeInfo): AsyncGenerator<readonly ChatEvent[], void> {
-  const volume = await finish(openVolume(info), storage);
-  for (const block of await finish(volume.readChunks(0, volume.chunks), storage)) yield eventsOf(runsOf(block));
 }
 
 /** By letting its rounds happen again. */

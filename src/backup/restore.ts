@@ -10,13 +10,13 @@ import { Digest, digestAfter, emptyRoomDigest, type RoomDigest } from '../chat/d
 import { LINES } from '../chat/events';
 import type { ChatState } from '../chat/state';
 import { type Block, runsOf } from '../history/block';
-import { keepVolume, openVolume, type VolumeInfo } from '../history/volume';
+import { keepVolume, readVolume, type VolumeInfo } from '../history/volume';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
 import type { Snapshot } from '../server/snapshot-file';
 import { createStorage } from '../storage/server-storage';
 import type { StorageIdentity } from '../storage/storage';
-import { finish, type Work } from '../storage/work';
+import { finish } from '../storage/work';
 import { type Backup, keepSnapshot } from './folder';
 
 /** Fills the empty data folder of one server. @returns what it starts from @throws ExitError, StorageError */
@@ -28,7 +28,7 @@ export async function restoreServer(backup: Backup, dataDir: string, identity: S
     const chains = new Chains(chat);
     const volumes: VolumeInfo[] = [];
     for (const info of snapshot.volumes) {
-      const blocks = (await finish(blocksOf(info), backup.files)).map((block) => chains.add(block));
+      const blocks = (await finish(readVolume(info), backup.files)).map((block) => chains.add(block));
       volumes.push((await finish(keepVolume(info, blocks), storage)).info);
     }
     chains.end();
@@ -54,12 +54,6 @@ function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
     state: { promised: NO_BALLOT, committed: round, incarnation: 1, standing: 'voter', vector, spoken },
     cut: round,
   };
-}
-
-/** All of a volume, which is about as large as `limits.snapshotBytes`. */
-export function* blocksOf(info: VolumeInfo): Work<readonly Block[]> {
-  const volume = yield* openVolume(info);
-  return yield* volume.readChunks(0, volume.chunks);
 }
 
 /** The digests of a room's lines begin with the birth id, so they are computed again. */

@@ -181,6 +181,12 @@ export function* openVolume(info: VolumeInfo): Work<Volume> {
   return new Volume(info, yield* call('readLast', info.name));
 }
 
+/** All of a volume, which is about as large as `limits.snapshotBytes`. */
+export function* readVolume(info: VolumeInfo): Work<readonly Block[]> {
+  const volume = yield* openVolume(info);
+  return yield* volume.readChunks(0, volume.chunks);
+}
+
 // ---- Writing -------------------------------------------------------------------------------------------------------
 
 interface RoomEvents {

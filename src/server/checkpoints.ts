@@ -75,7 +75,7 @@ export class Checkpoints {
   }
 
   /**
-   * Whether so much waits in memory for its files that posts have to wait, too. Not while the files wait for a damaged one: that
+   * Whether the files are so far behind the log that posts have to wait. False while a damaged file holds them up, because that
    * may take days.
    */
   get isFarBehind(): boolean {

@@ -1,12 +1,12 @@
 /** Turns a backup into records. Only the chat's state and one volume are in memory at a time. */
 import type { Backup } from '../backup/folder';
-import { blocksOf } from '../backup/restore';
 import type { PersonKey } from '../chat/commands';
 import { eventsOf } from '../chat/events';
 import { AUDIT_ROOM, fold, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
 import type { ChatState } from '../chat/state';
 import { runsOf } from '../history/block';
+import { readVolume } from '../history/volume';
 import { finish } from '../storage/work';
 import { LINE_KINDS, VERSION, type WrittenRecord } from './records';
 
@@ -19,7 +19,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* roomsOf(chat);
   for (const ruling of rulings) yield { type: 'ruling', ...ruling, nicks: [...ruling.nicks], time: iso(ruling.time) };
   for (const info of volumes) {
-    const runs = (await finish(blocksOf(info), backup.files)).flatMap(runsOf);
+    const runs = (await finish(readVolume(info), backup.files)).flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = LINE_KINDS.find((one) => one === run.kind);
       if (!kind) continue;

@@ -83,7 +83,7 @@ export class Painter {
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
-  /** The lines that are shown instead of the view's cells, as they were written; undefined if the cells are shown. */
+  /** The lines that are shown instead of the view's cells, as they were written, or CLEAR; undefined if the cells are shown. */
   private bare: string | undefined;
   /** The sequences that begin the links on the screen, by their numbers. */
   private links: string[] = [];
