@@ -31,6 +31,8 @@ beforeAll(async () => {
   cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536, batchBytes: 65_536 });
   client = cluster.client('alice', () => {});
   client.post({ type: 'join', room: 'lobby' });
+  // A large round that follows an almost full volume makes that volume twice as large.
+  await post(20);
   await post(60);
 });
 afterAll(() => Promise.all([cluster.stop(), transport.close()]));
@@ -50,10 +52,10 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
       const requester = transport.connectRequester(rep);
       let last: PeerEnvelope;
       const ask = async (payload: Uint8Array) => {
-        const pass = async (): Promise<Message> => {
+        const pass = async (repeats = 10): Promise<Message> => {
           const bytes = await requester.ask(payload, 30_000);
-          if (!bytes) throw new Error(`server ${id} does not answer`);
-          if (bytes.length === 0) return pass();
+          if (bytes?.length === 0 && repeats > 0) return pass(repeats - 1);
+          if (!bytes?.length) throw new Error(`server ${id} does not answer`);
           last = codec.decodePeer(bytes) as PeerEnvelope;
           return last.message;
         };

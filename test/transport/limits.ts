@@ -1,4 +1,5 @@
 /** The ZeroMQ transport with the options that tests use. */
+import { defaultLimits } from '../../src/config/limits';
 import { seededRandom } from '../../src/lib/prng';
 import type { TransportLimits } from '../../src/transport/limits';
 import { INSECURE, type OnRefusal, type SocketSecurity } from '../../src/transport/security';
@@ -11,7 +12,8 @@ export const TEST_LIMITS: TransportLimits = {
   receiveHighWaterMark: 1000,
   outboxMessages: 20_000,
   outboxBytes: 16 * 1024 * 1024,
-  maxMessageBytes: 100_000,
+  // Servers rely on this one when they size what they send.
+  maxMessageBytes: defaultLimits().transport.maxMessageBytes,
   maxSockets: 256,
   peerQuestions: 64,
   reconnectMs: 5,

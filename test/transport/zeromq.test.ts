@@ -276,7 +276,7 @@ describe('the ZeroMQ transport', () => {
     const dealer = raw(new zmq.Dealer({ linger: 0 }));
     dealer.connect(address);
     await dealer.send(Array.from({ length: 9 }, () => 'x'));
-    await dealer.send(Array.from({ length: 3 }, () => Buffer.alloc(40_000)));
+    await dealer.send(Array.from({ length: 3 }, () => Buffer.alloc(TEST_LIMITS.maxMessageBytes / 2)));
     await dealer.send(['good', 'one']);
     await until('the good one arrived', () => heard.length > 0);
     expect(heard.map(({ frames }) => frames)).toEqual([['good', 'one']]);
