@@ -110,6 +110,7 @@ const MIB = 1024 * 1024;
  * drops.
  */
 const GROUP_BYTES = MIB / 32;
+const FRAME_BYTES = 4096;
 const MAX_MESSAGE_BYTES = 8 * MIB;
 /**
  * The most bytes in all queues of a server together, with the default settings: pending commands, writes that wait for
@@ -131,6 +132,7 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
       pageRounds: DEFAULT_PAXOS_LIMITS.pageRounds,
       roomBytes: 4 * settings.batchBytes,
       backlogBytes: 16 * 1024 * 1024 + 4 * settings.batchBytes,
+      aheadBytes: DEFAULT_PAXOS_LIMITS.aheadBytes,
     },
     chat: {
       ...FIRST_LIMITS,
@@ -183,7 +185,7 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
       checkBytes: 256 * 1024,
       framesPerSec: settings.framesPerSecond,
       framesAtOnce: 2 * settings.framesPerSecond,
-      frameBytes: 4096,
+      frameBytes: FRAME_BYTES,
     },
     clientIntake: { messages: 16, frameBytes: MAX_STRING_BYTES + OVERHEAD_BYTES },
     client: {
@@ -192,6 +194,7 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
       queue: 100_000,
       groupCommands: 128,
       groupBytes: GROUP_BYTES,
+      frameBytes: FRAME_BYTES,
       textBytes: settings.textBytes,
       questionsAtOnce: 4,
       pingMs: 1000,

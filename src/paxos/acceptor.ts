@@ -42,7 +42,7 @@ export class Acceptor {
     if (memory.standing !== 'voter') return this.parts.ignore('not a voter');
     if (compareBallots(entry.ballot, memory.promised) < 0) return this.parts.ignore('stale ballot');
     if (entry.round < memory.log.first) return this.parts.ignore('cut off');
-    if (entry.round >= memory.committed + ROUNDS_AHEAD) return this.parts.ignore('too far ahead');
+    if (this.isTooFarAhead(entry.round)) return this.parts.ignore('too far ahead');
     const held = memory.log.get(entry.round);
     const again = held !== undefined && sameBallot(held.ballot, entry.ballot);
     // Impossible between servers with the same history. If it happens, they notice when they compare their states.
@@ -59,6 +59,13 @@ export class Acceptor {
     this.votes = undefined;
     this.parts.outbox.afterDurable({ type: 'broadcast', message });
     this.parts.outbox.afterDurable({ type: 'loopback', message });
+  }
+
+  /** The rounds of the next window are never too far ahead. So a server that has caught up can always vote. */
+  private isTooFarAhead(round: Round): boolean {
+    const { memory, limits } = this.parts;
+    const isFull = memory.log.openBytes >= limits.aheadBytes;
+    return round >= memory.committed + (isFull ? limits.windowRounds : ROUNDS_AHEAD);
   }
 
   private vote(ballot: Ballot, round: Round): void {

@@ -112,7 +112,7 @@ export class CatchUp {
   }
 
   private ask(peer: ServerId | undefined): void {
-    if (peer === undefined) return;
+    if (peer === undefined || this.parts.isOverloaded) return;
     const { memory, nowMs, outbox } = this.parts;
     this.asked = { peer, from: memory.committed, sinceMs: nowMs };
     outbox.ask(peer, { type: 'RequestValue', from: memory.committed });

@@ -63,7 +63,8 @@ export type RoleReason =
   | 'no majority answered for an election timeout'
   | 'no majority promised in time'
   | 'a snapshot was installed'
-  | 'this server may not vote';
+  | 'this server may not vote'
+  | 'this server is overloaded';
 
 export type Effect =
   /**

@@ -6,7 +6,7 @@
  *       ▲                              │ refused                            │ too slow                  │ no majority
  *       └──────────────────────────────┴────────────────────────────────────┴───────────────────────────┘
  *
- * A leader or candidate that promises a higher ballot becomes a follower.
+ * A leader or candidate that promises a higher ballot, or is overloaded, becomes a follower.
  *
  * Always holds: a ballot is raised only after a majority said that it has no leader either. One rule here matters for safety: a
  * leader or candidate that has promised a higher ballot steps down. Everything else only affects how soon there is a leader.
@@ -61,6 +61,10 @@ export class Election {
 
   tick(): void {
     const { nowMs, memory } = this.parts;
+    if (this.parts.isOverloaded) {
+      if (this.role !== 'follower') this.becomeFollower('this server is overloaded');
+      return;
+    }
     if (this.role === 'leader') {
       if (this.heartbeats.hasQuorum) this.heartbeats.tick(this.ballot);
       else this.becomeFollower('no majority answered for an election timeout');

@@ -22,14 +22,17 @@ export function checkReplica(replica: Replica): void {
 function checkLog({ parts: { memory, me } }: Replica): void {
   const { log, promised } = memory;
   invariant(log.first <= log.committed, `server ${me}: cut below ${log.first}, only ${log.committed} are committed`);
+  let openBytes = 0;
   for (let round = Math.max(log.first, log.committed - LOOK_BACK_ROUNDS); round < log.end; round += 1) {
     const held = log.get(round);
     invariant(held || round >= log.committed, `server ${me}: round ${round} is committed and not held`);
     if (!held) continue;
+    if (round >= log.committed) openBytes += held.value.length;
     invariant(held.round === round, `server ${me}: round ${held.round} is held in the place of ${round}`);
     const within = compareBallots(held.ballot, promised) <= 0;
     invariant(within, `server ${me}: ${showBallot(held.ballot)} is held, only ${showBallot(promised)} is promised`);
   }
+  invariant(openBytes === log.openBytes, `server ${me}: ${openBytes} bytes are open, it counts ${log.openBytes}`);
 }
 
 /** Role, ballot and leader fit together. */

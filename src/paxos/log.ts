@@ -23,6 +23,7 @@ export class Log {
   private entries: (AcceptedValue | undefined)[] = [];
   private firstRound: Round;
   private committedRounds: Round;
+  private uncommittedBytes = 0;
 
   /** @param first the lowest round held. All rounds below are chosen */
   constructor(first: Round = 0) {
@@ -45,6 +46,11 @@ export class Log {
     return this.firstRound + this.entries.length;
   }
 
+  /** The size of all values that are held and not committed. */
+  get openBytes(): number {
+    return this.uncommittedBytes;
+  }
+
   get(round: Round): AcceptedValue | undefined {
     return round < this.firstRound ? undefined : this.entries[round - this.firstRound];
   }
@@ -54,6 +60,7 @@ export class Log {
     invariant(entry.round >= this.firstRound, `round ${entry.round} is cut off, the log starts at ${this.firstRound}`);
     const index = entry.round - this.firstRound;
     while (this.entries.length < index) this.entries.push(undefined);
+    if (entry.round >= this.committedRounds) this.uncommittedBytes += entry.value.length - this.bytesOf(entry.round);
     this.entries[index] = entry;
   }
 
@@ -62,6 +69,7 @@ export class Log {
     const entry = this.get(this.committedRounds);
     invariant(entry, `round ${this.committedRounds} is committed and its value is not here`);
     this.committedRounds += 1;
+    this.uncommittedBytes -= entry.value.length;
     return entry;
   }
 
@@ -82,11 +90,13 @@ export class Log {
     invariant(first > this.committedRounds, `every round below ${this.committedRounds} is committed, beyond ${first}`);
     this.drop(first);
     this.committedRounds = first;
+    this.uncommittedBytes = this.entries.reduce((sum, entry) => sum + (entry?.value.length ?? 0), 0);
   }
 
   /** Drops what is accepted and not committed. */
   dropOpen(): void {
     this.entries.length = this.committedRounds - this.firstRound;
+    this.uncommittedBytes = 0;
   }
 
   /** One page of what is held from a round on. */
@@ -97,6 +107,10 @@ export class Log {
   /** One page of what is committed from a round on. */
   committedPage(from: Round, limits: PaxosLimits): readonly AcceptedValue[] {
     return this.pageBelow(from, this.committedRounds, limits).accepted;
+  }
+
+  private bytesOf(round: Round): number {
+    return this.get(round)?.value.length ?? 0;
   }
 
   private drop(below: Round): void {

@@ -29,6 +29,8 @@ export interface PaxosLimits {
   readonly roomBytes: number;
   /** The most bytes of one server's commands that may wait. `propose` drops what is beyond. */
   readonly backlogBytes: number;
+  /** A server that is behind accepts new rounds until it holds so many bytes of them. Then it has to catch up first. */
+  readonly aheadBytes: number;
 }
 
 const KIB = 1024;
@@ -47,6 +49,7 @@ export const DEFAULT_PAXOS_LIMITS: PaxosLimits = {
   pageRounds: 1024,
   roomBytes: MIB,
   backlogBytes: 17 * MIB,
+  aheadBytes: 32 * MIB,
 };
 
 export interface ReplicaOptions {
@@ -77,6 +80,11 @@ export interface ReplicaOptions {
   assemble(commands: readonly Uint8Array[]): Uint8Array;
   /** How many clients this server has. Its peers see the number in their `view()`. Without this option it is 0. */
   clients?(): number;
+  /**
+   * Whether your state machine cannot take more rounds for now. Meanwhile this server does not lead, and neither accepts nor
+   * fetches values. It still answers heartbeats, so a leader that needs its vote waits for it. Otherwise it catches up later.
+   */
+  isOverloaded?(): boolean;
 }
 
 /**

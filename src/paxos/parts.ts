@@ -21,6 +21,7 @@ export type Ignored =
   | 'too far ahead'
   | 'cut off'
   | 'other value'
+  | 'overloaded'
   | 'backlog full';
 
 export class Parts {
@@ -53,6 +54,10 @@ export class Parts {
   /** False: this server only catches up. It is no member, or its generation is known to be over. */
   get takesPart(): boolean {
     return this.membership.servers.includes(this.me) && this.memory.generation >= (this.options.generation ?? 0);
+  }
+
+  get isOverloaded(): boolean {
+    return this.options.isOverloaded?.() ?? false;
   }
 
   get me(): number {

@@ -361,7 +361,9 @@ export class Replica {
   /** Phase 2a: accept the leader's value, and commit what the leader knows to be chosen. */
   private onAccept(from: ServerId, { ballot, round, value, committed }: Accept): void {
     this.notePeerCommitted(from, committed);
-    if (this.election.onLeaderSign(from, ballot)) this.acceptor.accept({ round, ballot, value });
+    const isFollowed = this.election.onLeaderSign(from, ballot);
+    if (this.parts.isOverloaded) this.parts.ignore('overloaded');
+    else if (isFollowed) this.acceptor.accept({ round, ballot, value });
     this.learner.onLeaderCommitted(ballot, committed);
   }
 

@@ -74,14 +74,14 @@ export class Checkpoints {
     return this.kept.at(-1);
   }
 
-  /**
-   * Whether the files are so far behind the log that posts have to wait. False while a damaged file holds them up, because that
-   * may take days.
-   */
+  /** Whether the files are so far behind the log that the posts of this server's clients have to wait. */
   get isFarBehind(): boolean {
-    const { files, options } = this.parts;
-    const { snapshotBytes, waitingBytes } = options.limits.server;
-    return this.due.length > KEPT && this.due.length * snapshotBytes >= waitingBytes && !files.isOwnWorkHeld;
+    return this.areTooMany(this.due.length);
+  }
+
+  /** Whether the volumes are twice that far behind, because other servers went on. Then this server takes no more rounds. */
+  get isOverloaded(): boolean {
+    return this.isFarBehind && this.areTooMany(this.due.filter(({ events }) => events).length / 2);
   }
 
   /** A file by its name, if it is still of use. */
@@ -110,6 +110,9 @@ export class Checkpoints {
     this.due = [...this.due, checkpoint];
     if (this.due.length === 1) this.write(checkpoint);
     if (this.due.length > MOST_DUE) this.saveMemory();
+    if (!this.isOverloaded) return;
+    const text = 'the disk is too slow for the history: takes no more rounds until more of it is written';
+    this.parts.send({ type: 'log', level: 'warn', text });
   }
 
   /** The server continues from a peer's snapshot, which replaces all others. */
@@ -130,6 +133,13 @@ export class Checkpoints {
     this.due = this.due.filter(({ round }) => round > snapshot.round);
     const [next] = this.due;
     if (next && next !== first) this.write(next);
+  }
+
+  /** Whether so many checkpoints cover `waitingBytes`. False while a damaged file holds up the work, because that may take days. */
+  private areTooMany(checkpoints: number): boolean {
+    const { files, options } = this.parts;
+    const { snapshotBytes, waitingBytes } = options.limits.server;
+    return checkpoints > KEPT && checkpoints * snapshotBytes >= waitingBytes && !files.isOwnWorkHeld;
   }
 
   /** The first checkpoint begins again: it writes the events of all others, though it may still wait for a damaged file. */

@@ -89,6 +89,7 @@ export class ServerCore {
         limits: limits.paxos,
         assemble: (commands) => encodeBatch(this.logClock.now, commands),
         clients: () => this.clients.size,
+        isOverloaded: () => this.checkpoints.isOverloaded,
       },
       stored.log,
     );
@@ -113,6 +114,7 @@ export class ServerCore {
       restored: (snapshot) => this.onRestored(snapshot),
       propose: (commands) => this.propose(commands),
       view: () => this.replica.view(),
+      isOverloaded: () => this.checkpoints.isOverloaded,
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
       differing: () => this.divergence.differing,
       ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,

@@ -97,7 +97,8 @@ export class Housekeeping {
   serving(): boolean {
     const { majority, behind } = this.parts.view();
     const { servingLagRounds } = this.parts.options.limits.server;
-    return majority && behind <= servingLagRounds && this.parts.chat.birth !== '';
+    const keepsUp = behind <= servingLagRounds && !this.parts.isOverloaded();
+    return majority && keepsUp && this.parts.chat.birth !== '';
   }
 
   private touch(now: number): void {

@@ -10,7 +10,8 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly opensPerSecond: number;
   /**
    * Bytes that may wait for the disk, including what it is writing. With more than that the disk counts as stuck, and
-   * the server stops. As much again may wait to become volumes; then posts wait.
+   * the server stops. As much again may wait to become volumes; then posts wait. With twice as much, the server takes no
+   * more rounds.
    */
   readonly waitingBytes: number;
   /** Readings of the store that run or wait. More are refused. */

@@ -73,6 +73,8 @@ export interface ServerParts {
   /** Proposes commands to Paxos. They may be lost, so the caller has to propose them again until they are committed. */
   readonly propose: (commands: readonly Uint8Array[]) => void;
   readonly view: () => ReplicaView;
+  /** Whether this server takes no rounds for now (checkpoints.ts). */
+  readonly isOverloaded: () => boolean;
   readonly state: () => ServerStatus['state'];
   /** The servers whose chat state differed at the last comparison. */
   readonly differing: () => readonly number[];

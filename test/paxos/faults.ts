@@ -5,7 +5,7 @@ import type { Cluster, CopyFate, Faults, Node } from './harness';
 export type Action =
   | { readonly kind: 'propose'; readonly who: number; readonly count: number }
   | { readonly kind: 'wait'; readonly ms: number }
-  | { readonly kind: 'crash' | 'restart' | 'forget' | 'pause' | 'resume' | 'isolate'; readonly who: number }
+  | { readonly kind: Fate; readonly who: number }
   | { readonly kind: 'cut'; readonly who: number; readonly other: number }
   | { readonly kind: 'link'; readonly who: number; readonly other: number; readonly up: boolean }
   | { readonly kind: 'cutLog'; readonly who: number; readonly snapshotShare: number; readonly cutShare: number }
@@ -30,7 +30,7 @@ export const actions: fc.Arbitrary<Action[]> = fc.array(
     {
       weight: 5,
       arbitrary: fc.record({
-        kind: fc.constantFrom('crash', 'restart', 'restart', 'forget', 'pause', 'resume', 'isolate'),
+        kind: fc.constantFrom('crash', 'restart', 'restart', 'forget', 'pause', 'resume', 'isolate', 'overload'),
         who,
       }),
     },
@@ -134,7 +134,7 @@ function doubtLeader(cluster: Cluster): void {
   for (const id of cluster.servers) cluster.link(id, leader.id, 'down');
 }
 
-type Fate = 'crash' | 'restart' | 'forget' | 'pause' | 'resume' | 'isolate';
+type Fate = 'crash' | 'restart' | 'forget' | 'pause' | 'resume' | 'isolate' | 'overload';
 
 function doTo(cluster: Cluster, node: Node, fate: Fate): void {
   switch (fate) {
@@ -153,6 +153,8 @@ function doTo(cluster: Cluster, node: Node, fate: Fate): void {
       return cluster.resume(node.id);
     case 'isolate':
       return cluster.isolate(node.id);
+    case 'overload':
+      node.overloaded = true;
   }
 }
 

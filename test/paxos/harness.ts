@@ -34,6 +34,7 @@ export const TEST_LIMITS: PaxosLimits = {
   pageRounds: 4,
   roomBytes: 256,
   backlogBytes: 65_536,
+  aheadBytes: 100,
 };
 
 export interface Faults {
@@ -73,6 +74,7 @@ export class Node {
   /** Grows with each start, because messages to an earlier process never arrive. */
   life = 0;
   paused = false;
+  overloaded = false;
   readonly inbox: (() => void)[] = [];
   /** What this process has applied, in order. Starts with the rounds of its snapshot. */
   applied: AcceptedValue[] = [];
@@ -171,6 +173,7 @@ export class Cluster {
         limits: this.limits,
         assemble: (commands) => Buffer.from(commands.map((command) => Buffer.from(command).toString()).join(' ')),
         clients: () => node.pending.length,
+        isOverloaded: () => node.overloaded,
       },
       node.disk.load(),
     );
@@ -278,6 +281,7 @@ export class Cluster {
 
   heal(): void {
     this.cuts.clear();
+    for (const node of this.nodes.values()) node.overloaded = false;
   }
 
   link(id: number, peer: number, state: 'up' | 'down'): void {

@@ -29,6 +29,53 @@ function pick<T>(random: Random, from: readonly T[]): T {
   return from[randomInt(random, 0, from.length)] as T;
 }
 
+test('a server that cannot catch up holds only a bounded part of the new rounds, and votes again once it can', () => {
+  const cluster = new Cluster(3, 1, { ...limits, aheadBytes: 100 }).startAll();
+  const leader = cluster.elect();
+  const [behind, other] = cluster.living.filter((node) => node !== leader);
+  const missed = cluster.run(500).chosen.size;
+  cluster.filter = (_, to, message) =>
+    to !== behind!.id || !(message.type === 'Values' || (message.type === 'Accept' && message.round === missed));
+  for (let count = 0; count < 200; count += 1) cluster.run(20).propose(leader.id);
+  const { openBytes } = behind!.replica!.parts.memory.log;
+  expect(openBytes).toBeGreaterThanOrEqual(100);
+  expect(openBytes).toBeLessThan(110);
+  cluster.crash(other!.id);
+  cluster.filter = () => true;
+  const command = cluster.propose(leader.id);
+  expect(cluster.runUntil(() => isCommitted(cluster, command), 5000)).toBe(true);
+});
+
+describe('an overloaded server', () => {
+  test.each(['leader', 'follower'])('that is the %s gets no more rounds, and catches up later', (role) => {
+    const cluster = healthy(3, 1);
+    const slow = cluster.living.find(({ replica }) => replica?.view().role === role)!;
+    const other = cluster.living.find((node) => node !== slow)!;
+    const before = slow.applied.length;
+    slow.overloaded = true;
+    cluster.run(10);
+    for (let count = 0; count < 20; count += 1) {
+      const command = cluster.propose(other.id);
+      expect(cluster.runUntil(() => isCommitted(cluster, command))).toBe(true);
+      cluster.run(100);
+    }
+    expect(slow.applied).toHaveLength(before);
+    slow.overloaded = false;
+    expect(cluster.runUntil(() => slow.applied.length === other.applied.length)).toBe(true);
+  });
+
+  test('holds up the cluster if the majority needs it, and no longer', () => {
+    const cluster = healthy(3, 1);
+    const [dead, slow] = cluster.living.filter((node) => node !== cluster.leader());
+    cluster.crash(dead!.id);
+    slow!.overloaded = true;
+    const command = cluster.propose(cluster.leader()!.id);
+    expect(isCommitted(cluster.run(5000), command)).toBe(false);
+    slow!.overloaded = false;
+    expect(cluster.runUntil(() => isCommitted(cluster, command), 2000)).toBe(true);
+  });
+});
+
 describe('with slow disks', () => {
   test.each([400, 1000, 4000])(
     'a cluster whose syncs take %i ms elects another leader when the first one dies',

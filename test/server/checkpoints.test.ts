@@ -15,7 +15,7 @@ const LIMITS = { snapshotBytes: 3000, touchMs: 100 };
 class Server extends ServerHarness {
   /** The names of all snapshots that it wrote, by their place in the log. */
   readonly snapshots = new Map<string, string>();
-  private seq = 2;
+  seq = 2;
 
   constructor(limits: Partial<ServerLimits> = {}) {
     super({ ...LIMITS, ...limits }, undefined, { ...OPEN_TO_ALL, operators: [personKey(1)] });
@@ -106,6 +106,22 @@ test('posts wait while the files are far behind, and go on when these have caugh
   expect(applied()).toBeLessThanOrEqual(15);
   await server.write(Number.POSITIVE_INFINITY);
   expect(applied()).toBe(40);
+});
+
+test('a server stops leading if posts from elsewhere bring its files twice as far behind, until these have caught up', async () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const { position } = server.core.status();
+  for (let line = 0; line < 60; line += 1) {
+    server.forward(1, server.seq + line, [say('x'.repeat(1000))]);
+    server.pass(10);
+  }
+  expect(server.core.status().position - position).toBeGreaterThan(20);
+  expect(server.core.status().position - position).toBeLessThanOrEqual(30);
+  expect(server.core.status().leader).toBe(0);
+  expect(server.effects).toContainEqual({ type: 'log', level: 'warn', text: expect.stringContaining('too slow') });
+  await server.write(Number.POSITIVE_INFINITY);
+  server.pass(1000);
+  expect(server.core.status().state).toBe('leader');
 });
 
 test('posts do not wait for a damaged volume', async () => {

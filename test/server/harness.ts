@@ -106,14 +106,14 @@ export class ServerHarness {
   }
 
   submit(attachment: number, client: number, firstSeq: number, commands: readonly Command[], settled = 0): void {
-    const group = encodeEntry({
-      type: 'group',
-      session: sessionId(client),
-      firstSeq,
-      settled,
-      commands: toGroupCommands(commands),
-    });
-    this.request(attachment, { type: 'submit', group });
+    this.request(attachment, { type: 'submit', group: groupOf(client, firstSeq, commands, settled) });
+  }
+
+  /** Commands that come from no client of this server. */
+  forward(client: number, firstSeq: number, commands: readonly Command[]): void {
+    this.perform(
+      this.core.onBackup({ type: 'Forward', serial: 0, commands: [groupOf(client, firstSeq, commands)] }, 0),
+    );
   }
 
   /** All messages of one type that an attachment got. */
@@ -177,4 +177,14 @@ export class ServerHarness {
 
 export function say(text: string, room = 'lobby'): Command {
   return { type: 'say', room, text, kind: 'message' };
+}
+
+function groupOf(client: number, firstSeq: number, commands: readonly Command[], settled = 0): Uint8Array {
+  return encodeEntry({
+    type: 'group',
+    session: sessionId(client),
+    firstSeq,
+    settled,
+    commands: toGroupCommands(commands),
+  });
 }

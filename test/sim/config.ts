@@ -42,6 +42,7 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
       pageBytes: 4000,
       batchBytes: 16_384,
       backlogBytes: 250_000,
+      aheadBytes: 20_000,
     },
     server: {
       ...server,

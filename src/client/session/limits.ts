@@ -9,6 +9,8 @@ export interface ClientLimits {
   /** The most commands, and the most bytes of text, in one group. */
   readonly groupCommands: number;
   readonly groupBytes: number;
+  /** The balancer counts a frame once more for each `frameBytes` in it. */
+  readonly frameBytes: number;
   /** The longest message that the servers allow, in bytes of UTF-8. */
   readonly textBytes: number;
   /** How many questions without an answer may be sent; more wait here. */

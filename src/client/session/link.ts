@@ -15,7 +15,7 @@ import { Retry } from './retry';
 type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { readonly type: Type }>;
 
 /** The balancer's frames that the session handles itself. */
-type SessionFrame = Exclude<ToClientFrame, FrameOf<'pong' | 'check' | 'throttled' | 'info'>>;
+type SessionFrame = Exclude<ToClientFrame, FrameOf<'pong' | 'check' | 'info'>>;
 
 /**
  * Whether a payload came in order: `next` directly after the one before it, `gap` after at least one was lost, `late` after a
@@ -139,9 +139,6 @@ export class Link {
       case 'check':
         this.token = frame.token;
         this.ping(nowMs);
-        return undefined;
-      case 'throttled':
-        this.out.emitError('too-fast', `more than ${frame.framesPerSec} frames a second: some of them were dropped`);
         return undefined;
       case 'info':
         return undefined;

@@ -9,6 +9,7 @@ import type { Command, CommandOf, SessionId } from '../../chat/commands';
 import { isPostedLine } from '../../chat/events';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
+import { TokenBucket } from '../../lib/rate';
 import type { AckRun, WireEvent, WireRun } from '../../wire/client';
 import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
@@ -23,6 +24,10 @@ const FOR_OTHER_LOG = 'it was written for another log of this cluster';
 const MAX_QUOTED_UNITS = 80;
 /** What a command takes on the wire besides its text. */
 const COMMAND_OVERHEAD_BYTES = 16;
+/** What a group takes besides its commands. */
+const GROUP_OVERHEAD_BYTES = 128;
+/** The share of the balancer's limit that commands get. The rest is for questions and pings. */
+const COMMANDS_SHARE = 0.9;
 
 export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;
 export type Post = OutstandingCommand & { readonly command: PostCommand };
@@ -47,6 +52,10 @@ export interface Delivery {
 export class Posts {
   private readonly outstanding = new Outstanding();
   private readonly again: Retry;
+  /** How many frames may be sent; undefined until the balancer has said that they come too fast. */
+  private frames: TokenBucket | undefined;
+  /** How many frames the last group counts as. The next group waits until these are paid. */
+  private owedFrames = 0;
   /** The command that ends the session, once no more are taken. */
   private closing: CommandOf<'close' | 'depart'> | undefined;
   /** Whether the command that ends the session has been queued. */
@@ -213,7 +222,7 @@ export class Posts {
   flush(nowMs: number): void {
     if (this.isUncertain) return;
     if (!this.outstanding.awaiting) this.again.arm(nowMs);
-    this.sendNext();
+    this.sendNext(nowMs);
   }
 
   /** Sends everything without an outcome to a new server. @returns the sequence numbers of posts that were sent before */
@@ -224,17 +233,30 @@ export class Posts {
     return posts;
   }
 
+  /** The balancer has dropped frames. Sends everything again, and stays below its limit from now on. */
+  slowDown(framesPerSec: number, nowMs: number): void {
+    const perSecond = Math.max(1, COMMANDS_SHARE * framesPerSec);
+    this.frames = new TokenBucket(perSecond, perSecond / 2, nowMs);
+    // This leaves a debt of half a second, in which the balancer drops what is still on its way.
+    this.frames.take(perSecond, nowMs);
+    this.owedFrames = 1;
+    this.outstanding.sendAgain();
+  }
+
   /** Milliseconds until commands are sent again; undefined if no sent command waits for an outcome. */
   nextTryMs(nowMs: number): number | undefined {
     return this.outstanding.awaiting ? this.again.leftMs(nowMs) : undefined;
   }
 
-  /** Sends everything again if the oldest command waits too long: if it was lost, the servers refuse all commands after it. */
+  /**
+   * Sends what had to wait. Sends everything again if the oldest command waits too long: if it was lost, the servers refuse all
+   * commands after it.
+   */
   tick(nowMs: number): void {
     if (this.outstanding.awaiting && this.again.due(nowMs)) {
       this.outstanding.sendAgain();
-      this.sendNext();
-    }
+      this.sendNext(nowMs);
+    } else if (this.owedFrames > 0) this.flush(nowMs);
   }
 
   onAcks(runs: readonly AckRun[], nowMs: number): Acknowledged {
@@ -347,11 +369,14 @@ export class Posts {
     if (isChange(command)) this.lastChangeSeq = seq;
   }
 
-  private sendNext(): void {
-    for (;;) {
+  private sendNext(nowMs: number): void {
+    while (this.frames?.take(this.owedFrames, nowMs) ?? true) {
+      this.owedFrames = 0;
       const group = this.outstanding.next(this.limits);
       const [first] = group;
       if (!first) return;
+      const bytes = group.reduce((sum, open) => sum + open.bytes, GROUP_OVERHEAD_BYTES);
+      this.owedFrames = 1 + Math.floor(bytes / this.limits.frameBytes);
       const commands = group.map(({ command }) => command);
       this.submit(first.seq, this.settledThrough, commands);
       const posts = group

@@ -313,6 +313,9 @@ export class ClientSession {
       case 'refused':
         this.fail('refused', frame.reason);
         break;
+      case 'throttled':
+        this.onThrottled(frame.framesPerSec);
+        break;
       case 'data':
         if (message && this.link.isOf(frame.attachment)) {
           const order = this.link.onPayload(frame.number, nowMs);
@@ -332,6 +335,12 @@ export class ClientSession {
     this.nowMs = nowMs;
     if (!this.ended && this.link.onSocket(state, nowMs, refused)) this.onDisconnected();
     return this.out.take();
+  }
+
+  /** Commands can wait here. If there are none, the owner asks too many questions. */
+  private onThrottled(framesPerSec: number): void {
+    if (this.posts.size > 0) this.posts.slowDown(framesPerSec, this.nowMs);
+    else this.out.emitError('too-fast', `more than ${framesPerSec} frames a second: some of them were dropped`);
   }
 
   /** The balancer is gone. */

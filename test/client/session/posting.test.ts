@@ -1,8 +1,12 @@
+import fc from 'fast-check';
+import { FrameLimiter } from '../../../src/balancer/flow-control';
 import { EffectQueue } from '../../../src/client/session/effects';
 import { NO_ORIGIN } from '../../../src/client/session/events';
 import { MAX_REMEMBERED_POSTS } from '../../../src/client/session/limits';
 import { Posts } from '../../../src/client/session/posts';
+import { defaultLimits } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
+import { createClientCodec } from '../../../src/wire/client';
 import { eventsIn, groupsIn, LIMITS, line, requestsIn, Script, SESSION, settledIn } from './script';
 
 describe('posting', () => {
@@ -16,6 +20,44 @@ describe('posting', () => {
       { type: 'ack', id: 'b', seq: 2, position: 12, round: 5, afterMs: 0 },
     ]);
     expect(script.session.unconfirmed).toBe(1);
+  });
+
+  test('a client that was told the limit of the balancer keeps to it, however fast its posts are acknowledged', () => {
+    const { client, balancer } = defaultLimits();
+    const codec = createClientCodec('test');
+    const kinds = fc.record({ bytes: fc.integer({ min: 1, max: 20_000 }), atOnce: fc.integer({ min: 1, max: 4 }) });
+    const framesPerSec = 100;
+    const property = fc.property(kinds, ({ bytes, atOnce }) => {
+      const script = new Script({ limits: { ...client, textBytes: 20_000 } }).online();
+      const limiter = new FrameLimiter({ ...balancer, framesPerSec, framesAtOnce: 2 * framesPerSec });
+      while (limiter.onFrame('alice', 0, 0) === 'ok');
+      const command = { type: 'say', room: 'lobby', text: 'x'.repeat(bytes), kind: 'message' } as const;
+      script.command(command).flush().frame({ type: 'throttled', framesPerSec }).look();
+      let [acknowledged, frames] = [0, 0];
+      while (script.nowMs < 5000 && frames <= 5 * framesPerSec) {
+        while (script.session.unconfirmed < atOnce) script.command(command).flush();
+        const sent = script.look();
+        for (const request of requestsIn(sent, 'submit')) {
+          const { length } = codec.encodeRequest(request);
+          expect(limiter.onFrame('alice', length, script.nowMs)).toBe('ok');
+          frames += 1 + Math.floor(length / balancer.frameBytes);
+        }
+        const count = groupsIn(sent).flatMap(({ texts }) => texts).length;
+        if (count === 0) script.pass(100);
+        else script.acks(acknowledged + 1, count, acknowledged + 1);
+        acknowledged += count;
+      }
+      expect(frames).toBeGreaterThan(1.5 * framesPerSec);
+    });
+    fc.assert(property, { numRuns: 10 });
+  });
+
+  test('posts that the balancer dropped are sent again after half a second, without an error', () => {
+    const script = new Script().online();
+    script.post('a', 'b').look();
+    const told = script.frame({ type: 'throttled', framesPerSec: 1000 }).post('c').pass(500).look();
+    expect([...groupsIn(told), ...eventsIn(told, 'error')]).toEqual([]);
+    expect(groupsIn(script.pass(100).look())).toEqual([{ session: SESSION, firstSeq: 1, texts: ['a', 'b', 'c'] }]);
   });
 
   test('an own line that is delivered or read is acknowledged by that, once, before it is shown', () => {

@@ -23,6 +23,7 @@ export const LIMITS: ClientLimits = {
   groupCommands: 4,
   groupBytes: 1000,
   windowBytes: 100_000,
+  frameBytes: 4096,
   textBytes: 500,
   questionsAtOnce: 4,
   pingMs: 1000,

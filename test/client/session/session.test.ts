@@ -89,7 +89,7 @@ describe('finding a server', () => {
     expect(pings()).toEqual([{ type: 'ping', attachment: 1, token: 8 }]);
   });
 
-  test('a client that sends too fast emits an error', () => {
+  test('a client that sends too fast and has no commands to hold back emits an error', () => {
     const script = new Script().online();
     script.look();
     const told = script.frame({ type: 'throttled', framesPerSec: 9 }).look();
