@@ -151,7 +151,7 @@ export class Rooms {
     }
     if ((isOwn && (kind === 'leave' || kind === 'quit' || kind === 'kick')) || kind === 'shut') {
       this.joined.delete(room);
-      this.entered.delete(room);
+      if (this.entered.delete(room)) this.rejoining.delete(room);
     }
   }
 
@@ -210,9 +210,11 @@ export class Rooms {
     this.onEarlier(first, []);
   }
 
-  private countWantedBefore({ room, index }: WireEvent | Entry): number {
+  private countWantedBefore({ kind, room, index }: WireEvent | Entry): number {
     const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
-    const most = this.rejoining.delete(room) ? MAX_PAGE_LINES : this.options.history;
+    const most = this.rejoining.has(room) ? MAX_PAGE_LINES : this.options.history;
+    // A welcome may name a room whose join is not read yet. Then the lines between the entry and the join are wanted, too.
+    if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, most);
   }
 

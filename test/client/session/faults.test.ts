@@ -249,7 +249,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
       }
     }),
     // The examples: it knew what became of its later posts, and not of those before them; it told the new log how far it had
-    // read the old one; it was put back before the client had read anything.
+    // read the old one; it was put back before the client had read anything; a welcome named a room whose join came later.
     {
       numRuns: 60,
       examples: [
@@ -257,6 +257,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
         [-3, 0],
         [13, 5],
         [268359774, 5],
+        [-1930167231, 0],
       ],
     },
   );
