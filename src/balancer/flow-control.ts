@@ -7,9 +7,11 @@
  *
  * An account belongs to a connection. It stays when the client says hello again, because the queue stays too.
  */
+
 import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../transport/transport';
 import type { Token } from '../wire/frames';
+import { countedFrames } from '../wire/frames';
 import { type BalancerLimits, MAX_CHECKS, MESSAGE_BYTES } from './limits';
 
 export interface Account {
@@ -154,7 +156,7 @@ export class FrameLimiter {
    */
   onFrame(peer: PeerKey, payloadBytes: number, nowMs: number): 'ok' | 'tell' | 'drop' {
     const limited = this.limitedPeer(peer, nowMs);
-    if (limited.frames.take(1 + Math.floor(payloadBytes / this.limits.frameBytes), nowMs)) return 'ok';
+    if (limited.frames.take(countedFrames(payloadBytes, this.limits.frameBytes), nowMs)) return 'ok';
     if (nowMs - limited.toldAtMs < TOLD_EVERY_MS) return 'drop';
     limited.toldAtMs = nowMs;
     return 'tell';

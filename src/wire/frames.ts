@@ -295,3 +295,8 @@ function read<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Fr
     return undefined;
   }
 }
+
+/** How many frames one with this payload counts as, towards the limit that `throttled` names. */
+export function countedFrames(payloadBytes: number, frameBytes: number): number {
+  return 1 + Math.floor(payloadBytes / frameBytes);
+}

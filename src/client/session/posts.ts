@@ -11,6 +11,7 @@ import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
 import type { AckRun, WireEvent, WireRun } from '../../wire/client';
+import { countedFrames } from '../../wire/frames';
 import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, UNCONFIRMED } from './events';
 import { type ClientLimits, MAX_NAME_UNITS, MAX_REMEMBERED_POSTS, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from './limits';
@@ -376,7 +377,7 @@ export class Posts {
       const [first] = group;
       if (!first) return;
       const bytes = group.reduce((sum, open) => sum + open.bytes, GROUP_OVERHEAD_BYTES);
-      this.owedFrames = 1 + Math.floor(bytes / this.limits.frameBytes);
+      this.owedFrames = countedFrames(bytes, this.limits.frameBytes);
       const commands = group.map(({ command }) => command);
       this.submit(first.seq, this.settledThrough, commands);
       const posts = group
