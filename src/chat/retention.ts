@@ -123,11 +123,13 @@ function isExpired({ retention, lines, bytes }: RetainedRoom, mark: Mark, time: 
  * mark.
  */
 function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
-  const gapBetween = isLimited(room.retention) ? gapByLimits : gapByDistance;
+  const hasLimit = isLimited(room.retention);
   let found = 0;
   let least = Number.POSITIVE_INFINITY;
   for (let at = 0; at < marks.length - 1; at += 1) {
-    const cost = gapBetween(room, at === 0 ? room.floor : (marks[at - 1] as Mark), marks[at + 1] as Mark);
+    const from = at === 0 ? room.floor : (marks[at - 1] as Mark);
+    const to = marks[at + 1] as Mark;
+    const cost = hasLimit ? gapByLimits(room, from, to) : gapByDistance(room, from, to);
     if (cost >= least) continue;
     found = at;
     least = cost;

@@ -200,7 +200,7 @@ export function listOf<Item>(item: Schema<Item>, most = MAX_ITEMS): Schema<reado
 }
 
 export function record<const Described extends Fields>(fields: Described): Schema<ValuesOf<Described>> {
-  return recordWith(fields, {}) as Schema<ValuesOf<Described>>;
+  return recordWith(fields) as Schema<ValuesOf<Described>>;
 }
 
 /** A record with a `type`, for use in a union. */
@@ -208,19 +208,17 @@ export function typed<const Type extends string, const Described extends Fields>
   type: Type,
   fields: Described,
 ): TypedSchema<Typed<Type, Described>> {
-  return { type, ...(recordWith(fields, { type }) as unknown as Schema<Typed<Type, Described>>) };
+  return { type, ...(recordWith(fields, type) as unknown as Schema<Typed<Type, Described>>) };
 }
 
-/** @param always properties that every value has in addition to its fields */
-function recordWith(fields: Fields, always: object): Schema<{ readonly [name: string]: unknown }> {
+/** @param type what every value has as its `type`, in addition to its fields */
+function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: string]: unknown }> {
   let width = 0;
   const parts = Object.entries(fields).map(([name, schema]) => {
     const place = width;
     width += schema.width;
     return { name, schema, place };
   });
-  // Copying an object that has all fields already is many times faster than adding them one by one.
-  const template = { ...always, ...Object.fromEntries(parts.map(({ name }) => [name, undefined])) };
   return {
     width,
     added: parts.at(-1)?.schema.added ?? 0,
@@ -229,7 +227,8 @@ function recordWith(fields: Fields, always: object): Schema<{ readonly [name: st
       for (const { name, schema } of parts) schema.write(value[name], row);
     },
     read: (row, at) => {
-      const value: { [name: string]: unknown } = { ...template };
+      const value: { [name: string]: unknown } = {};
+      if (type !== undefined) value.type = type;
       for (const { name, schema, place } of parts) value[name] = schema.read(row, at + place, name);
       return value;
     },
