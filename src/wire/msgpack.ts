@@ -8,6 +8,7 @@ import { scan } from './scan';
 const OPTIONS = { useRecords: false, mapsAsObjects: true, structuredClone: false, int64AsType: 'number' } as const;
 const packr = new Packr(OPTIONS);
 const unpackr = new Unpackr(OPTIONS);
+const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Why received or stored bytes were refused. */
 export interface Bad {
@@ -37,15 +38,31 @@ export function unpack<Result>(
   bounds: PayloadBounds = WIDEST,
 ): Result | Bad {
   if (bytes.length > bounds.bytes) return { bad: `${bytes.length} bytes, more than ${bounds.bytes}` };
-  const refusal = scan(bytes, bounds.values);
+  const marked: Uint8Array[] = [];
+  const refusal = scan(bytes, bounds.values, marked);
   if (refusal !== '') return { bad: refusal };
   try {
     const value: unknown = unpackr.unpack(bytes);
-    return Array.isArray(value) ? read(value) : { bad: 'not an array' };
+    if (!Array.isArray(value)) return { bad: 'not an array' };
+    return read(marked.length > 0 ? withMarkedTexts(value, marked) : value);
   } catch (error) {
     // Malformed bytes may make the decoder throw anything. That is not a bug in Synod.
     return { bad: error instanceof SchemaError ? error.message : 'undecodable' };
   }
+}
+
+/**
+ * msgpackr drops a U+FEFF at the start of a long text, but only where its optional native add-on is missing. All servers must
+ * read the same text, so these texts are decoded here.
+ */
+function withMarkedTexts(row: readonly unknown[], marked: readonly Uint8Array[]): readonly unknown[] {
+  let place = 0;
+  const exact = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(exact);
+    const bytes = typeof value === 'string' ? marked[place++] : undefined;
+    return bytes ? DECODER.decode(bytes) : value;
+  };
+  return row.map(exact);
 }
 
 // ---- Payloads -----------------------------------------------------------------------------------------------------

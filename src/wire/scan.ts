@@ -53,14 +53,16 @@ const OPEN = new Uint32Array(MAX_DEPTH);
 
 /**
  * @param mostValues limit on the number of values, counting arrays and everything in them
+ * @param marked gets the bytes of each text that starts with U+FEFF, at the place that it has among all texts
  * @returns '' if the bytes are one well-formed value of the allowed kinds, otherwise why not
  */
-export function scan(bytes: Uint8Array, mostValues: number): string {
+export function scan(bytes: Uint8Array, mostValues: number, marked: Uint8Array[] = []): string {
   const end = bytes.length;
   let at = 0;
   let depth = 0;
   let left = 1;
   let values = 1;
+  let texts = 0;
   for (;;) {
     while (left === 0 && depth > 0) {
       depth -= 1;
@@ -89,10 +91,14 @@ export function scan(bytes: Uint8Array, mostValues: number): string {
       OPEN[depth] = left;
       depth += 1;
       left = length;
-    } else {
-      if (kind === STRING && !isText(bytes, at, length)) return badText(length);
-      at += length;
+      continue;
     }
+    if (kind === STRING) {
+      if (!isText(bytes, at, length)) return badText(length);
+      if (length > 0 && isMarkAt(bytes, at)) marked[texts] = bytes.subarray(at, at + length);
+      texts += 1;
+    }
+    at += length;
   }
 }
 
@@ -111,6 +117,10 @@ function lengthAt(bytes: Uint8Array, at: number, count: number): number {
   let length = 0;
   for (let index = at; index < at + count; index += 1) length = length * 256 + (bytes[index] as number);
   return length;
+}
+
+function isMarkAt(bytes: Uint8Array, at: number): boolean {
+  return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
 /** Most text is ASCII. Finding that out here, four bytes at a time, is faster than calling the native check. */
