@@ -124,6 +124,17 @@ test('a server stops leading if posts from elsewhere bring its files twice as fa
   expect(server.core.status().state).toBe('leader');
 });
 
+test('such a server takes no clients from the first moment, although it still has a majority', () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const isOverloaded = () => server.effects.some((effect) => effect.type === 'log' && effect.level === 'warn');
+  for (let line = 0; line < 60 && !isOverloaded(); line += 1) {
+    server.pass(10);
+    expect(server.core.figures().isServing).toBe(true);
+    server.forward(1, server.seq + line, [say('x'.repeat(1000))]);
+  }
+  expect(server.core.figures()).toMatchObject({ isServing: false, status: { leader: 1 } });
+});
+
 test('posts do not wait for a damaged volume', async () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const { asked } = damageVolumes(server);
