@@ -2,8 +2,8 @@
  * The number of the last durable write, in a file beside the journal. It tells a write that was not finished, of which
  * nobody was told, from one that got damaged later.
  *
- * It is written in place after each write, and rarely synced: a killed process loses only the notes that were still on their way,
- * a loss of power may lose more. So it may lag behind, never lead.
+ * It is written in place after each write, and rarely synced. A kill loses only the updates that were not written yet. A loss of
+ * power may lose more. So it may lag behind, never lead.
  *
  *   number u48 · CRC-32 u32, in two places in turn, so that one of them is always whole
  */

@@ -38,13 +38,13 @@ export function unpack<Result>(
   bounds: PayloadBounds = WIDEST,
 ): Result | Bad {
   if (bytes.length > bounds.bytes) return { bad: `${bytes.length} bytes, more than ${bounds.bytes}` };
-  const marked: Uint8Array[] = [];
-  const refusal = scan(bytes, bounds.values, marked);
+  const bomTexts: Uint8Array[] = [];
+  const refusal = scan(bytes, bounds.values, bomTexts);
   if (refusal !== '') return { bad: refusal };
   try {
     const value: unknown = unpackr.unpack(bytes);
     if (!Array.isArray(value)) return { bad: 'not an array' };
-    return read(marked.length > 0 ? withMarkedTexts(value, marked) : value);
+    return read(bomTexts.length > 0 ? restoreBoms(value, bomTexts) : value);
   } catch (error) {
     // Malformed bytes may make the decoder throw anything. That is not a bug in Synod.
     return { bad: error instanceof SchemaError ? error.message : 'undecodable' };
@@ -52,17 +52,17 @@ export function unpack<Result>(
 }
 
 /**
- * msgpackr drops a U+FEFF at the start of a long text, but only where its optional native add-on is missing. All servers must
- * read the same text, so these texts are decoded here.
+ * msgpackr drops a byte order mark at the start of a text of more than 64 bytes, but only where its optional native add-on is
+ * missing. All servers must read the same text, so these texts are decoded here.
  */
-function withMarkedTexts(row: readonly unknown[], marked: readonly Uint8Array[]): readonly unknown[] {
-  let place = 0;
-  const exact = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(exact);
-    const bytes = typeof value === 'string' ? marked[place++] : undefined;
+function restoreBoms(row: readonly unknown[], bomTexts: readonly Uint8Array[]): readonly unknown[] {
+  let textIndex = 0;
+  const restore = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(restore);
+    const bytes = typeof value === 'string' ? bomTexts[textIndex++] : undefined;
     return bytes ? DECODER.decode(bytes) : value;
   };
-  return row.map(exact);
+  return row.map(restore);
 }
 
 // ---- Payloads -----------------------------------------------------------------------------------------------------

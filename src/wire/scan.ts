@@ -53,10 +53,10 @@ const OPEN = new Uint32Array(MAX_DEPTH);
 
 /**
  * @param mostValues limit on the number of values, counting arrays and everything in them
- * @param marked gets the bytes of each text that starts with U+FEFF, at the place that it has among all texts
+ * @param bomTexts is filled here: if text number n starts with a byte order mark (U+FEFF), entry n gets its bytes
  * @returns '' if the bytes are one well-formed value of the allowed kinds, otherwise why not
  */
-export function scan(bytes: Uint8Array, mostValues: number, marked: Uint8Array[] = []): string {
+export function scan(bytes: Uint8Array, mostValues: number, bomTexts: Uint8Array[] = []): string {
   const end = bytes.length;
   let at = 0;
   let depth = 0;
@@ -95,7 +95,7 @@ export function scan(bytes: Uint8Array, mostValues: number, marked: Uint8Array[]
     }
     if (kind === STRING) {
       if (!isText(bytes, at, length)) return badText(length);
-      if (length > 0 && isMarkAt(bytes, at)) marked[texts] = bytes.subarray(at, at + length);
+      if (length > 0 && isBomAt(bytes, at)) bomTexts[texts] = bytes.subarray(at, at + length);
       texts += 1;
     }
     at += length;
@@ -119,7 +119,7 @@ function lengthAt(bytes: Uint8Array, at: number, count: number): number {
   return length;
 }
 
-function isMarkAt(bytes: Uint8Array, at: number): boolean {
+function isBomAt(bytes: Uint8Array, at: number): boolean {
   return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
