@@ -1,10 +1,17 @@
 /** What processes take of the machine, as Linux counts it. */
 import { readFileSync, statSync } from 'node:fs';
+import { cpus } from 'node:os';
 
 /** Processor time of all its threads, milliseconds; the kernel counts hundredths of a second. */
 export function cpuMsOf(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
   return 10 * (Number(fields[11]) + Number(fields[12]));
+}
+
+/** Processor time that the host of this virtual machine has kept from it so far ("steal"), milliseconds for each core. */
+export function stolenMs(): number {
+  const total = readFileSync('/proc/stat', 'utf8').split(/\s+/);
+  return (10 * Number(total[8])) / cpus().length;
 }
 
 /** Resident memory, megabytes. */

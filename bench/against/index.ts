@@ -10,7 +10,7 @@ import { progress } from '../command';
 import { showLoad } from '../figures';
 import { measuredHere } from '../measure';
 import { freePorts } from '../ports';
-import { cpuMsOf, residentMbOf, writtenBytesOn } from '../usage';
+import { cpuMsOf, residentMbOf, stolenMs, writtenBytesOn } from '../usage';
 import { built, commitOf, ROOT } from './build';
 import { type ComparedFigures, comparePairs, type Pair, showCompared, type TurnFigures } from './pairs';
 import type { SideReady, SideSettings, Turn, TurnReport } from './side';
@@ -37,6 +37,8 @@ export interface AgainstResult extends AgainstSettings {
   /** The other commit. */
   readonly against: string;
   readonly figures: ComparedFigures;
+  /** How much of the processors' time the host of a virtual machine took meanwhile. */
+  readonly stolenPercent: number;
   /** Of this build. */
   readonly commit: string;
   readonly machine: string;
@@ -54,8 +56,10 @@ export async function compareWith(revision: string, settings: AgainstSettings): 
       progress(`starting the cluster of ${root}`);
       sides.push(await Side.start(root, sides.length === 0 ? { ...load, metricsPorts } : load));
     }
+    const [startMs, stolenBeforeMs] = [performance.now(), stolenMs()];
     const figures = comparePairs(await inTurns(sides as [Side, Side], runs, { warmUpMs: RAMP_MS, ms: 1000 * seconds }));
-    return { workload, ...load, against: name, figures, runs, seconds, ...measuredHere() };
+    const stolenPercent = Math.round((100 * (stolenMs() - stolenBeforeMs)) / (performance.now() - startMs));
+    return { workload, ...load, against: name, figures, stolenPercent, runs, seconds, ...measuredHere() };
   } finally {
     progress('');
     await Promise.all(sides.map((side) => side.end()));
@@ -85,8 +89,8 @@ async function scrapeDuring({ warmUpMs, ms }: Turn, port: number): Promise<void>
 
 /** For a person. */
 export function showAgainst(result: AgainstResult): string {
-  const { against, figures, runs, seconds, commit, machine } = result;
-  const how = `  medians of ${runs} turns of ${seconds} s each, commit ${commit}, ${machine}`;
+  const { against, figures, stolenPercent, runs, seconds, commit, machine } = result;
+  const how = `  medians of ${runs} turns of ${seconds} s each, commit ${commit}, ${machine}, steal ${stolenPercent} %`;
   return [showLoad(result), showCompared(figures, against), how].join('\n');
 }
 
