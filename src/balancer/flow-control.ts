@@ -10,8 +10,7 @@
 
 import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../transport/transport';
-import type { Token } from '../wire/frames';
-import { countedFrames } from '../wire/frames';
+import { countedFrames, type Token } from '../wire/frames';
 import { type BalancerLimits, MAX_CHECKS, MESSAGE_BYTES } from './limits';
 
 export interface Account {

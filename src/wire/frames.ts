@@ -296,7 +296,7 @@ function read<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Fr
   }
 }
 
-/** How many frames one with this payload counts as, towards the limit that `throttled` names. */
+/** A large frame counts as several towards the limit that `throttled` names. This says how many. */
 export function countedFrames(payloadBytes: number, frameBytes: number): number {
   return 1 + Math.floor(payloadBytes / frameBytes);
 }

@@ -124,7 +124,7 @@ test('a server stops leading if posts from elsewhere bring its files twice as fa
   expect(server.core.status().state).toBe('leader');
 });
 
-test('such a server takes no clients from the first moment, although it still has a majority', () => {
+test('an overloaded server takes no clients, even while it still leads', () => {
   const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
   const isOverloaded = () => server.effects.some((effect) => effect.type === 'log' && effect.level === 'warn');
   for (let line = 0; line < 60 && !isOverloaded(); line += 1) {
