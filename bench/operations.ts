@@ -1,20 +1,19 @@
 /**
- * `npm run bench:operations`: what people notice of an operator's work. Eight clients post while a cluster is upgraded from the
- * version before, backed up, grown and shrunk. Prints the longest time that any of them waited for an acknowledgement.
+ * `npm run bench:operations`: what people notice of an operator's work. Eight clients post while a cluster is upgraded to the
+ * next version, backed up, grown and shrunk. Prints the longest time that any of them waited for an acknowledgement.
  */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { synod } from '../src/cli/supervise';
 import { loadConfig } from '../src/config/load';
 import { BenchCluster } from './cluster';
 import { endWith, progress } from './command';
 import { figure } from './figures';
 import { Load } from './load';
+import { installNextVersion } from './next-version';
 import { freePorts } from './ports';
 import { tableHead, tableLine } from './table';
-import { installVersionBefore } from './version-before';
 
 const RUNS = 5;
 /** How long to go on watching after each piece of work, milliseconds. */
@@ -44,13 +43,12 @@ async function main(): Promise<void> {
 async function run(cluster: BenchCluster): Promise<void> {
   const { file } = cluster.config;
   const folder = path.dirname(file);
+  const next = installNextVersion(folder);
   const command = (...words: string[]) => {
-    const [program, ...rest] = synod([...words, '--config', file]);
-    return promisify(execFile)(program, rest);
+    return promisify(execFile)(process.execPath, [next, ...words, '--config', file]);
   };
-  cluster.bin = installVersionBefore(folder);
   await cluster.startAll();
-  cluster.bin = undefined;
+  cluster.bin = next;
   const load = await Load.online(cluster.client, { clients: 8, size: 100, rooms: 8, name: 'work' });
   load.start(1);
   const measure = async (work: string, act: () => Promise<unknown>) => {

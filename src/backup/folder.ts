@@ -21,12 +21,11 @@ import { type Snapshot, snapshotChunks } from '../server/snapshot-file';
 import { openStored } from '../server/stored';
 import { systemFailure } from '../storage/failures';
 import { KINDS } from '../storage/files';
-import { LOCK } from '../storage/folder';
+import { FORMAT, LOCK, OLDEST_FORMAT } from '../storage/folder';
 import { openFiles } from '../storage/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../storage/storage';
 import { finish } from '../storage/work';
 
-const FORMAT = 1;
 const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
 /** Where an import sorts its lines. */
@@ -35,7 +34,7 @@ export const SCRATCH = 'synod-import.tmp';
 const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, 'lost+found'];
 
 const Label = z.object({
-  format: z.literal(FORMAT),
+  format: z.int().max(FORMAT),
   birth: z.string(),
   round: z.int(),
   snapshot: z.object({ name: z.string(), bytes: z.int() }),
@@ -78,7 +77,12 @@ export class Backup {
     const json = parseJson(inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')));
     const { data } = Label.safeParse('value' in json ? json.value : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
-    return data;
+    if (data.format >= OLDEST_FORMAT) return data;
+    throw new ExitError(
+      EXIT.data,
+      `${this.folder}: is a backup of an older version of Synod; make new backups in another folder, ` +
+        'and to use this one run synod export of the old version, then synod import of this one',
+    );
   }
 
   /** Reads and checks all of it. */

@@ -6,6 +6,7 @@
  * restore by itself, and hosts that were given different backups do not mix them.
  */
 import { Application } from '../chat/apply';
+import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest, digestAfter, emptyRoomDigest, type RoomDigest } from '../chat/digest';
 import { LINES } from '../chat/events';
 import type { ChatState } from '../chat/state';
@@ -41,7 +42,7 @@ export async function restoreServer(backup: Backup, dataDir: string, identity: S
 /** Resets everything in the state that is about the servers of the old cluster. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.birth = new Digest().row([file.name, cluster, members]).hex();
-  chat.cluster = undefined;
+  chat.cluster = NEW_CLUSTER;
   const application = new Application(chat, round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
 }

@@ -4,19 +4,7 @@
  * them, then an end.
  */
 
-import {
-  added,
-  count,
-  fromRow,
-  listOf,
-  type Of,
-  oneOf,
-  record,
-  type Schema,
-  SchemaError,
-  text,
-  toRow,
-} from '../lib/schema';
+import { count, fromRow, listOf, type Of, oneOf, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
 import { ClusterRecord } from './cluster';
 import { ACCESS_MODES, AccessRules, PersonKey } from './commands';
 import { Epoch } from './epochs';
@@ -49,7 +37,7 @@ const Head = record({
   rules: AccessRules,
   /** The access mode that an operator set; '' for that of the rules. */
   mode: oneOf(['', ...ACCESS_MODES]),
-  cluster: added(ClusterRecord),
+  cluster: ClusterRecord,
 });
 
 /** The whole state of the chat. Lists are in the order in which their items were added or last changed. */

@@ -6,7 +6,7 @@
 import { invariant } from '../lib/assert';
 import { toRow } from '../lib/schema';
 import { applyBatch } from './apply';
-import { ClusterRecord } from './cluster';
+import { ClusterRecord, NEW_CLUSTER } from './cluster';
 import type { AccessMode, AccessRules, Batch, PersonKey, RulingKind, SessionId } from './commands';
 import { Digest } from './digest';
 import { Epochs } from './epochs';
@@ -67,8 +67,7 @@ export class ChatState {
   /** The log's steady clock in the last batch. */
   steady = 0;
   limits: ChatLimits = FIRST_LIMITS;
-  /** Undefined until the log switches on a version. */
-  cluster: ClusterRecord | undefined;
+  cluster = NEW_CLUSTER;
   // Change the next four only through the methods of this class, which note each change for the digest.
   /** Who may do what. */
   readonly permissions: Permissions;
@@ -500,7 +499,7 @@ function nextChain(
   { people, sessions, rooms, notes }: Edited,
 ): string {
   const digest = new Digest().row([chain, birth, time, steady, position, round]).row(toRow(PresentLimits, limits));
-  if (cluster) digest.row(toRow(ClusterRecord, cluster));
+  digest.row(toRow(ClusterRecord, cluster));
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));
   for (const person of people) {

@@ -134,7 +134,7 @@ async function firstLook(
     }
   });
   if (reports.length > 0) return reports;
-  throw new ExitError(EXIT.unreachable, `${config.cluster}: no server answers; start them, or upgrade them`);
+  throw new ExitError(EXIT.unreachable, `${config.cluster}: no server answers; start them`);
 }
 
 function show(config: ClusterConfig, reports: readonly MemberReport[], { json }: MembersFlags): void {
@@ -148,7 +148,7 @@ function show(config: ClusterConfig, reports: readonly MemberReport[], { json }:
   if (json) return say(JSON.stringify({ members, generation, version, servers }));
   say(`cluster ${config.cluster}   protocol version ${version}   changes of members ${generation}\n`);
   const rows = servers.map(({ id, role, address = 'not in the configuration', votes, speaks }) => {
-    return [id, role, address, ...(speaks ? [votes ? 'yes' : 'no', speaks] : ['-', 'down, or older'])];
+    return [id, role, address, ...(speaks ? [votes ? 'yes' : 'no', speaks] : ['-', 'down'])];
   });
   for (const line of table(['server', 'role', 'address', 'votes', 'speaks'], rows)) say(line);
 }

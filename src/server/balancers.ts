@@ -92,7 +92,7 @@ export class Balancers {
   /** A newcomer may start, and even vote, before any balancer has read the new configuration. */
   private mayBeEarly(): boolean {
     const { options, chat, view } = this.parts;
-    const hasLeft = chat.cluster?.used.includes(options.id) && !view().servers.includes(options.id);
+    const hasLeft = chat.cluster.used.includes(options.id) && !view().servers.includes(options.id);
     return !options.servers.includes(options.id) && !hasLeft;
   }
 

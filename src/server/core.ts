@@ -139,7 +139,7 @@ export class ServerCore {
     this.carry(this.replica.start(this.nowMs()));
     // The server stopped after it had stored a peer's snapshot, but before the replica continued from it.
     const { snapshot, missing } = this.stored;
-    if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster?.change));
+    if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
     // What was applied again is not new.
     this.counters.posts = 0;
     for (const file of missing) this.restoring.mend(file);
@@ -438,7 +438,7 @@ export class ServerCore {
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
     this.out.push({ type: 'log', level: 'info', text: `continues from the snapshot at round ${round}` });
-    this.carry(this.replica.install(round, this.nowMs(), chat.cluster?.change));
+    this.carry(this.replica.install(round, this.nowMs(), chat.cluster.change));
     this.parts.trace.begin(this.replica.view().committed);
   }
 

@@ -5,7 +5,6 @@
  *   the newcomers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
  */
 import type { Change } from '../paxos/members';
-import { MEMBERS_VERSION } from '../wire/frames';
 import type { MemberReport } from '../wire/peer';
 
 /** A single server could not tell an older copy of its disk from the present one. */
@@ -78,9 +77,6 @@ export class ChangeOfMembers {
   }
 
   private refusal(report: MemberReport): string | undefined {
-    if (report.version < MEMBERS_VERSION) {
-      return `the log is at protocol version ${report.version}, and this needs ${MEMBERS_VERSION}; upgrade and start all servers first`;
-    }
     const reused = this.add.find((id) => report.used.includes(id) && !report.members.includes(id));
     if (reused !== undefined) return `the id ${reused} was used before; take ${Math.max(...report.used) + 1}`;
     const { length } = this.futureOf(report);

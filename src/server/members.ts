@@ -4,7 +4,7 @@
  */
 import type { Change, Ticket } from '../paxos/members';
 import { encodeEntry } from '../wire/batch';
-import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../wire/frames';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../wire/frames';
 import type { MemberReport } from '../wire/peer';
 import type { ServerParts } from './parts';
 
@@ -18,6 +18,8 @@ export class Members {
   private readonly speaks = new Map<number, number>();
   private readonly linked = new Set<number>();
   private hasAskedForTicket = false;
+  /** The version for which the data folder is known to be marked. */
+  private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
   /** When `warnIfLost` last looked, and how many rounds were committed then. */
   private looked: { readonly atMs: number; readonly committed: number } | undefined;
@@ -30,7 +32,7 @@ export class Members {
 
   /** The version that the log has switched on. */
   get version(): number {
-    return this.parts.chat.cluster?.version ?? OLDEST_VERSION;
+    return Math.max(this.parts.chat.cluster.version, OLDEST_VERSION);
   }
 
   onSpeaks(peer: number, version: number): void {
@@ -49,15 +51,18 @@ export class Members {
     if (isRestoring) this.looked = undefined;
     else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
     if (this.version < PROTOCOL_VERSION && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
-    // An older version cannot read a journal that has a ticket.
-    if (this.hasAskedForTicket || this.version < MEMBERS_VERSION) return;
+    if (this.version > this.folderVersion) {
+      this.folderVersion = this.version;
+      this.parts.send({ type: 'raiseFormat' });
+    }
+    if (this.hasAskedForTicket) return;
     this.hasAskedForTicket = true;
     this.issueTicket();
   }
 
   /** It may get lost. Whoever wants it asks again. */
   propose(change: Change): void {
-    if (this.version < MEMBERS_VERSION || change.generation !== this.parts.view().generation + 1) return;
+    if (change.generation !== this.parts.view().generation + 1) return;
     this.parts.propose([encodeEntry({ type: 'members', change })]);
   }
 
@@ -72,7 +77,7 @@ export class Members {
       birth: chat.birth,
       generation,
       members: servers,
-      used: [...new Set([...options.servers, ...(chat.cluster?.used ?? [])])],
+      used: [...new Set([...options.servers, ...chat.cluster.used])],
       linked: [...this.linked],
       committed,
       restored,

@@ -87,6 +87,8 @@ export type ServerEffect =
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
   /** Do this with the files of the store. Pass the result to `ServerCore.onFiles`. */
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
+  /** Call `Storage.raiseFormat`. */
+  | { readonly type: 'raiseFormat' }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest }
   | { readonly type: 'ask'; readonly to: number; readonly message: Question | RestoreMessage }
   | {

@@ -70,6 +70,9 @@ export class Performer {
       case 'files':
         void this.work(effect.id, effect.task);
         break;
+      case 'raiseFormat':
+        this.options.storage.raiseFormat().catch(this.options.onDiskFailure);
+        break;
       case 'broadcast':
         sockets.publisher.publish(this.encode(effect.message, PROTOCOL_VERSION));
         break;

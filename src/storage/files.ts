@@ -190,7 +190,7 @@ export class KeptFiles {
     }
   }
 
-  private async writing<Result>(write: () => Promise<Result>): Promise<Result> {
+  protected async writing<Result>(write: () => Promise<Result>): Promise<Result> {
     try {
       return await this.during(write());
     } catch (cause) {

@@ -13,20 +13,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Disk, using } from './disk';
 import { failure, systemFailure } from './failures';
-import type { StorageIdentity } from './storage';
+import { StorageError, type StorageIdentity } from './storage';
 
 /** Raised when the layout of the folder changes, or of the values in the log. */
-export const FORMAT = 14;
+export const FORMAT = 15;
 /** Folders of every format from this one on open. One keeps its format until the log switches on what is new. */
-const OLDEST_FORMAT = 13;
+export const OLDEST_FORMAT = 15;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';
 /** The folder for data that were put aside; later ones have a number. */
 export const ASIDE = 'damaged';
 const UNFINISHED = 'owner.json.new';
-/** What the versions before had, which kept their data in LevelDB. */
-const OLD_OWNER = 'identity.json';
 
 type OwnerState = 'creating' | 'ready';
 
@@ -47,8 +45,6 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
     throw failure('foreign', place, `holds the data of ${inWords(owner)}, not of ${inWords(identity)}`);
   }
-  if (entries.includes(OLD_OWNER))
-    throw failure('foreign', place, 'holds data that an earlier version kept in LevelDB');
   const stranger = entries.find((entry) => entry !== UNFINISHED && isOfServer(entry));
   if (stranger !== undefined) {
     throw failure('corrupt', place, `holds ${stranger} but no ${OWNER}: not a data folder of Synod, or a damaged one`);
@@ -93,19 +89,19 @@ export async function writeOwner(
   }
 }
 
+/** From now on the version before refuses this folder. @throws StorageError */
+export async function raiseFormat(disk: Disk, place: string): Promise<void> {
+  const owner = await readOwner(disk, place);
+  await writeOwner(disk, place, owner, owner.state);
+}
+
 /** @throws StorageError */
 async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
   const path = `${place}/${OWNER}`;
   try {
     const content = await using(await disk.open(OWNER, false), async (file) => file.read(0, await file.size()));
     const { format, cluster, server, members, state } = JSON.parse(String(content));
-    if (Number.isSafeInteger(format) && (format < OLDEST_FORMAT || format > FORMAT)) {
-      throw failure(
-        'foreign',
-        place,
-        `holds data of format ${format}, and this version of Synod reads ${OLDEST_FORMAT} to ${FORMAT}`,
-      );
-    }
+    if (Number.isSafeInteger(format) && (format < OLDEST_FORMAT || format > FORMAT)) throw otherFormat(place, format);
     const isNumbered = Array.isArray(members) && [format, server, ...members].every(Number.isSafeInteger);
     if (isNumbered && typeof cluster === 'string' && (state === 'creating' || state === 'ready')) {
       return { cluster, server, members, state };
@@ -115,6 +111,15 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
       throw systemFailure(path, 'cannot be read', cause);
   }
   throw failure('corrupt', path, 'not what was written');
+}
+
+function otherFormat(place: string, format: number): StorageError {
+  const what =
+    format > FORMAT
+      ? 'which is newer than this version of Synod; install the newer version again'
+      : 'which is too old for this version of Synod; start the old version and run its synod backup and synod export, ' +
+        'then synod import and synod restore of this one';
+  return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);
 }
 
 function inWords({ cluster, server, members }: StorageIdentity): string {

@@ -16,13 +16,12 @@
  */
 import { crc32 } from 'node:zlib';
 import { invariant } from '../lib/assert';
-import { added, count, fromRow, listOf, type Of, record, text, toRow } from '../lib/schema';
+import { count, fromRow, listOf, type Of, optional, record, text, toRow } from '../lib/schema';
 import { Ballot, ServerId } from '../paxos/ballot';
 import type { DurableWrite, StoredState } from '../paxos/effects';
 import { type AcceptedValue, CrashVector, Spoken, Standing } from '../paxos/messages';
 import type { Disk, DiskFile } from './disk';
 import { failure } from './failures';
-import { writeOwner } from './folder';
 import type { StorageError, StorageIdentity } from './storage';
 import { Witness } from './witness';
 
@@ -51,8 +50,8 @@ const Facts = record({
   first: count,
   /** The first frame that is still needed. */
   oldest: count,
-  /** Part of the state, since format 14. */
-  members: added(record({ generation: count, servers: listOf(ServerId), disk: text })),
+  /** Part of the state. */
+  members: optional(record({ generation: count, servers: listOf(ServerId), disk: text })),
 });
 type Facts = Of<typeof Facts>;
 
@@ -148,8 +147,6 @@ export class Journal {
     const newest = writes.findLast((write) => write.state)?.state;
     const state = newest ?? this.facts.state;
     const { members } = newest ?? this.facts;
-    // Until now the version before could read this folder. From now on it has to refuse it.
-    if (members && !this.facts.members) await writeOwner(this.disk, this.options.place, this.options.identity, 'ready');
     invariant(state, 'nothing is accepted before there is a state');
     const first = Math.max(this.facts.first, ...writes.map(({ cut = 0 }) => cut));
     const number = this.number + 1;

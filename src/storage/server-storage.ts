@@ -9,7 +9,7 @@ import type { DurableWrite, StoredState } from '../paxos/effects';
 import type { Disk } from './disk';
 import { failure, systemFailure } from './failures';
 import { KeptFiles, KINDS } from './files';
-import { examineFolder, isOfServer, LOCK, ownerOf, writeOwner } from './folder';
+import { examineFolder, isOfServer, LOCK, ownerOf, raiseFormat, writeOwner } from './folder';
 import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
@@ -161,6 +161,11 @@ class ServerStorage extends KeptFiles implements Storage {
       throw systemFailure(this.place, 'a write failed', cause, 'failed');
     }
     if (this.phase === 'writing') this.phase = 'idle';
+  }
+
+  async raiseFormat(): Promise<void> {
+    // Storage in memory has no owner.
+    if (this.journal) await this.writing(() => raiseFormat(this.disk, this.place));
   }
 
   async close(): Promise<void> {

@@ -45,6 +45,8 @@ export interface Storage {
    * @throws StorageError `failed`: nothing may be said any more, the server stops
    */
   write(writes: readonly DurableWrite[]): Promise<void>;
+  /** The log has switched on a new version, so the version before must not open this folder again. @throws StorageError */
+  raiseFormat(): Promise<void>;
 
   /** The complete files of a kind, ascending by number. */
   list(kind: FileKind): Promise<readonly KeptFile[]>;

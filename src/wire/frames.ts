@@ -31,12 +31,10 @@ import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
 /** The newest version of the protocol that this program speaks. Servers use it among themselves once the log switches it on. */
-export const PROTOCOL_VERSION = 13;
+export const PROTOCOL_VERSION = 14;
 /** The oldest one. Routing frames and the messages of clients have not changed since, so they carry this number. */
-export const OLDEST_VERSION = 12;
-/** The version that brought changes of members. */
-export const MEMBERS_VERSION = 13;
-export const SPOKEN_VERSIONS = `${OLDEST_VERSION} to ${PROTOCOL_VERSION}`;
+export const OLDEST_VERSION = 14;
+export const SPOKEN_VERSIONS = [...new Set([OLDEST_VERSION, PROTOCOL_VERSION])].join(' to ');
 
 export function isSpoken(version: number): boolean {
   return version >= OLDEST_VERSION && version <= PROTOCOL_VERSION;

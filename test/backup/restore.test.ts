@@ -21,7 +21,7 @@ function talked(): World {
   for (let line = 0; line < 6; line += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${line}`);
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
   const tickets = [{ id: 9, disk: id(1), process: id(2) }];
-  world.apply({ type: 'version', version: 13 }, { type: 'members', change: { generation: 1, tickets } });
+  world.apply({ type: 'version', version: 14 }, { type: 'members', change: { generation: 1, tickets } });
   world.sweep(1);
   return world;
 }
@@ -35,7 +35,7 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   await storage.close();
   expect(log).toMatchObject({ first: world.round, accepted: [], state: { committed: world.round } });
   expect(snapshot?.chat.birth).not.toBe(world.state.birth);
-  expect([world.state.cluster?.used, snapshot?.chat.cluster]).toEqual([[9], undefined]);
+  expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0, digest: 0 }));
@@ -69,6 +69,13 @@ test('neither a server nor another restore uses what an interrupted restore left
   await expect(createStorage(folder, identityOf(4), () => Promise.reject('killed'))).rejects.toThrow();
   await expect(openStorage(folder, identityOf(4))).rejects.toThrow('no owner.json');
   await expect(restore(await backupOf(talked()), folder)).rejects.toThrow('is not empty');
+});
+
+test('a backup of an older version is refused, with the next step', async () => {
+  const backup = await backupOf(talked());
+  const file = path.join(backup, 'backup.json');
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), format: 1 }));
+  await expect(restore(backup)).rejects.toThrow('synod export of the old version, then synod import');
 });
 
 test('a configuration that still tells of changes of members is refused', async () => {

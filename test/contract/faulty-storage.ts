@@ -47,6 +47,10 @@ export class FaultyStorage implements Storage {
     return this.inner.loadRest();
   }
 
+  raiseFormat() {
+    return this.inner.raiseFormat();
+  }
+
   list(kind: FileKind) {
     return this.inner.list(kind);
   }

@@ -314,9 +314,10 @@ export function synod(
   args: readonly string[],
   input = '',
   env: NodeJS.ProcessEnv = process.env,
+  bin = BIN,
 ): Promise<{ stdout: string; stderr: string; status: number }> {
   return new Promise((resolve) => {
-    const child = execFile(process.execPath, [BIN, ...args], { env, maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
+    const child = execFile(process.execPath, [bin, ...args], { env, maxBuffer: 2 ** 26 }, (error, stdout, stderr) => {
       resolve({ stdout, stderr, status: error ? Number(error.code ?? 1) : 0 });
     });
     child.stdin?.end(input);

@@ -1,9 +1,9 @@
-/** The version before and this one in one cluster, with real processes. */
+/** This version and the next in one cluster, with real processes. */
 import { readFileSync } from 'node:fs';
-import { installVersionBefore } from '../../bench/version-before';
+import { installNextVersion } from '../../bench/next-version';
 import { EXIT } from '../../src/lib/exit';
 import { FORMAT } from '../../src/storage/folder';
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { BIN, Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';
 
@@ -14,16 +14,15 @@ test('a cluster is upgraded one process at a time under load, and goes back once
   cluster = await Cluster.create();
   // Snapshots of both versions have to be the same bytes.
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
-  const before = installVersionBefore(cluster.folder);
-  cluster.bin = before;
+  const next = installNextVersion(cluster.folder);
   cluster.startAll();
   await cluster.untilServing();
   const load = await Load.start(cluster, 1);
-  cluster.bin = BIN;
+  cluster.bin = next;
   const newer = cluster.client('newer');
   await newer.joined();
-  const members = (...words: string[]) => synod(['members', ...words, '--config', cluster.config]);
-  const version = async () => JSON.parse((await members('--json')).stdout).version;
+  const run = (...words: string[]) => synod([...words, '--config', cluster.config], '', process.env, next);
+  const version = async () => JSON.parse((await run('members', '--json')).stdout).version;
   const formatOf = (id: number) => JSON.parse(readFileSync(`${cluster.folder}/server-${id}/owner.json`, 'utf8')).format;
   const restart = async (id: number, bin: string, isWiped = false) => {
     await cluster.signal(`server ${id}`, 'SIGTERM');
@@ -34,18 +33,17 @@ test('a cluster is upgraded one process at a time under load, and goes back once
     await load.acks(200);
   };
 
-  await restart(1, BIN);
-  await restart(2, BIN);
-  expect(await version()).toBe(OLDEST_VERSION);
-  expect((await members('replace', '3', '4=127.0.0.1:1')).stderr).toContain('upgrade and start all servers first');
-  // An old server gets everything from new ones, and reads what a new one wrote.
-  await restart(3, before, true);
-  await restart(2, before);
-  await restart(3, BIN);
-  expect(await version()).toBe(OLDEST_VERSION);
-  await restart(2, BIN);
-  for (const id of cluster.serverIds) await cluster.until(() => formatOf(id) === FORMAT, `a new format at ${id}`);
+  await restart(1, next);
+  await restart(2, next);
   expect(await version()).toBe(PROTOCOL_VERSION);
+  // An old server gets everything from new ones, and reads what a new one wrote.
+  await restart(3, BIN, true);
+  await restart(2, BIN);
+  await restart(3, next);
+  expect(await version()).toBe(PROTOCOL_VERSION);
+  await restart(2, next);
+  for (const id of cluster.serverIds) await cluster.until(() => formatOf(id) === FORMAT + 1, `a new format at ${id}`);
+  expect(await version()).toBe(PROTOCOL_VERSION + 1);
   await cluster.signal('balancer', 'SIGTERM');
   cluster.startBalancer();
   await load.acks(200);
@@ -57,9 +55,9 @@ test('a cluster is upgraded one process at a time under load, and goes back once
 
   // Now it is too late to go back.
   for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
-  cluster.bin = before;
+  cluster.bin = BIN;
   cluster.startServer(1);
   expect(await cluster.ended('server 1')).toBe(EXIT.data);
   await cluster.untilLogged('server 1', /holds data of format/);
-  expect((await synod(['verify', '--config', cluster.config])).status).toBe(EXIT.ok);
+  expect((await run('verify')).status).toBe(EXIT.ok);
 }, 300_000);

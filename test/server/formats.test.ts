@@ -3,7 +3,7 @@
  * is of server 1 of three, with the rounds of `roundsOf(60)`: snapshots at 20 and 40, and the journal from 20 on.
  * SYNOD_REWRITE=1 writes that of the present format.
  */
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { History } from '../../src/history/history';
@@ -11,7 +11,7 @@ import { type Events, type VolumeInfo, writeVolume } from '../../src/history/vol
 import { examine } from '../../src/server/examine';
 import { snapshotChunks } from '../../src/server/snapshot-file';
 import { loadStored } from '../../src/server/stored';
-import { FORMAT, LOCK } from '../../src/storage/folder';
+import { FORMAT, LOCK, OLDEST_FORMAT } from '../../src/storage/folder';
 import { openStorage } from '../../src/storage/server-storage';
 import { finish } from '../../src/storage/work';
 import { encodeBatch, encodeEntry } from '../../src/wire/batch';
@@ -19,25 +19,21 @@ import { BALLOT, played, roundsOf, STATE } from './rounds';
 
 const KEPT = path.join(__dirname, '../storage/formats');
 const IDENTITY = { cluster: 'test', server: 1, members: [1, 2, 3] };
-const formats = [...new Set([...readdirSync(KEPT), String(FORMAT)])];
+const formats = Array.from({ length: FORMAT - OLDEST_FORMAT + 1 }, (_, at) => String(OLDEST_FORMAT + at));
 const members = { generation: 1, servers: [1, 2, 4], disk: '0123456789abcdef' };
 
-/** Since format 14 a folder has a version and a change of members. */
-function roundsIn(format: number): readonly Uint8Array[] {
-  const tickets = members.servers.map((id) => ({ id, disk: members.disk, process: members.disk }));
-  const entries = [
-    encodeEntry({ type: 'version', version: 13 }),
-    encodeEntry({ type: 'members', change: { generation: 1, tickets } }),
-  ];
-  return format < 14 ? roundsOf(60) : roundsOf(60).toSpliced(1, 0, encodeBatch({ time: 0, steady: 0 }, entries));
-}
+const tickets = members.servers.map((id) => ({ id, disk: members.disk, process: members.disk }));
+const ofCluster = [
+  encodeEntry({ type: 'version', version: 14 }),
+  encodeEntry({ type: 'members', change: { generation: 1, tickets } }),
+];
+const rounds = roundsOf(60).toSpliced(1, 0, encodeBatch({ time: 0, steady: 0 }, ofCluster));
 
 const folder = mkdtempSync(path.join(os.tmpdir(), 'synod-formats-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Writes a folder of the present format. */
 async function write(to: string): Promise<void> {
-  const rounds = roundsIn(FORMAT);
   rmSync(to, { recursive: true, force: true });
   const storage = await openStorage(to, IDENTITY);
   await storage.load();
@@ -63,14 +59,13 @@ test('there is a folder of the present format', async () => {
 });
 
 test.each(formats)('a folder of format %s has all that was written', async (format) => {
-  const rounds = roundsIn(Number(format));
   const copy = path.join(folder, format);
   cpSync(path.join(KEPT, format), copy, { recursive: true });
   const storage = await openStorage(copy, IDENTITY);
   const { log, snapshot, missing } = await loadStored(storage);
   expect([log?.first, log?.state.committed, snapshot?.round, missing]).toEqual([20, rounds.length, 40, []]);
   expect(log?.accepted.map(({ value }) => Buffer.from(value))).toEqual(rounds.slice(20).map((one) => Buffer.from(one)));
-  expect(log?.state.members).toEqual(Number(format) < 14 ? undefined : members);
+  expect(log?.state.members).toEqual(members);
   expect(snapshot?.chat.digest()).toBe(played(rounds.slice(0, 40)).chat.digest());
   await storage.close();
   const again = await openStorage(copy, IDENTITY);

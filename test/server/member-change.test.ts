@@ -5,7 +5,7 @@ const ticketOf = (id: number) => ({ id, disk: `disk ${id}`, process: `process ${
 
 /** The members are 2, 3 and 4, and 2 leads. Server 1 was removed. */
 function reports(ids: readonly number[], others: Partial<MemberReport> = {}): MemberReport[] {
-  const common = { speaks: 13, version: 13, birth: 'a', generation: 1, members: [2, 3, 4], used: [1, 2, 3, 4] };
+  const common = { speaks: 14, version: 14, birth: 'a', generation: 1, members: [2, 3, 4], used: [1, 2, 3, 4] };
   return ids.map((id) => {
     const own = { id, linked: [2, 3, 4, 5, 6], committed: 100, votes: true, leads: id === 2, ticket: ticketOf(id) };
     return { ...common, ...own, ...others };
@@ -46,7 +46,6 @@ test.each([
   [[1], [4], {}, 'the id 1 was used before; take 5'],
   [[], [4], {}, 'would have 2 members'],
   [[], [3, 4], { members: [2, 3, 4, 5, 6] }, 'would leave no majority'],
-  [[5], [4], { version: 12 }, 'upgrade'],
 ])('adding %j and removing %j with %j is refused', (add, remove, state, reason) => {
   expect(new ChangeOfMembers(add, remove).objection(reports([2, 3, 4], state))).toContain(reason);
 });

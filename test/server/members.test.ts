@@ -1,7 +1,12 @@
 import { Members } from '../../src/server/members';
 import type { ServerParts } from '../../src/server/parts';
 import { encodeEntry } from '../../src/wire/batch';
-import { MEMBERS_VERSION, OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+
+jest.mock('../../src/wire/frames', () => {
+  const frames = jest.requireActual('../../src/wire/frames');
+  return { ...frames, PROTOCOL_VERSION: frames.OLDEST_VERSION + 1 };
+});
 
 /** Server 1 leads 1, 2 and 3. */
 function leader(version: number, generation?: number) {
@@ -28,16 +33,22 @@ test('a version is proposed once all members speak it on their present connectio
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
 });
 
-test.each([
-  [MEMBERS_VERSION - 1, 0],
-  [MEMBERS_VERSION, 1],
-])('at version %d there are %d tickets, and as many changes to the next generation', (version, times) => {
-  const { members, propose, issueTicket } = leader(version);
+test('a server issues one ticket, and proposes only a change to the next generation', () => {
+  const { members, propose, issueTicket } = leader(OLDEST_VERSION);
   for (const generation of [1, 2]) {
     members.tick(0);
     members.propose({ generation, tickets: [{ id: 1, disk: 'a', process: 'a' }] });
   }
-  for (const act of [issueTicket, propose]) expect(act).toHaveBeenCalledTimes(times);
+  for (const act of [issueTicket, propose]) expect(act).toHaveBeenCalledTimes(1);
+});
+
+test.each([
+  [OLDEST_VERSION, []],
+  [PROTOCOL_VERSION, [{ type: 'raiseFormat' }]],
+])('at version %d the data folder gets %j', (version, effects) => {
+  const { members, send } = leader(version);
+  for (const nowMs of [0, 1]) members.tick(nowMs);
+  expect(send.mock.calls.flat()).toEqual(effects);
 });
 
 test.each([
@@ -45,13 +56,13 @@ test.each([
   [0, 0],
   [1, 1],
 ])('a server that stays at generation 0 while %s is configured warns %d times', (generation, times) => {
-  const { members, send } = leader(PROTOCOL_VERSION, generation);
+  const { members, send } = leader(OLDEST_VERSION, generation);
   for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
   expect(send).toHaveBeenCalledTimes(times);
 });
 
 test('a newcomer does not warn while it fetches a long history', () => {
-  const { members, send } = leader(PROTOCOL_VERSION, 1);
+  const { members, send } = leader(OLDEST_VERSION, 1);
   members.tick(0);
   for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);
   members.tick(20_010);

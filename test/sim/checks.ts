@@ -125,7 +125,7 @@ export class Checks {
 
   /** The last change of members that was chosen. */
   get change(): Change | undefined {
-    return this.reference.cluster?.change;
+    return this.reference.cluster.change;
   }
 
   get members(): readonly number[] {

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { FORMAT } from '../../src/storage/folder';
+import { FORMAT, OLDEST_FORMAT } from '../../src/storage/folder';
 import { openStorage } from '../../src/storage/server-storage';
 import { expectRefused, Folders, IDENTITY, read, refusal } from './folders';
 
@@ -142,22 +142,16 @@ describe('damaged', () => {
     },
   );
 
-  test('a folder of another format, with a word about that', async () => {
+  test.each([
+    [OLDEST_FORMAT - 1, /too old .* synod export, then synod import/],
+    [FORMAT + 1, /install the newer version/],
+  ])('a folder of format %d, with the next step', async (format, step) => {
     const folder = await folders.filled(3);
     const file = path.join(folder, 'owner.json');
-    writeFileSync(file, readFileSync(file, 'utf8').replace(`"format":${FORMAT}`, '"format":1'));
+    writeFileSync(file, readFileSync(file, 'utf8').replace(`"format":${FORMAT}`, `"format":${format}`));
     const { code, message } = await refusal(folder);
     // It is whole: nobody may put it aside as damaged.
-    expect([code, message]).toEqual(['foreign', expect.stringContaining('of format 1, and this version')]);
-  });
-
-  test('a folder that an earlier version wrote, with a word about that', async () => {
-    const folder = folders.next();
-    mkdirSync(path.join(folder, 'store'), { recursive: true });
-    writeFileSync(path.join(folder, 'identity.json'), '{"format":10}');
-    const { code, message } = await refusal(folder);
-    expect([code, message]).toEqual(['foreign', expect.stringContaining('LevelDB')]);
-    expect(readdirSync(folder)).toEqual(['identity.json', 'store']);
+    expect([code, message]).toEqual(['foreign', expect.stringMatching(step)]);
   });
 });
 
