@@ -21,7 +21,7 @@ export interface PoolOptions {
   readonly onResult?: (result: RunResult) => void;
 }
 
-/** Runs seeds until one fails. @returns that run; undefined: none does */
+/** Runs seeds until one fails. @returns the first that does; undefined: none does */
 export async function runSeeds(options: PoolOptions): Promise<RunResult | undefined> {
   const { from, count, plan, mutant, threads = availableParallelism(), onResult } = options;
   let next = from;
@@ -32,7 +32,8 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
       while (!failed && next < from + count) {
         next += 1;
         const result = await orEndless(ask(worker, { seed: next - 1, options: plan, wants: 'result' }), next - 1);
-        if (failed) return;
+        // The lowest seed counts, whichever thread is first.
+        if (failed && failed.seed < result.seed) return;
         if (result.violation) failed = result;
         onResult?.(result);
       }
@@ -92,6 +93,6 @@ function workerWith(mutant = ''): Worker {
   return new Worker(path.join(__dirname, 'worker.ts'), {
     execArgv: ['-r', LOADER],
     env: { ...process.env, SYNOD_MUTANT: mutant },
-    resourceLimits: { maxOldGenerationSizeMb: 1024 },
+    resourceLimits: { maxOldGenerationSizeMb: 1024, maxYoungGenerationSizeMb: 192 },
   });
 }

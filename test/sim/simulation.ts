@@ -21,6 +21,8 @@ const LONGEST = 60;
 const COPY_AGAIN_MS = 200;
 /** In how many events whether the run is over is looked at once. */
 const LOOK_EVERY = 64;
+/** Its `then` queues a microtask, at less cost than `queueMicrotask`. */
+const SETTLED = Promise.resolve();
 
 export interface RunResult {
   readonly seed: number;
@@ -187,6 +189,7 @@ class Run {
   private until(isSo: () => boolean, atMs: number): Promise<void> {
     const { cluster } = this;
     return new Promise((resolve, reject) => {
+      const tick = () => process.nextTick(goOn);
       const goOn = () => {
         try {
           if (this.steps > MOST_EVENTS) cluster.violate(new Violation('ends', `${this.steps} events and no end`));
@@ -198,7 +201,7 @@ class Run {
           this.steps += 1;
           // Of a rejection that nobody handles it tells only when it has nothing else to do.
           if (isLooking) setImmediate(goOn);
-          else queueMicrotask(() => process.nextTick(goOn));
+          else void SETTLED.then(tick);
         } catch (error) {
           reject(error);
         }

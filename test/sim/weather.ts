@@ -68,7 +68,7 @@ export class Weather {
   }
 
   isCut(from: string, to: string, nowMs: number): boolean {
-    return nowMs < (this.cuts.get(way(from, to)) ?? 0);
+    return this.cuts.size > 0 && nowMs < (this.cuts.get(way(from, to)) ?? 0);
   }
 
   /** All of one kind is lost on that way, as when a queue is full or a reader was slow to join. */
