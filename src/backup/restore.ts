@@ -66,7 +66,9 @@ class Chains {
   }
 
   add(block: Block): Block {
-    const digest = this.digests.get(block.room) as RoomDigest;
+    const digest = this.digests.get(block.room);
+    // A room that has ended never had a line.
+    if (!digest) return { ...block, digest: emptyRoomDigest(block.room, this.chat.birth) };
     const lines = runsOf(block).filter(({ kind }) => LINES.has(kind));
     const after = lines.reduce((before, run) => digestAfter(before, run), digest);
     this.digests.set(block.room, after);

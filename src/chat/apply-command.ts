@@ -7,7 +7,15 @@ import { invitePerson, uninvite } from './invitations';
 import { moderate, record, refuseMuted } from './moderation';
 import { badRoom, fold, isConversation, nickName, roomName } from './names';
 import { claimNick, give, refuseNick, release } from './nicks';
-import { type Device, type EditablePerson, keepDraft, MAX_DEVICES, type Person } from './people';
+import {
+  BAD_CODE,
+  type Device,
+  type EditablePerson,
+  keepDraft,
+  MAX_CODE_UNITS,
+  MAX_DEVICES,
+  type Person,
+} from './people';
 import { dueFloor, keepsLess, type Retention, retentionText } from './retention';
 import { askIn, changeList, dismiss, mayEnter, refuseOthers, refuseQuiet, setRule } from './room-rules';
 import { type EditableRoom, newRoom } from './rooms';
@@ -111,9 +119,9 @@ function direct(
   if (refusal) return refusal;
   const key = state.conversationWith(person.key, name);
   if (key === undefined) return noSuchNick(name);
-  const full = refuseRoom(state, key);
+  const full = refuseRoom(state, key, person);
   if (full) return full;
-  application.addEvent(roomOfKey(state, key, key), { kind, author, seq, text });
+  application.addEvent(roomOfKey(state, key, key, person.key), { kind, author, seq, text });
   return undefined;
 }
 
@@ -133,7 +141,7 @@ function join(
       message: `you are in ${person.rooms.size} rooms, the most allowed; /leave one first`,
     };
   }
-  const full = refuseRoom(state, key);
+  const full = refuseRoom(state, key, person);
   if (full) return full;
   const room = roomOfKey(state, key, name, person.key);
   if (room.shut) return { code: 'room-shut', message: `#${room.name} was closed by an operator` };
@@ -216,9 +224,10 @@ function tags(
   const isDirect = isConversation(name);
   const key = isDirect ? state.conversationWith(person.key, name.slice(1)) : undefined;
   if (isDirect && key === undefined) return noSuchNick(name.slice(1));
-  const refusal = refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key));
+  const refusal =
+    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
   if (refusal) return refusal;
-  const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key);
+  const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person.key);
   if (!room) return notInRoom(name);
   // In slow mode only the line counts.
   const blocked = next ? refuseQuiet(state, room, person.key) : refuseInRoom(application, person.key, room);
@@ -243,6 +252,7 @@ function invite(
   if (person.devices.length >= MAX_DEVICES) {
     return { code: 'too-many-devices', message: `you have ${MAX_DEVICES} devices, the most allowed; remove one first` };
   }
+  if (code.length > MAX_CODE_UNITS) return BAD_CODE;
   // Time 0: a code that is too old still belongs to whoever made it.
   const host = state.invitedBy(code, 0);
   if (host !== undefined && host !== person.key) return { code: 'bad-code', message: 'somebody else has this code' };
@@ -382,15 +392,24 @@ export function roomOf(state: ChatState, { rooms }: Person, name: string): Edita
 }
 
 /** The room with this key. Creates it if necessary. */
-export function roomOfKey(state: ChatState, key: string, name: string, creator?: PersonKey): EditableRoom {
-  if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state.birth, creator));
+export function roomOfKey(state: ChatState, key: string, name: string, founder?: PersonKey): EditableRoom {
+  if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state, founder));
   return state.editRoom(key);
 }
 
-/** Refuses a new room if the cluster has as many as allowed. */
-export function refuseRoom({ roomsByKey, limits }: ChatState, key: string): Refusal | undefined {
-  if (roomsByKey.has(key) || roomsByKey.size < limits.rooms) return undefined;
-  return { code: 'too-many-rooms', message: `the cluster is full: it allows ${limits.rooms} rooms and conversations` };
+/** Refuses a new room or conversation if its founder has used up their share, or the cluster is full. */
+export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
+  const { roomsByKey, permissions, limits } = state;
+  if (roomsByKey.has(key)) return undefined;
+  const raise = 'an operator can raise limits.rooms';
+  if (state.foundedBy(founder.key) >= limits.foundedPerPerson && !permissions.isUnlimited(founder.key)) {
+    const message = `you have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
+    return { code: 'too-many-rooms', message };
+  }
+  // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
+  const most = founder.guest ? Math.floor(limits.rooms / 2) : limits.rooms;
+  if (roomsByKey.size < most || permissions.isOperator(founder.key)) return undefined;
+  return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
 }
 
 function noSuchNick(name: string): Refusal {

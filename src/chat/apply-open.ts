@@ -19,12 +19,14 @@ const PUT_BACK: Refusal = {
 
 export function applyOpen(application: Application, open: Open): void {
   const { state, opened, steady } = application;
-  const { session: id, server, attachment, resume } = open;
+  const { session: id, server, attachment, nick, resume } = open;
+  // Its server proposes it again.
+  if (!application.work.admits(state.personOf(open.key))) return;
   state.beginEpoch(attachment.slice(0, PROCESS_CHARS));
   const before = state.position;
   const refusal = hasSeenMore(state, open) ? PUT_BACK : refuseOpen(application, open);
   if (refusal) {
-    opened.push({ session: id, server, attachment, position: before, refusal: { ...refusal, nick: open.nick } });
+    opened.push({ session: id, server, attachment, position: before, nick, refusal });
     // The client cannot go on with this session, and will open another one.
     if (refusal === PUT_BACK && isOwn(state.sessions.get(id), open)) application.end(state.edit(id), PUT_BACK);
     return;
@@ -46,7 +48,7 @@ export function applyOpen(application: Application, open: Open): void {
   application.comeOnline(session);
   forgetPast(state, person);
   // If a client repeats the `open` of a new session, it did not get the first answer. It still needs all events since then.
-  opened.push({ session: id, server, attachment, position: resume ? before : session.since });
+  opened.push({ session: id, server, attachment, nick, position: resume ? before : session.since });
 }
 
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */
@@ -131,13 +133,16 @@ function personFor(application: Application, open: Open): EditablePerson {
   // Somebody who was invited may ask for a nick that is not theirs, and keeps that of the person.
   if (open.named && state.claims.of(nick)?.key === owner && fold(nick) !== fold(person.nick)) {
     claimNick(application, owner, nick);
+    const { runs, work } = application;
+    const first = runs.length;
     application.rename(person, nick);
+    work.charge(owner, runs, first);
   }
   return person;
 }
 
 /** Drops memberships that ended before anything that a client of the person still has to read. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
-  const read = Math.min(...state.sessionsOf(person.key).map((session) => session.read));
+  const read = state.sessionsOf(person.key).reduce((least, session) => Math.min(least, session.read), state.position);
   if (person.past.some(({ to }) => to <= read)) person.past = person.past.filter(({ to }) => to > read);
 }

@@ -34,15 +34,18 @@ import { recordUse, removeLapsedNicks } from './nicks';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, type Person } from './people';
 import { dueFloor, EVENT_BYTES, marksBefore } from './retention';
-import { conversationOf, type EditableRoom } from './rooms';
-import { type EditableSession, SESSION_GONE } from './sessions';
+import { conversationOf, type EditableRoom, isAbandoned } from './rooms';
+import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
-import { Texts } from './text';
+import { clipped, Texts } from './text';
+import { Work } from './work';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
 const LEADERS_DIFFER_MS = 1000;
 /** How many conversations get an event when somebody changes their nick: the latest ones. */
 const MAX_TOLD_CONVERSATIONS = 256;
+/** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
+const MAX_REFUSAL_UNITS = 300;
 
 /** Who caused an event. */
 export interface Author {
@@ -69,9 +72,11 @@ export class Application implements Applied {
   readonly audiences: (readonly PersonKey[])[] = [];
   readonly outcomes: Outcome[] = [];
   readonly gaps: Gap[] = [];
+  readonly deferred = new Set<SessionId>();
   readonly opened: Opened[] = [];
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
+  readonly work: Work;
 
   constructor(
     readonly state: ChatState,
@@ -79,7 +84,9 @@ export class Application implements Applied {
     readonly time: number,
     /** Time on the log's steady clock, which measures durations. */
     readonly steady: number,
-  ) {}
+  ) {
+    this.work = new Work(state.limits.roundWork);
+  }
 
   /** Adds an event to a room. It gets the next position, and the next index if it is a line. */
   addEvent(room: EditableRoom, { kind, author, seq, text }: EventDraft): void {
@@ -105,6 +112,7 @@ export class Application implements Applied {
     const run = { kind, position, round, time, room: key, index, session, nick, seq, texts, digest };
     if (isLine) room.digest = digestAfter(digest, run);
     this.runs.push(run);
+    this.work.addRun(run);
     this.audiences.push(isConversation(key) ? conversationOf(key) : room.members);
   }
 
@@ -173,6 +181,10 @@ export class Application implements Applied {
     this.goOffline(session);
     this.state.removeSession(session.id);
     this.closed.push({ session: session.id, refusal });
+    // If it was opened in this round, its client gets the refusal instead of a welcome.
+    this.opened.forEach((one, at) => {
+      if (one.session === session.id && !one.refusal) this.opened[at] = { ...one, refusal };
+    });
   }
 
   /** A person has come or gone. */
@@ -240,13 +252,15 @@ function applyEntry(application: Application, entry: Entry): void {
  * Applies each command exactly once and in order. A repeated command gets its first outcome again. A group that
  * arrives before its predecessor is refused as a gap: otherwise the predecessor would later count as a repeat, and
  * its posts would be lost. Outcomes are dropped once the client has them, or when there are too many; a repeated
- * command then gets none.
+ * command then gets none. Commands for which the round has no room are deferred.
  */
 function applyGroup(application: Application, { session: id, firstSeq, settled, commands }: Group): void {
-  const { state, outcomes, round, steady } = application;
+  const { state, outcomes, work, deferred, round, steady } = application;
   const known = state.sessions.get(id);
   const count = countOfAll(commands);
+  if (!work.admits(known?.person ?? '')) return void deferred.add(id);
   if (!known) {
+    work.addOutcomes(count);
     const [firstPosition, refusal] = [state.position, SESSION_GONE];
     for (let seq = firstSeq; seq < firstSeq + count; seq += 1) {
       outcomes.push({ session: id, firstSeq: seq, count: 1, round, firstPosition, refusal });
@@ -261,13 +275,22 @@ function applyGroup(application: Application, { session: id, firstSeq, settled, 
   session.lastActive = steady;
   const repeated = Math.min(count, session.lastSeq - firstSeq + 1);
   if (repeated < count) application.comeOnline(session);
-  if (repeated > 0) outcomes.push(...session.outcomes.of(firstSeq, repeated));
+  if (repeated > 0) {
+    const earlier = session.outcomes.of(firstSeq, repeated);
+    outcomes.push(...earlier);
+    work.addOutcomes(earlier.length);
+  }
   const newOutcomes: Outcome[] = [];
   let seq = firstSeq;
   for (const command of commands) {
     const next = seq + countOf(command);
-    if (next - 1 > session.lastSeq)
+    if (next - 1 > session.lastSeq) {
+      if (seq > firstSeq + repeated && !work.admits(session.person)) {
+        deferred.add(id);
+        break;
+      }
       applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes);
+    }
     seq = next;
   }
   for (const outcome of newOutcomes) {
@@ -276,6 +299,21 @@ function applyGroup(application: Application, { session: id, firstSeq, settled, 
   }
   // A client cannot know outcomes that do not exist yet, even if it says so.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
+  limitOutcomes(application, session);
+}
+
+/**
+ * Outcomes that a client has not confirmed cannot be dropped while its session lasts. So if a person keeps too many, the session
+ * with the most ends. Its client finds out from the log which of its posts arrived.
+ */
+function limitOutcomes(application: Application, { person, outcomes }: Session): void {
+  const { state } = application;
+  const { outcomesPerPerson, sessionsPerPerson } = state.limits;
+  if (outcomes.size * sessionsPerPerson <= outcomesPerPerson || state.permissions.isUnlimited(person)) return;
+  const sessions = state.sessionsOf(person);
+  if (sessions.reduce((sum, one) => sum + one.outcomes.size, 0) <= outcomesPerPerson) return;
+  const fullest = sessions.reduce((found, one) => (one.outcomes.size > found.outcomes.size ? one : found));
+  application.end(state.edit(fullest.id));
 }
 
 /** @param repeated how many of the command's lines were applied before */
@@ -286,13 +324,16 @@ function applyNewCommand(
   repeated: number,
   outcomes: Outcome[],
 ): void {
-  const { state, round } = application;
+  const { state, runs, work, round } = application;
   const { id } = session;
-  const addOutcome = (count: number, firstPosition: number, refusal?: Refusal) => {
+  const before = state.position;
+  const addOutcome = (count: number, firstPosition: number, whole?: Refusal) => {
+    const refusal = whole && { code: whole.code, message: clipped(whole.message, MAX_REFUSAL_UNITS) };
+    if (refusal || firstPosition === before) work.addOutcomes(1);
     pushOutcome(outcomes, { session: id, firstSeq: session.lastSeq + 1, count, round, firstPosition, refusal });
     session.lastSeq += count;
   };
-  let { position } = state;
+  let position = before;
   if (!state.sessions.has(id)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, SESSION_GONE);
   } else if (command.type === 'lines') {
@@ -304,7 +345,9 @@ function applyNewCommand(
       if (!refusal) position += count;
     }
   } else {
+    const first = runs.length;
     const refusal = applyCommand(application, session, session.lastSeq + 1, command);
+    work.charge(session.person, runs, first);
     addOutcome(1, state.position > position ? position + 1 : position, refusal);
   }
 }
@@ -334,6 +377,10 @@ function applySweep(application: Application): void {
   }
   removeLapsedNicks(application);
   for (const room of state.roomsByKey.values()) {
+    if (isAbandoned(room, steady)) {
+      state.removeRoom(room.key);
+      continue;
+    }
     const floor = dueFloor(room, steady);
     if (!floor) continue;
     const edited = state.editRoom(room.key);

@@ -5,6 +5,7 @@ import { count, type Of, oneOf, optional, record, text } from '../lib/schema';
 import { type PersonKey, SessionId } from './commands';
 import { digestAfter, type LineRun, type RoomDigest } from './digest';
 import { Texts } from './text';
+import type { Work } from './work';
 
 /** Add new kinds at the end. */
 export const EventKind = oneOf([
@@ -173,11 +174,10 @@ export interface Opened {
   readonly attachment: string;
   /** The client needs all events after this position, which may be in the same round. */
   readonly position: number;
-  /** Why the session was not opened. */
-  readonly refusal?: Refusal & {
-    /** The nick that was asked for. */
-    readonly nick: string;
-  };
+  /** The nick that was asked for. */
+  readonly nick: string;
+  /** Why the session was not opened, or has ended in the same round. */
+  readonly refusal?: Refusal;
 }
 
 /** A session that ended. */
@@ -196,6 +196,9 @@ export interface Applied {
   readonly audiences: readonly (readonly PersonKey[])[];
   readonly outcomes: readonly Outcome[];
   readonly gaps: readonly Gap[];
+  /** Sessions with commands for which the round had no room. These have no outcome yet. */
+  readonly deferred: ReadonlySet<SessionId>;
+  readonly work: Pick<Work, 'total' | 'fanOut'>;
   readonly opened: readonly Opened[];
   readonly closed: readonly Closed[];
   /** People who came or went, or have another nick or away text; with the nick that they had before the round. */

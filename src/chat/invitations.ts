@@ -9,7 +9,7 @@ import type { Refusal } from './events';
 import { moderate, refuseMuted, refuseNonOperator } from './moderation';
 import { nickName } from './names';
 import { claimNick, refuseNick } from './nicks';
-import { newPerson, type Person } from './people';
+import { BAD_CODE, MAX_CODE_UNITS, newPerson, type Person } from './people';
 import type { ChatState } from './state';
 import { excerpt } from './text';
 
@@ -32,8 +32,7 @@ export function invitePerson(
     earlier?.devices.length === 0 && earlier.inviter === inviter.key ? earlier.key : newKey(application, request);
   const refusal = refuseInviter(state, inviter) ?? refuseNick(state, command.nick, key);
   if (refusal) return refusal;
-  if (code === '' || state.invitedBy(code, 0) !== undefined)
-    return { code: 'bad-code', message: 'this code cannot be used' };
+  if (code === '' || code.length > MAX_CODE_UNITS || state.invitedBy(code, 0) !== undefined) return BAD_CODE;
   if (state.permissions.mode === 'listed' && !state.permissions.isListed(key)) {
     const full = moderate(application, request, { type: 'rule', ruling: 'admit', who: key, text: command.nick });
     if (full) return full;

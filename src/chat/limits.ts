@@ -32,6 +32,8 @@ export const CHAT_BOUNDS = {
   roomsPerPerson: [1, 4096],
   /** All rooms and conversations, including empty ones. */
   rooms: [1, 10_000_000],
+  /** How many of them one person may have founded. */
+  foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
   nicksPerPerson: [1, 10_000_000],
@@ -43,6 +45,10 @@ export const CHAT_BOUNDS = {
   rulings: [1, 100_000],
   /** How many outcomes are kept for a session. A client never has more unacknowledged commands. */
   sessionWindow: [2048, 65_536],
+  /** How many outcomes the sessions of one person may keep together. Beyond that, the one that keeps most is ended. */
+  outcomesPerPerson: [64, 10_000_000],
+  /** The budget of a round, bytes (work.ts). */
+  roundWork: [1024, 4 * 1024 * 1024],
   /** A session counts as offline if its server has not confirmed it for this long, milliseconds of the steady clock. */
   offlineAfterMs: [20_000, DAY_MS],
   /** A session ends after being offline for this long, milliseconds of the steady clock. */
@@ -67,6 +73,7 @@ export const FIRST_LIMITS: ChatLimits = {
   nameChars: 32,
   roomsPerPerson: 256,
   rooms: 100_000,
+  foundedPerPerson: 2000,
   sessions: 100_000,
   sessionsPerPerson: 256,
   nicksPerPerson: 256,
@@ -74,6 +81,8 @@ export const FIRST_LIMITS: ChatLimits = {
   nickTtlMs: 365 * 24 * 3600 * 1000,
   rulings: 10_000,
   sessionWindow: 4096,
+  outcomesPerPerson: 8192,
+  roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 30_000,
   sessionTtlMs: 7 * 24 * 3600 * 1000,
 };

@@ -1,6 +1,7 @@
 /** Answers to what people look up: rooms, members, nicks, rulings, and how far they have read. */
 import type { PersonKey } from './commands';
 import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from './events';
+import { MAX_NAME_UNITS } from './limits';
 import { AUDIT_ROOM, fold, isConversation, matches } from './names';
 import type { ChatState } from './state';
 
@@ -27,9 +28,9 @@ export interface OwnRoom {
  * @param name only the room of this name; '' for all
  */
 export function listRooms(state: ChatState, key: PersonKey, name = ''): readonly Row[] {
-  return [...state.roomsByKey.values()]
+  const named = state.roomsByKey.get(fold(name));
+  return (name === '' ? [...state.roomsByKey.values()] : named ? [named] : [])
     .filter((room) => !isConversation(room.key) && room.key !== AUDIT_ROOM && state.canRead(key, room.key))
-    .filter((room) => name === '' || fold(room.name) === fold(name))
     .map((room) => ({ name: room.name, text: room.topic, count: room.members.length }));
 }
 
@@ -49,7 +50,8 @@ export function listMembers(state: ChatState, room: string): readonly Row[] {
  * @param mask of their nicks, in which `*` stands for any characters and `?` for one; '' for all
  */
 export function listPeople(state: ChatState, mask: string): readonly Row[] {
-  const folded = fold(mask);
+  // Each step of the match costs as much as the mask is long.
+  const folded = fold(mask.slice(0, MAX_NAME_UNITS));
   return [...state.people.values()]
     .filter(({ key, nick }) => (mask === '' || matches(folded, fold(nick))) && state.isOnline(key))
     .map(({ key }) => personRow(state, key, state.permissions.isOperator(key)));

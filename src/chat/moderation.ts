@@ -16,6 +16,7 @@ import {
 import type { Refusal } from './events';
 import { AUDIT_ROOM, fold, roomName } from './names';
 import { keyOf, type NamedPerson, noSuchPerson, personWith, stripAllNicks, stripNick } from './nicks';
+import { endMembership } from './people';
 import type { EditableRoom } from './rooms';
 import type { ChatState } from './state';
 import { excerpt, refuseNote } from './text';
@@ -214,7 +215,8 @@ function shut(application: Application, { author, seq }: Request, command: Comma
   if (!room.shut) {
     room.shut = true;
     application.addEvent(room, { kind: 'shut', author, seq, text: command.text });
-    for (const key of room.members) application.remove(state.editPerson(key), room);
+    for (const key of room.members) endMembership(state.editPerson(key), room.key, state.position);
+    room.members = [];
   }
   return withReason(`closed #${room.name}`, command.text);
 }

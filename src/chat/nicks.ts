@@ -49,7 +49,8 @@ export class Claims {
   private readonly byNick = new Map<string, Claim>();
   /** Folded nicks by skeleton: those in one set look alike. */
   private readonly bySkeleton = new Map<string, Set<string>>();
-  private readonly counts = new Map<PersonKey, number>();
+  /** Folded nicks by their owner. */
+  private readonly byOwner = new Map<PersonKey, Set<string>>();
 
   constructor(claims: Iterable<Claim> = []) {
     for (const claim of claims) this.set(claim);
@@ -85,7 +86,12 @@ export class Claims {
 
   /** How many nicks a person owns. */
   countOf(key: PersonKey): number {
-    return this.counts.get(key) ?? 0;
+    return this.byOwner.get(key)?.size ?? 0;
+  }
+
+  /** The claims of a person, in the order in which they last changed. */
+  ownedBy(key: PersonKey): readonly Claim[] {
+    return Array.from(this.byOwner.get(key) ?? [], (nick) => this.byNick.get(nick) as Claim);
   }
 
   /** Adds a claim, or replaces the one on the same nick. */
@@ -93,12 +99,8 @@ export class Claims {
     this.remove(claim.nick);
     const folded = fold(claim.nick);
     this.byNick.set(folded, claim);
-    for (const skeleton of skeletonsOf(claim.nick)) {
-      const alike = this.bySkeleton.get(skeleton);
-      if (alike) alike.add(folded);
-      else this.bySkeleton.set(skeleton, new Set([folded]));
-    }
-    this.counts.set(claim.key, this.countOf(claim.key) + 1);
+    for (const skeleton of skeletonsOf(claim.nick)) addTo(this.bySkeleton, skeleton, folded);
+    addTo(this.byOwner, claim.key, folded);
   }
 
   remove(nick: string): void {
@@ -106,15 +108,19 @@ export class Claims {
     if (!claim) return;
     const folded = fold(nick);
     this.byNick.delete(folded);
-    for (const skeleton of skeletonsOf(claim.nick)) {
-      const alike = this.bySkeleton.get(skeleton);
-      alike?.delete(folded);
-      if (alike?.size === 0) this.bySkeleton.delete(skeleton);
-    }
-    const left = this.countOf(claim.key) - 1;
-    if (left > 0) this.counts.set(claim.key, left);
-    else this.counts.delete(claim.key);
+    for (const skeleton of skeletonsOf(claim.nick)) removeFrom(this.bySkeleton, skeleton, folded);
+    removeFrom(this.byOwner, claim.key, folded);
   }
+}
+
+function addTo(index: Map<string, Set<string>>, key: string, nick: string): void {
+  index.set(key, (index.get(key) ?? new Set<string>()).add(nick));
+}
+
+function removeFrom(index: Map<string, Set<string>>, key: string, nick: string): void {
+  const nicks = index.get(key);
+  nicks?.delete(nick);
+  if (nicks?.size === 0) index.delete(key);
 }
 
 // ---- People by nick or key ----------------------------------------------------------------------------------------
@@ -135,12 +141,12 @@ export function keyOf(state: ChatState, who: string): PersonKey | undefined {
 }
 
 /**
- * The person with this key. Searches all nicks.
+ * The person with this key.
  * @param who the key or nick that an operator used
  */
 export function personWith(state: ChatState, key: PersonKey, who: string): NamedPerson {
   const now = state.people.get(key)?.nick;
-  const owned = [...state.claims].filter((claim) => claim.key === key).map(({ nick }) => nick);
+  const owned = state.claims.ownedBy(key).map(({ nick }) => nick);
   const all = [...(now === undefined ? [] : [now]), ...owned, ...state.permissions.nicksOf(key)];
   const nicks = new Map(all.map((nick) => [fold(nick), nick]));
   const named = nicks.get(fold(who));
@@ -223,7 +229,7 @@ export function stripNick(application: Application, claim: Claim): void {
 
 /** Takes all nicks from a person. */
 export function stripAllNicks(application: Application, key: PersonKey): void {
-  for (const claim of [...application.state.claims]) if (claim.key === key) stripNick(application, claim);
+  for (const claim of application.state.claims.ownedBy(key)) stripNick(application, claim);
 }
 
 /**

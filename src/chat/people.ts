@@ -4,6 +4,7 @@
  */
 import { converted, count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { PersonKey } from './commands';
+import type { Refusal } from './events';
 import type { Editable } from './state';
 
 export const Device = record({
@@ -85,6 +86,11 @@ export const MAX_DEVICES = 64;
 const MAX_PAST = 256;
 /** How many drafts are kept for a person. Beyond that, the one that changed least recently is dropped. */
 export const MAX_DRAFTS_OF_ONE = 64;
+/** The same for the UTF-16 units of their texts together. The latest draft always stays. */
+const MAX_DRAFT_UNITS = 16 * 1024;
+/** The longest hash of a code. */
+export const MAX_CODE_UNITS = 64;
+export const BAD_CODE: Refusal = { code: 'bad-code', message: 'this code cannot be used' };
 
 export function newPerson(device: Device, nick: string, guest = false): Person {
   const lists = { devices: [device], removed: [], rooms: new Map(), past: [], drafts: [] };
@@ -140,7 +146,12 @@ export function endMembership(person: EditablePerson, room: string, position: nu
 /** Replaces the draft of a room. */
 export function keepDraft(person: EditablePerson, draft: Draft): void {
   const others = person.drafts.filter(({ room }) => room !== draft.room);
-  person.drafts = [...others, draft].slice(-MAX_DRAFTS_OF_ONE);
+  let units = draft.text.length;
+  const lastDropped = others.findLastIndex(({ text }) => {
+    units += text.length;
+    return units > MAX_DRAFT_UNITS;
+  });
+  person.drafts = [...others.slice(lastDropped + 1), draft].slice(-MAX_DRAFTS_OF_ONE);
 }
 
 export function hasDevice({ devices }: Person, key: PersonKey): boolean {

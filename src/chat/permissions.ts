@@ -1,6 +1,6 @@
 /** Who may do what, according to the configuration and to the rulings of operators. */
 import { count, listOf, type Of, record, text } from '../lib/schema';
-import { type AccessMode, type AccessRules, PersonKey, RulingKind } from './commands';
+import { type AccessMode, type AccessRules, PersonKey, RULING_KINDS, RulingKind } from './commands';
 import { fold } from './names';
 
 /** A decision of an operator about one person. */
@@ -90,7 +90,7 @@ export class Permissions {
 
   /** The nicks of a person that rulings remember. */
   nicksOf(key: PersonKey): readonly string[] {
-    return [...this.rulings.values()].filter((ruling) => ruling.key === key).flatMap(({ nicks }) => nicks);
+    return RULING_KINDS.flatMap((kind) => this.ruling(kind, key)?.nicks ?? []);
   }
 
   /**

@@ -15,6 +15,8 @@ import { refuseNote } from './text';
 
 /** How many operators a room has at most, and how many people it mutes. */
 const MAX_LISTED = 64;
+/** How many operators a refusal names, at most. */
+const MAX_NAMED = 4;
 /** How many people can be invited into a room that is only for them, at most. */
 const MAX_INVITED = 10_000;
 
@@ -22,7 +24,8 @@ const MAX_INVITED = 10_000;
 export function refuseOthers(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const present = room.operators.filter((one) => state.people.has(one));
   if (present.length === 0 || present.includes(key) || state.permissions.isOperator(key)) return undefined;
-  const who = present.map((one) => state.nickOf(one)).join(', ');
+  const named = present.slice(0, MAX_NAMED).map((one) => state.nickOf(one));
+  const who = [...named, ...(present.length > MAX_NAMED ? ['…'] : [])].join(', ');
   return { code: 'not-operator', message: `only operators of #${room.name} (${who}) may ${what}` };
 }
 
@@ -111,13 +114,13 @@ export function askIn(
     return { code: 'already-in-room', message: `${state.nickOf(key)} is in #${room.name} already` };
   }
   const conversation = conversationKey(person.key, key);
-  const full = refuseRoom(state, conversation);
+  const full = refuseRoom(state, conversation, person);
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
     if (room.invited.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'invited people');
     room.invited = [...room.invited, key];
   }
-  const place = roomOfKey(state, conversation, conversation);
+  const place = roomOfKey(state, conversation, conversation, person.key);
   application.addEvent(place, { kind: 'invitation', author, seq, text: room.name });
   return undefined;
 }

@@ -2,8 +2,9 @@
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { PersonKey, ROOM_RULES, RoomRule } from './commands';
 import { emptyRoomDigest, RoomDigest } from './digest';
+import { isConversation } from './names';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
-import type { Editable } from './state';
+import type { ChatState, Editable } from './state';
 
 /** When a person last posted in a room in slow mode. */
 const RecentPost = record({
@@ -38,6 +39,10 @@ const facts = {
   pauseMs: count,
   /** The rules that are on, in the order of `ROOM_RULES`. */
   rules: listOf(RoomRule, ROOM_RULES.length),
+  /** The key of whoever made it, against whose share it counts; '' for nobody. */
+  founder: text,
+  /** The log's last position when it was made. Events up to there are those of an earlier room with this name. */
+  since: count,
 };
 
 /** The fields of a room that are not long lists. */
@@ -69,14 +74,19 @@ export interface Room extends Of<typeof StoredRoom> {
 /** A room that may be changed. `ChatState.editRoom` returns it. */
 export type EditableRoom = Editable<Room>;
 
-/** @param birth the log's @param creator is its operator */
-export function newRoom(key: string, name: string, birth: string, creator?: PersonKey): Room {
+/** A room without people and lines ends after this time, in which its last members' devices can read that they left. */
+const ABANDONED_MS = 10 * 60 * 1000;
+
+/** @param founder becomes its operator, unless it is a conversation */
+export function newRoom(key: string, name: string, log: Pick<ChatState, 'birth' | 'position'>, founder = ''): Room {
   return {
     key,
     name,
+    founder,
+    since: log.position,
     topic: '',
     lines: 0,
-    digest: emptyRoomDigest(key, birth),
+    digest: emptyRoomDigest(key, log.birth),
     lastPosition: 0,
     lastTime: 0,
     bytes: 0,
@@ -87,7 +97,7 @@ export function newRoom(key: string, name: string, birth: string, creator?: Pers
     shut: false,
     pauseMs: 0,
     recentPosts: [],
-    operators: creator === undefined ? [] : [creator],
+    operators: founder === '' || isConversation(key) ? [] : [founder],
     quiet: [],
     rules: [],
     speakers: [],
@@ -98,10 +108,12 @@ export function newRoom(key: string, name: string, birth: string, creator?: Pers
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Room, edition: number): EditableRoom {
   const { key, name, topic, lines, digest, lastPosition, lastTime, bytes, members, retention, floor } = room;
-  const { marks, shut, pauseMs, recentPosts, operators, quiet, rules, speakers, invited } = room;
+  const { marks, shut, pauseMs, recentPosts, operators, quiet, rules, speakers, invited, founder, since } = room;
   return {
     key,
     name,
+    founder,
+    since,
     topic,
     lines,
     digest,
@@ -122,6 +134,14 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     invited,
     edition,
   };
+}
+
+/**
+ * Whether a room is due to end. One that has had a line never is: the history finds lines by the room's key and their index.
+ * @param steady now, on the log's steady clock
+ */
+export function isAbandoned({ lines, members, shut, lastTime }: Room, steady: number): boolean {
+  return lines === 0 && members.length === 0 && !shut && lastTime < steady - ABANDONED_MS;
 }
 
 /** The key of the conversation between two people, in either order, or of one with themselves. */

@@ -19,13 +19,16 @@ import { Session } from './sessions';
 
 const VERSION = 10;
 
-/** A chunk is full once the lists of its items have this many entries together. */
-const CHUNK_ENTRIES = 4096;
+/** A chunk is full once it has about this many bytes. This keeps each step short; the reader takes chunks of any size. */
+const CHUNK_BYTES = 64 * 1024;
+/** What a value is taken to need, besides the characters of a text. */
+const VALUE_BYTES = 8;
 
 /** How far one person has read in each room. */
 const MarkersOf = record({ key: PersonKey, markers: listOf(ReadMarker) });
 
-const Head = record({
+/** All of the state that is no long list. */
+export const ChatFacts = record({
   birth: text,
   position: count,
   time: count,
@@ -39,9 +42,10 @@ const Head = record({
   mode: oneOf(['', ...ACCESS_MODES]),
   cluster: ClusterRecord,
 });
+export type ChatFacts = Of<typeof ChatFacts>;
 
 /** The whole state of the chat. Lists are in the order in which their items were added or last changed. */
-export interface ChatImage extends Of<typeof Head> {
+export interface ChatImage extends ChatFacts {
   readonly rulings: readonly Ruling[];
   readonly claims: readonly Claim[];
   readonly people: readonly Person[];
@@ -51,7 +55,7 @@ export interface ChatImage extends Of<typeof Head> {
 }
 
 /** The lists of an image, in the order in which chunks have them. */
-const LISTS = {
+export const LISTS = {
   rulings: Ruling,
   claims: Claim,
   people: Person,
@@ -90,7 +94,7 @@ export class SnapshotWalk {
     this.chunks += 1;
     if (number === 0) {
       const counts = NAMES.map((name) => this.image[name].length);
-      return [number, VERSION, toRow(Head, this.image), counts];
+      return [number, VERSION, toRow(ChatFacts, this.image), counts];
     }
     for (let name = NAMES[this.list]; name; name = NAMES[this.list]) {
       if (this.done < this.image[name].length) return [number, name, this.some(name, items)];
@@ -107,14 +111,19 @@ export class SnapshotWalk {
     const schema: Schema<unknown> = LISTS[name];
     const row: unknown[] = [];
     const end = Math.min(all.length, this.done + Math.max(1, items));
-    let entries = 0;
+    let bytes = 0;
     do {
       schema.write(all[this.done], row);
       this.done += 1;
-      for (const value of row.slice(-schema.width)) if (Array.isArray(value)) entries += value.length;
-    } while (this.done < end && entries < CHUNK_ENTRIES);
+      bytes += sizeOf(row.slice(-schema.width));
+    } while (this.done < end && bytes < CHUNK_BYTES);
     return row;
   }
+}
+
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string') return VALUE_BYTES + value.length;
+  return Array.isArray(value) ? value.reduce((sum: number, one) => sum + sizeOf(one), VALUE_BYTES) : VALUE_BYTES;
 }
 
 /**
@@ -122,100 +131,159 @@ export class SnapshotWalk {
  * @throws SchemaError if they are not one complete and consistent snapshot, in order
  */
 export function readSnapshot(chunks: Iterable<unknown>): ChatImage {
-  const lists: { readonly [Name in ListName]: Of<(typeof LISTS)[Name]>[] } = {
-    rulings: [],
-    claims: [],
-    people: [],
-    sessions: [],
-    rooms: [],
-    markers: [],
-  };
-  let head: Of<typeof Head> | undefined;
-  let counts: readonly number[] = [];
-  let number = 0;
-  let ended = false;
-  for (const chunk of chunks) {
-    const [found, kind, row, more]: Chunk = Array.isArray(chunk) ? chunk : [];
-    if (ended || found !== number) throw new SchemaError(`chunk ${number} of the snapshot is missing or out of place`);
-    if (number === 0) {
-      if (kind !== VERSION)
-        throw new SchemaError(`the snapshot has version ${String(kind).slice(0, 16)}, not ${VERSION}`);
-      head = fromRow(Head, row, 'the head');
-      counts = Counts.read([more], 0, 'counts');
-    } else if (kind === END) ended = true;
+  const lists = emptyLists();
+  const reader = new SnapshotReader(lists);
+  for (const chunk of chunks) reader.add(chunk);
+  return { ...reader.end(), ...lists };
+}
+
+type Items = { readonly [Name in ListName]: Of<(typeof LISTS)[Name]> };
+type Lists = { readonly [Name in ListName]: Items[Name][] };
+
+export function emptyLists(): Lists {
+  return { rulings: [], claims: [], people: [], sessions: [], rooms: [], markers: [] };
+}
+
+/** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
+export class SnapshotReader {
+  private chunks = 0;
+  private ended = false;
+  private head: ChatFacts | undefined;
+  /** How many items each list should have, and how many were read. */
+  private expected: readonly number[] = [];
+  private readonly found = NAMES.map(() => 0);
+  private readonly consistency = new Consistency();
+
+  /** @param lists get the items; without them these are only checked */
+  constructor(private readonly lists?: Lists) {}
+
+  /** @throws SchemaError */
+  add(chunk: unknown): void {
+    const [number, kind, row, more]: Chunk = Array.isArray(chunk) ? chunk : [];
+    const what = `chunk ${this.chunks} of the snapshot`;
+    if (this.ended || number !== this.chunks) throw new SchemaError(`${what} is missing or out of place`);
+    this.chunks += 1;
+    if (!this.head) this.readHead(kind, row, more);
+    else if (kind === END) this.ended = true;
     else {
       const name = NAMES.find((one) => one === kind);
-      if (!name) throw new SchemaError(`chunk ${number} of the snapshot is of an unknown kind`);
-      const items = listOf(LISTS[name] as Schema<unknown>).read([row], 0, name);
-      for (const item of items) (lists[name] as unknown[]).push(item);
+      if (!name) throw new SchemaError(`${what} is of an unknown kind`);
+      this.readItems(name, row);
     }
-    number += 1;
   }
-  if (!head || !ended) throw new SchemaError('the snapshot has no end');
-  for (const [at, name] of NAMES.entries()) {
-    const { length } = lists[name];
-    if (length !== counts[at]) throw new SchemaError(`the snapshot has ${length} ${name}, not ${counts[at]}`);
+
+  /** To be called after the last chunk. @throws SchemaError */
+  end(): ChatFacts {
+    if (!this.head || !this.ended) throw new SchemaError('the snapshot has no end');
+    for (const [at, name] of NAMES.entries()) {
+      const [found, expected] = [this.found[at], this.expected[at]];
+      if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
+    }
+    this.consistency.end();
+    return this.head;
   }
-  const image = { ...head, ...lists };
-  check(image);
-  return image;
+
+  private readHead(version: unknown, row: unknown, counts: unknown): void {
+    if (version !== VERSION) {
+      throw new SchemaError(`the snapshot has version ${String(version).slice(0, 16)}, not ${VERSION}`);
+    }
+    this.head = fromRow(ChatFacts, row, 'the head');
+    this.expected = Counts.read([counts], 0, 'counts');
+    this.consistency.position = this.head.position;
+  }
+
+  private readItems(name: ListName, row: unknown): void {
+    const items = listOf(LISTS[name] as Schema<unknown>).read([row], 0, name);
+    const at = NAMES.indexOf(name);
+    this.found[at] = (this.found[at] as number) + items.length;
+    for (const item of items) {
+      this.consistency[name](item as never);
+      this.lists?.[name].push(item as never);
+    }
+  }
 }
 
 // ---- Consistency between the parts --------------------------------------------------------------------------------
 
-function check({ position, rulings, claims, people, sessions, rooms, markers }: ChatImage): void {
-  once('ruling', rulings, ({ kind, key }) => `${kind} ${key}`);
-  once('claimed nick', claims, ({ nick }) => fold(nick));
-  once('person', people, ({ key }) => key);
-  once('nick', people, ({ nick }) => fold(nick));
-  once(
-    'device',
-    people.flatMap(({ devices, removed }) => [...devices.map(({ key }) => key), ...removed]),
-    (key) => key,
-  );
-  once(
-    'code for a device',
-    people.filter(({ code }) => code !== ''),
-    ({ code }) => code,
-  );
-  for (const { key, drafts } of people) once(`draft of ${key} in a room`, drafts, ({ room }) => room);
-  once('session', sessions, ({ id }) => id);
-  once('room', rooms, ({ key }) => key);
-  once('person with read markers', markers, ({ key }) => key);
-  const roomsByKey = new Map(rooms.map((room) => [room.key, room]));
-  const owners = new Map(claims.map(({ nick, key }) => [fold(nick), key]));
-  const keys = new Set(people.map(({ key }) => key));
-  const lost = claims.find(({ key }) => !keys.has(key));
-  if (lost) throw new SchemaError(`the nick ${lost.nick} belongs to nobody`);
-  for (const person of people) checkPerson(person, owners, roomsByKey);
-  for (const session of sessions) {
-    if (!keys.has(session.person)) throw new SchemaError(`session ${session.id} belongs to nobody`);
-    if (session.since > position) throw new SchemaError(`session ${session.id} is ahead of the snapshot`);
+/** Has a method for each list, which gets its items. The lists come in the order of `LISTS`. All throw SchemaError. */
+class Consistency {
+  position = 0;
+  /** The keys that were seen, by what they name. */
+  private readonly seen = new Map<string, Set<string>>();
+  /** The claims by folded nick. */
+  private readonly owners = new Map<string, Claim>();
+  /** Rooms that have a member and were not seen yet, each with the nick of one member. */
+  private readonly awaited = new Map<string, string>();
+  private readonly lines = new Map<string, number>();
+
+  rulings({ kind, key }: Ruling): void {
+    this.once('ruling', `${kind} ${key}`);
+  }
+
+  claims(claim: Claim): void {
+    const folded = fold(claim.nick);
+    if (this.owners.has(folded)) throw twice('claimed nick');
+    this.owners.set(folded, claim);
+  }
+
+  people({ key, nick, devices, removed, code, drafts, rooms }: Person): void {
+    const folded = fold(nick);
+    this.once('person', key);
+    this.once('nick', folded);
+    for (const device of [...devices.map((one) => one.key), ...removed]) this.once('device', device);
+    if (code !== '') this.once('code for a device', code);
+    if (hasRoomTwice(drafts)) throw twice(`draft of ${key} in a room`);
+    if (this.owners.get(folded)?.key !== key) throw new SchemaError(`${nick} does not belong to whoever is called so`);
+    for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
+  }
+
+  sessions(session: Session): void {
+    const { id, person, since } = session;
+    this.once('session', id);
+    if (!this.isPerson(person)) throw new SchemaError(`session ${id} belongs to nobody`);
+    if (since > this.position) throw new SchemaError(`session ${id} is ahead of the snapshot`);
     checkOutcomes(session);
   }
-  for (const { key, lastPosition } of rooms) {
-    if (lastPosition > position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
+
+  rooms({ key, lines, lastPosition }: Items['rooms']): void {
+    if (this.lines.has(key)) throw twice('room');
+    if (lastPosition > this.position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
+    this.lines.set(key, lines);
+    this.awaited.delete(key);
   }
-  for (const { key, markers: own } of markers) {
-    once(`read marker of ${key} in a room`, own, ({ room }) => room);
-    if (own.some(({ room, index }) => index > (roomsByKey.get(room)?.lines ?? 0))) {
+
+  markers({ key, markers }: Items['markers']): void {
+    this.once('person with read markers', key);
+    if (hasRoomTwice(markers)) throw twice(`read marker of ${key} in a room`);
+    if (markers.some(({ room, index }) => index > (this.lines.get(room) ?? 0))) {
       throw new SchemaError(`a read marker of ${key} is ahead of its room`);
     }
   }
+
+  end(): void {
+    for (const { nick, key } of this.owners.values()) {
+      if (!this.isPerson(key)) throw new SchemaError(`the nick ${nick} belongs to nobody`);
+    }
+    for (const [room, nick] of this.awaited) throw new SchemaError(`${nick} is in ${room}, which does not exist`);
+  }
+
+  private isPerson(key: PersonKey): boolean {
+    return this.seen.get('person')?.has(key) ?? false;
+  }
+
+  private once(what: string, key: string): void {
+    const keys = this.seen.get(what) ?? new Set();
+    if (keys.has(key)) throw twice(what);
+    this.seen.set(what, keys.add(key));
+  }
 }
 
-function once<Item>(what: string, items: readonly Item[], keyOf: (item: Item) => string): void {
-  if (new Set(items.map(keyOf)).size < items.length) throw new SchemaError(`the snapshot has a ${what} twice`);
+function hasRoomTwice(items: readonly { readonly room: string }[]): boolean {
+  return new Set(items.map(({ room }) => room)).size < items.length;
 }
 
-function checkPerson(
-  { key, nick, rooms }: Person,
-  owners: ReadonlyMap<string, string>,
-  roomsByKey: ReadonlyMap<string, unknown>,
-): void {
-  if (owners.get(fold(nick)) !== key) throw new SchemaError(`${nick} does not belong to whoever is called so`);
-  const lost = [...rooms.keys()].find((room) => !roomsByKey.has(room));
-  if (lost !== undefined) throw new SchemaError(`${nick} is in ${lost}, which does not exist`);
+function twice(what: string): SchemaError {
+  return new SchemaError(`the snapshot has a ${what} twice`);
 }
 
 /** Checks that the outcomes have no gap and end with the last command. */

@@ -34,6 +34,7 @@ import {
   conversationOf,
   type EditableRoom,
   editableRoom,
+  isAbandoned,
   partnerIn,
   type Room,
   RoomFacts,
@@ -91,6 +92,8 @@ export class ChatState {
   private readonly roomTable = new Map<string, EditableRoom>();
   /** The conversations of each person, in the order of creation. An index of `roomTable`. */
   private readonly conversationTable = new Map<PersonKey, string[]>();
+  /** How many of the rooms and conversations each person has founded. */
+  private readonly foundedTable = new Map<PersonKey, number>();
 
   /** In the order of their first session. */
   readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
@@ -329,12 +332,33 @@ export class ChatState {
     const added = editableRoom(room, this.edition);
     this.roomTable.set(room.key, added);
     this.edited.rooms.push(added);
+    this.countFounded(room.founder, 1);
     if (!isConversation(room.key)) return;
     for (const person of new Set(conversationOf(room.key))) {
       const sofar = this.conversationTable.get(person);
       if (sofar) sofar.push(room.key);
       else this.conversationTable.set(person, [room.key]);
     }
+  }
+
+  /** Ends a room that has no members. */
+  removeRoom(key: string): void {
+    const room = this.roomTable.get(key);
+    invariant(room?.members.length === 0, 'a room is removed that is not there, or has members');
+    this.roomTable.delete(key);
+    this.edited.notes.push(`no room ${key}`);
+    this.countFounded(room.founder, -1);
+    for (const person of isConversation(key) ? conversationOf(key) : []) {
+      const others = this.conversations(person).filter((one) => one !== key);
+      if (others.length > 0) this.conversationTable.set(person, others);
+      else this.conversationTable.delete(person);
+    }
+  }
+
+  private countFounded(founder: PersonKey, change: number): void {
+    const founded = this.foundedBy(founder) + change;
+    if (founded > 0) this.foundedTable.set(founder, founded);
+    else this.foundedTable.delete(founder);
   }
 
   // ---- Queries ------------------------------------------------------------------------------------------------------
@@ -374,6 +398,11 @@ export class ChatState {
     return person !== undefined && wasMember(person, room, position);
   }
 
+  /** How many of the rooms and conversations that there are a person has founded. */
+  foundedBy(person: PersonKey): number {
+    return this.foundedTable.get(person) ?? 0;
+  }
+
   /** The keys of a person's conversations, in the order of creation. */
   conversations(person: PersonKey): readonly string[] {
     return this.conversationTable.get(person) ?? [];
@@ -392,14 +421,15 @@ export class ChatState {
     return this.memberships(person).flatMap(({ room: key, from, to }) => {
       const room = this.roomsByKey.get(key);
       if (!room || to <= after || room.lastPosition <= after) return [];
-      const kept = Math.max(from, room.floor.position + 1);
+      const kept = Math.max(from, this.floorOf(key) + 1);
       return kept <= Math.min(to, room.lastPosition) ? [{ room: key, from: kept, to }] : [];
     });
   }
 
-  /** The position up to which a room's events are deleted; 0: none. */
-  floorOf(room: string): number {
-    return this.roomsByKey.get(room)?.floor.position ?? 0;
+  /** Nobody reads a room's events up to this position: they are deleted, or those of an earlier room with its name. */
+  floorOf(key: string): number {
+    const room = this.roomsByKey.get(key);
+    return room ? Math.max(room.floor.position, room.since) : 0;
   }
 
   /**
@@ -436,7 +466,7 @@ export class ChatState {
     for (const { online, lastActive } of this.sessions.values()) {
       if (lastActive < steady - (online ? offlineAfterMs : sessionTtlMs)) return true;
     }
-    for (const room of this.roomsByKey.values()) if (dueFloor(room, steady)) return true;
+    for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
     return !lapsedNicks(this, steady).next().done;
   }
 

@@ -58,6 +58,12 @@ export function excerpt(text: string): string {
   return [...text.slice(0, 128)].slice(0, 64).join('');
 }
 
+/** A text of at most so many UTF-16 units. One that was longer ends with `…`. */
+export function clipped(text: string, units: number): string {
+  // Joining makes a copy. A slice would keep all of the text in memory.
+  return text.length <= units ? text : [...text.slice(0, units - 1).toWellFormed(), '…'].join('');
+}
+
 // ---- Many texts as bytes -------------------------------------------------------------------------------------------
 
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

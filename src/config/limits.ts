@@ -36,7 +36,9 @@ export const LIMIT_SETTINGS = {
   batchBytes: [8192, 4 * 1024 * 1024, DEFAULT_PAXOS_LIMITS.batchBytes],
   /** The most clients of a balancer, which has all of them when the others fail. */
   clients: [1, 200_000, 20_000],
-  /** The most rooms in which one session may be. */
+  /** The most rooms and conversations. One person may found a fiftieth of them. */
+  rooms: [1000, 10_000_000, FIRST_LIMITS.rooms],
+  /** The most rooms in which one person may be. */
   roomsPerPerson: [1, 4096, 256],
   /** The most sessions of one person. */
   sessionsPerPerson: [1, 200_000, FIRST_LIMITS.sessionsPerPerson],
@@ -137,6 +139,8 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
     chat: {
       ...FIRST_LIMITS,
       textBytes: settings.textBytes,
+      rooms: settings.rooms,
+      foundedPerPerson: Math.floor((settings.rooms * FIRST_LIMITS.foundedPerPerson) / FIRST_LIMITS.rooms),
       roomsPerPerson: settings.roomsPerPerson,
       sessions: 5 * settings.clients,
       sessionsPerPerson: settings.sessionsPerPerson,

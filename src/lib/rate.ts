@@ -27,6 +27,12 @@ export class TokenBucket {
     return true;
   }
 
+  /** Takes `count` tokens, whether there are that many or not. It never owes more than a burst for that. */
+  owe(count: number, nowMs: number): void {
+    this.fill(nowMs);
+    this.tokens = Math.min(this.tokens, Math.max(this.tokens - count * 1000, -this.burst * 1000));
+  }
+
   /** Milliseconds until `count` tokens can be taken; 0: now. */
   waitMs(count: number, nowMs: number): number {
     this.fill(nowMs);

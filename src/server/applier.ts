@@ -34,14 +34,15 @@ export class Applier {
   onCommit(round: number, value: Uint8Array): void {
     // After a restart the log still has rounds from before the snapshot.
     if (round < this.applied) return;
-    this.apply(round, value);
-    this.checkpoints.onApplied(round, value.length);
+    const work = this.apply(round, value);
+    this.checkpoints.onApplied(round, value.length, work);
   }
 
-  private apply(round: number, value: Uint8Array): void {
+  /** @returns the round's work */
+  private apply(round: number, value: Uint8Array): number {
     invariant(round === this.applied, `round ${round} committed, ${this.applied} is the next to apply`);
     this.applied = round + 1;
-    if (value.length === 0) return;
+    if (value.length === 0) return 0;
     const batch = decodeBatch(value);
     if ('bad' in batch) {
       // All servers have the same bytes, so all of them skip this round.
@@ -50,7 +51,7 @@ export class Applier {
         level: 'warn',
         text: `skipped round ${round}, which cannot be decoded: ${batch.bad}`,
       });
-      return;
+      return 0;
     }
     const result = this.parts.chat.apply(round, batch);
     this.parts.logClock.onApplied(this.parts.chat);
@@ -64,8 +65,17 @@ export class Applier {
       this.parts.send({ type: 'toClients', to: clients.map(address), message: { type: 'deliver', epoch, runs } });
     }
     this.presence.onChanged(result.changed);
+    this.pay(result);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
+    return result.work.total;
+  }
+
+  /** People pay for the fan-out of their commands. What was deferred is proposed again once they have. */
+  private pay({ work, deferred }: Applied): void {
+    const { rateLimiter, pending, options } = this.parts;
+    for (const [person, bytes] of work.fanOut) rateLimiter.charge(person, bytes, options.clock.monotonicMs());
+    for (const session of deferred) pending.defer(session);
   }
 
   private onOpened(opened: Opened): void {
@@ -76,7 +86,7 @@ export class Applier {
     }
     client.opening = undefined;
     if (opened.refusal) {
-      this.toClient(client, { type: 'refused', session: opened.session, ...opened.refusal });
+      this.toClient(client, { type: 'refused', session: opened.session, nick: opened.nick, ...opened.refusal });
       this.parts.clients.release(client);
       return;
     }
@@ -149,7 +159,8 @@ export class Applier {
   private onClosed({ session, refusal }: Closed): void {
     this.parts.pending.forget(session);
     const client = this.parts.clients.ofSession(session);
-    if (!client || client.opening) return;
+    // It may have been opened anew in the same round.
+    if (!client || client.opening || this.parts.chat.sessions.has(session)) return;
     this.toClient(client, { type: 'refused', session, nick: '', ...refusal });
     // The client may open another session, and do nothing else.
     this.parts.clients.release(client);

@@ -3,11 +3,11 @@
  *
  *   1. a volume of the history: all events since then (history/volume.ts)
  *   2. volumes of which the rooms no longer keep most are written again without that
- *   3. a snapshot: the chat, and the list of all volumes (snapshot-file.ts)
+ *   3. a snapshot: the chat, and the list of all volumes (snapshot-file.ts). It counts only after it was read back
  *
  * The log alone decides when this is due and what the files contain, so all servers have the same ones. It is due each
- * time that the total size of all values passes a multiple of `snapshotBytes`. Each snapshot has that total, so a server
- * that continues from it goes on counting.
+ * time that the total size of all rounds passes a multiple of `snapshotBytes`. A round's size is that of its value, or more
+ * if it caused much work. Each snapshot has that total, so a server that continues from it goes on counting.
  *
  * Files are written in small steps, while the service continues. Two snapshots are kept, so that a server that is a
  * little behind still finds the rounds that it misses.
@@ -20,13 +20,15 @@ import { type Events, type VolumeInfo, writeVolume } from '../history/volume';
 import type { KeptFile } from '../storage/storage';
 import { call, type Work } from '../storage/work';
 import type { ServerParts } from './parts';
-import { type Snapshot, snapshotChunks } from './snapshot-file';
+import { checkSnapshot, type Snapshot, snapshotChunks } from './snapshot-file';
 
 const KEPT = 2;
 /** So many snapshots may be left out in a row, when rounds come faster than snapshots can be written. */
 const MOST_SKIPPED = 4;
 /** While one waits for a damaged file, only so many of those after it keep what a snapshot needs in memory. */
 const MOST_DUE = 8;
+/** How much of a round's work counts. Work is measured as deliveries need it, and the history is more compact. */
+const WORK_SHARE = 1 / 2;
 
 /** Of the rooms that deleted lines. */
 type Floors = ReadonlyMap<string, Floor>;
@@ -89,12 +91,12 @@ export class Checkpoints {
     return [...this.kept.map(({ file }) => file), ...this.usedVolumes()].find((file) => file.name === name);
   }
 
-  /** A round was applied. */
-  onApplied(round: number, bytes: number): void {
+  /** A round was applied. @param bytes of its value @param work that it caused (chat/work.ts) */
+  onApplied(round: number, bytes: number, work: number): void {
     const { snapshotBytes, snapshotRounds } = this.parts.options.limits.server;
     const before = this.size;
     // Each round has a minimum size, so that a snapshot is taken after `snapshotRounds` even if they are empty.
-    this.size += bytes + Math.ceil(snapshotBytes / snapshotRounds);
+    this.size += Math.max(bytes, Math.ceil(WORK_SHARE * work)) + Math.ceil(snapshotBytes / snapshotRounds);
     if (Math.floor(before / snapshotBytes) === Math.floor(this.size / snapshotBytes)) return;
     const { chat, history } = this.parts;
     const { position } = chat;
@@ -191,8 +193,17 @@ export class Checkpoints {
   private *snapshotOf(checkpoint: Checkpoint, walk: SnapshotWalk, volumes: readonly VolumeInfo[]): Work<void> {
     const { round, position, size } = checkpoint;
     const head = { round, position, size, volumes };
+    // If the file comes back damaged, this work starts again, and the walk is used up.
+    checkpoint.walk = undefined;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
     if (this.due[0] !== checkpoint) return;
+    const problem = yield* checkSnapshot(file);
+    if (this.due[0] !== checkpoint) return;
+    if (problem) {
+      const text = `${file.name} cannot be read back (${problem.bad}): keeps the log, which grows; please report this bug`;
+      this.parts.send({ type: 'log', level: 'error', text });
+      return yield* this.removeUnused();
+    }
     this.skipped = 0;
     this.kept = [...this.kept, { round, file, volumes }].slice(-KEPT);
     yield* this.removeUnused();

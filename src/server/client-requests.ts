@@ -126,11 +126,9 @@ export class ClientRequests {
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
-    const { session } = client;
-    const isTaken = this.parts.questions.ask(session, (done) => {
-      if (this.isOpen(client, session)) this.onQuestion(client, request, done);
-      else done(0);
-    });
+    const { session, person } = client;
+    const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
+    const isTaken = this.parts.questions.ask(session, start, person);
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
@@ -341,7 +339,8 @@ export class ClientRequests {
       const message = request.what === 'rulings' ? 'only operators may see that' : nobody;
       this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message });
     }
-    done((rows?.length ?? 0) * ROW_BYTES);
+    const bytes = (rows ?? []).reduce((sum, { name, text }) => sum + ROW_BYTES + name.length + text.length, 0);
+    done(bytes + ROW_BYTES * scannedBy(request, this.parts.chat));
   }
 
   private rowsOf(client: AttachedClient, request: RequestOf<'query'>): readonly QueryRow[] | undefined {
@@ -417,6 +416,13 @@ export class ClientRequests {
   private nowMs(): number {
     return this.parts.options.clock.monotonicMs();
   }
+}
+
+/** How many items a query looks at, if that grows with the cluster. Each costs as much as a row of an answer. */
+function scannedBy({ what, name }: RequestOf<'query'>, { roomsByKey, people, claims }: ChatState): number {
+  if (what === 'rooms') return name === '' ? roomsByKey.size : 0;
+  if (what === 'people') return people.size;
+  return what === 'nicks' ? claims.size : 0;
 }
 
 function notThere({ room, index, position }: RequestOf<'why'>): string {

@@ -75,7 +75,8 @@ export class ServerCore {
     private readonly stored: StoredServer,
   ) {
     const { limits, clock } = options;
-    this.pending = new Pending(limits.server, this.newRateLimiter());
+    const rateLimiter = this.newRateLimiter();
+    this.pending = new Pending(limits.server, rateLimiter);
     const send = (effect: ServerEffect) => this.out.push(effect);
     const chat = stored.snapshot?.chat ?? new ChatState();
     this.logClock = new LogClock(options, chat, (text) => send({ type: 'log', level: 'warn', text }));
@@ -105,6 +106,7 @@ export class ServerCore {
       questions: new QuestionQueue(limits.server),
       clients: this.clients,
       pending: this.pending,
+      rateLimiter,
       trace: new RoundTrace(options.id, servers),
       logClock: this.logClock,
       counters: this.counters,
@@ -329,11 +331,12 @@ export class ServerCore {
   }
 
   private newRateLimiter(): RateLimiter {
-    const isUnlimited = (id: string) => {
+    const payerOf = (id: string) => {
       const { sessions, permissions } = this.parts.chat;
-      return permissions.isUnlimited(sessions.get(id)?.person ?? '');
+      const person = sessions.get(id)?.person ?? '';
+      return permissions.isUnlimited(person) ? undefined : person;
     };
-    return new RateLimiter(this.options.limits.server, isUnlimited, (session) => this.requests.tellSlowed(session));
+    return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.tellSlowed(session));
   }
 
   private nowMs(): number {

@@ -21,7 +21,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   /** Questions of one session that run or wait. More are refused. Clients never have this many. */
   readonly questionsOfClient: number;
   /**
-   * Bytes that one session may get in answers, including what is read for them: per second, and at once. Then its
+   * Bytes that one person may get in answers, including what is read for them: per second, and at once. Then their
    * questions wait.
    */
   readonly answerBytesPerSec: number;

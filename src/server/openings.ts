@@ -6,6 +6,7 @@
  * few.
  */
 import { refuseAccess } from '../chat/moderation';
+import { fold } from '../chat/names';
 import { TokenBucket } from '../lib/rate';
 import { keyText } from '../lib/signer';
 import { encodeEntry } from '../wire/batch';
@@ -95,7 +96,7 @@ export class Openings {
     const refusal = this.refuse(client, request, session);
     if (refusal) return this.tell(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // The previous opening has to be answered first.
-    if (client.opening) return;
+    if (client.opening || this.mustWait(request)) return;
     const previous = clients.bind(client, session);
     if (previous) {
       clients.detach(previous.attachment);
@@ -122,6 +123,15 @@ export class Openings {
     });
     client.opening = { bytes, proposedAtMs: options.clock.monotonicMs() };
     this.parts.propose([bytes]);
+  }
+
+  /** An opening may change its person's nick. While they are in debt, it is ignored, and the client tries again later. */
+  private mustWait({ key, nick, named }: OpenRequest): boolean {
+    const { chat, rateLimiter, options } = this.parts;
+    const person = chat.personOf(keyText(key));
+    return (
+      named && fold(nick) !== fold(chat.nickOf(person)) && rateLimiter.isInDebt(person, options.clock.monotonicMs())
+    );
   }
 
   /** Why this session cannot be opened; undefined if it can. */

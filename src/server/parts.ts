@@ -22,6 +22,7 @@ import type { ServerLimits } from './limits';
 import type { LogClock } from './log-clock';
 import type { Pending } from './pending';
 import type { QuestionQueue } from './question-queue';
+import type { RateLimiter } from './rate-limiter';
 import type { RoundTrace } from './round-trace';
 import type { Snapshot } from './snapshot-file';
 
@@ -58,6 +59,7 @@ export interface ServerParts {
   readonly questions: QuestionQueue;
   readonly clients: AttachedClients;
   readonly pending: Pending;
+  readonly rateLimiter: RateLimiter;
   /** Replaced when the members change. */
   trace: RoundTrace;
   readonly counters: Counters;
@@ -103,7 +105,7 @@ export type ServerEffect =
   | { readonly type: 'toBalancer'; readonly frame: ServerFrame; readonly balancer?: number }
   /** Call `ServerCore.wake` after this time. */
   | { readonly type: 'wake'; readonly afterMs: number }
-  | { readonly type: 'log'; readonly level: 'info' | 'warn'; readonly text: string }
+  | { readonly type: 'log'; readonly level: 'info' | 'warn' | 'error'; readonly text: string }
   /** The data on this server is not that of the cluster. Stop, and get it again. */
   | { readonly type: 'damaged'; readonly reason: string }
   /** The server cannot continue. End the process with this status. */

@@ -10,11 +10,13 @@
  * Sessions take turns, one group at a time, as long as the Paxos replica has room. A session that posts too fast has to
  * wait (rate-limiter.ts).
  */
-import type { SessionId } from '../chat/commands';
+import type { PersonKey, SessionId } from '../chat/commands';
 import type { RateLimiter } from './rate-limiter';
 
 /** The pause before the next attempt doubles at most this often. */
 const MOST_DOUBLINGS = 4;
+/** All sessions of a person together may have as many bytes here as so many sessions. */
+const SESSIONS_OF_ONE = 2;
 
 /** Consecutive commands of one session, encoded as the client sent them. */
 interface PendingGroup {
@@ -23,6 +25,8 @@ interface PendingGroup {
   readonly bytes: Uint8Array;
   /** Whether the rate limiter has counted it. Proposing it again is free. */
   paid: boolean;
+  /** Whether it may be proposed without asking the rate limiter. A deferred group waits while its person is in debt. */
+  admitted: boolean;
   /** Whether it arrived while its session had to wait. */
   readonly slowed: boolean;
   /** When it arrived, on the monotonic clock. */
@@ -35,6 +39,8 @@ interface PendingGroup {
 export type GroupTimes = Pick<PendingGroup, 'takenAtMs' | 'proposedAtMs'>;
 
 interface PendingSession {
+  /** Its person; undefined: they are not limited. */
+  readonly payer: PersonKey | undefined;
   /** In order, without gaps between them. They may overlap. */
   groups: PendingGroup[];
   commands: number;
@@ -67,6 +73,7 @@ export class Pending {
   private readonly sessions = new Map<SessionId, PendingSession>();
   /** The sessions that have something to propose, in the order of their turns. */
   private readonly turns = new Set<SessionId>();
+  private readonly bytesByPayer = new Map<PersonKey, number>();
   private bytesOfAll = 0;
   /** The bytes of groups that arrived while their session had to wait. */
   private slowedOfAll = 0;
@@ -84,7 +91,7 @@ export class Pending {
    */
   add(session: SessionId, logged: number, firstSeq: number, count: number, bytes: Uint8Array, nowMs: number): boolean {
     const lastSeq = firstSeq + count - 1;
-    const waiting = this.sessions.get(session) ?? newSession();
+    const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.payerOf(session));
     const newest = waiting.groups[waiting.groups.length - 1];
     const reached = Math.max(newest?.lastSeq ?? 0, logged);
     if (newest && lastSeq <= newest.lastSeq) return false;
@@ -95,10 +102,12 @@ export class Pending {
     const [mine, all] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
     if (waiting.bytes + bytes.length > mine || ofAll + bytes.length > all) return false;
-    waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, slowed, takenAtMs: nowMs, proposedAtMs: Number.NaN });
+    if (this.bytesOf(waiting.payer) + bytes.length > SESSIONS_OF_ONE * pendingBytes) return false;
+    const [takenAtMs, proposedAtMs] = [nowMs, Number.NaN];
+    waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed, takenAtMs, proposedAtMs });
     waiting.commands += count;
     waiting.bytes += bytes.length;
-    this.count(bytes.length, slowed);
+    this.count(waiting, bytes.length, slowed);
     this.sessions.set(session, waiting);
     this.giveTurn(session, waiting);
     return true;
@@ -124,8 +133,7 @@ export class Pending {
       const waiting = this.sessions.get(session);
       const group = waiting?.groups[waiting.proposed];
       if (!waiting || !group) continue;
-      if (!group.paid && !this.rateLimiter.admits(session, group.lastSeq - group.firstSeq + 1, nowMs)) continue;
-      group.paid = true;
+      if (!group.admitted && !this.admit(session, group, nowMs)) continue;
       group.proposedAtMs = nowMs;
       if (waiting.proposed === 0) waiting.progressAtMs = nowMs;
       waiting.proposed += 1;
@@ -150,7 +158,7 @@ export class Pending {
       if (group.lastSeq > lastSeq) break;
       waiting.commands -= group.lastSeq - group.firstSeq + 1;
       waiting.bytes -= group.bytes.length;
-      this.count(-group.bytes.length, group.slowed);
+      this.count(waiting, -group.bytes.length, group.slowed);
       settled += 1;
     }
     if (settled === 0) return undefined;
@@ -164,7 +172,9 @@ export class Pending {
 
   /** The session is served elsewhere, or has ended. */
   forget(session: SessionId): void {
-    for (const { bytes, slowed } of this.sessions.get(session)?.groups ?? []) this.count(-bytes.length, slowed);
+    const waiting = this.sessions.get(session);
+    if (!waiting) return;
+    for (const { bytes, slowed } of waiting.groups) this.count(waiting, -bytes.length, slowed);
     this.sessions.delete(session);
     this.turns.delete(session);
   }
@@ -173,6 +183,7 @@ export class Pending {
   clear(): void {
     this.sessions.clear();
     this.turns.clear();
+    this.bytesByPayer.clear();
     this.bytesOfAll = 0;
     this.slowedOfAll = 0;
   }
@@ -189,6 +200,15 @@ export class Pending {
     if (oldest.firstSeq > expectedSeq) return this.forget(session);
     if (waiting.overtakenAtMs > beforeMs) return;
     waiting.overtakenAtMs = nowMs;
+    this.again(session, waiting);
+  }
+
+  /** A round had no room for some commands of this session. They are proposed again, with all that follow. */
+  defer(session: SessionId): void {
+    const waiting = this.sessions.get(session);
+    const oldest = waiting?.groups[0];
+    if (!waiting || !oldest) return;
+    oldest.admitted = false;
     this.again(session, waiting);
   }
 
@@ -220,18 +240,42 @@ export class Pending {
     this.giveTurn(session, waiting);
   }
 
-  private count(bytes: number, slowed: boolean): void {
+  private admit(session: SessionId, group: PendingGroup, nowMs: number): boolean {
+    const [count, bytes] = group.paid ? [0, 0] : [group.lastSeq - group.firstSeq + 1, group.bytes.length];
+    if (!this.rateLimiter.admits(session, count, bytes, nowMs)) return false;
+    group.paid = group.admitted = true;
+    return true;
+  }
+
+  private bytesOf(payer: PersonKey | undefined): number {
+    return payer === undefined ? 0 : (this.bytesByPayer.get(payer) ?? 0);
+  }
+
+  private count({ payer }: PendingSession, bytes: number, slowed: boolean): void {
     if (slowed) this.slowedOfAll += bytes;
     else this.bytesOfAll += bytes;
+    if (payer === undefined) return;
+    const left = this.bytesOf(payer) + bytes;
+    if (left > 0) this.bytesByPayer.set(payer, left);
+    else this.bytesByPayer.delete(payer);
   }
 
   /** Gives the session a turn, unless its next group is new and it has to wait. */
   private giveTurn(session: SessionId, { groups, proposed }: PendingSession): void {
-    if (groups[proposed]?.paid || !this.rateLimiter.isWaiting(session)) this.turns.add(session);
+    if (groups[proposed]?.admitted || !this.rateLimiter.isWaiting(session)) this.turns.add(session);
   }
 }
 
-function newSession(): PendingSession {
+function newSession(payer: PersonKey | undefined): PendingSession {
   const never = Number.NEGATIVE_INFINITY;
-  return { groups: [], commands: 0, bytes: 0, proposed: 0, progressAtMs: never, retries: 0, overtakenAtMs: never };
+  return {
+    payer,
+    groups: [],
+    commands: 0,
+    bytes: 0,
+    proposed: 0,
+    progressAtMs: never,
+    retries: 0,
+    overtakenAtMs: never,
+  };
 }

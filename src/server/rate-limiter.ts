@@ -1,8 +1,11 @@
 /**
- * Limits how fast each session's commands are proposed: a number per second, and a burst after a pause. Commands beyond
- * that are not lost. They wait in `pending.ts`. Some people are not limited.
+ * Limits how fast commands are proposed: a number per second, and a burst after a pause. Commands beyond that are not lost.
+ * They wait in `pending.ts`. Some people are not limited.
+ *
+ * Each session has a rate, and all sessions of a person share a larger one. That one also pays for long commands, and
+ * afterwards for the fan-out of commands (chat/work.ts).
  */
-import type { SessionId } from '../chat/commands';
+import type { PersonKey, SessionId } from '../chat/commands';
 import { TokenBucket } from '../lib/rate';
 
 export interface RateLimits {
@@ -12,34 +15,61 @@ export interface RateLimits {
   readonly postBurst: number;
 }
 
+/** A person may do as much as so many sessions. */
+export const SESSIONS_AT_FULL_RATE = 4;
+/** So many bytes cost a person as much as one command. */
+const COMMAND_BYTES = 2048;
+
+interface Account {
+  readonly bucket: TokenBucket;
+  /** When the last of the person's waiting sessions is due. The next one lines up behind it. */
+  lastDueMs: number;
+}
+
 export class RateLimiter {
-  /** The sessions that posted recently. */
+  /** The sessions and people that posted recently. */
   private readonly buckets = new Map<SessionId, TokenBucket>();
+  private readonly accounts = new Map<PersonKey, Account>();
   /** The sessions that have to wait, and until when. */
   private readonly waiting = new Map<SessionId, number>();
   private nextDueMs = Number.POSITIVE_INFINITY;
 
   constructor(
     private readonly limits: RateLimits,
-    private readonly isUnlimited: (session: SessionId) => boolean,
+    /** The person of a session; undefined: they are not limited. */
+    readonly payerOf: (session: SessionId) => PersonKey | undefined,
     /** Called when a session has to wait. */
     private readonly onSlowed: (session: SessionId) => void,
   ) {}
 
-  /** Whether this many commands of the session may be proposed now. If not, the session has to wait. */
-  admits(session: SessionId, count: number, nowMs: number): boolean {
-    if (this.isUnlimited(session)) return true;
-    let bucket = this.buckets.get(session);
-    if (!bucket) {
-      bucket = new TokenBucket(this.limits.postsPerSecond, this.limits.postBurst, nowMs);
-      this.buckets.set(session, bucket);
+  /** Whether this many commands of the session, with so many bytes, may be proposed now. If not, the session has to wait. */
+  admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
+    const person = this.payerOf(session);
+    if (person === undefined) return true;
+    const [own, account] = [this.bucketOf(session, nowMs), this.accountOf(person, nowMs)];
+    const cost = Math.max(count, bytes / COMMAND_BYTES);
+    const [ownMs, sharedMs] = [own.waitMs(count, nowMs), account.bucket.waitMs(cost, nowMs)];
+    if (ownMs === 0 && sharedMs === 0) return own.take(count, nowMs) && account.bucket.take(cost, nowMs);
+    let dueMs = nowMs + ownMs;
+    if (sharedMs > 0) {
+      const turnMs = (1000 * Math.max(1, cost)) / (SESSIONS_AT_FULL_RATE * this.limits.postsPerSecond);
+      account.lastDueMs = Math.max(nowMs + sharedMs, account.lastDueMs + turnMs);
+      dueMs = Math.max(dueMs, account.lastDueMs);
     }
-    if (bucket.take(count, nowMs)) return true;
-    const dueMs = nowMs + bucket.waitMs(count, nowMs);
     this.waiting.set(session, dueMs);
     this.nextDueMs = Math.min(this.nextDueMs, dueMs);
     this.onSlowed(session);
     return false;
+  }
+
+  /** A person pays for work that is done already. */
+  charge(person: PersonKey, bytes: number, nowMs: number): void {
+    this.accountOf(person, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
+  }
+
+  /** Whether the person has caused more work than their rate has paid for. */
+  isInDebt(person: PersonKey, nowMs: number): boolean {
+    return (this.accounts.get(person)?.bucket.waitMs(0, nowMs) ?? 0) > 0;
   }
 
   isWaiting(session: SessionId): boolean {
@@ -59,8 +89,29 @@ export class RateLimiter {
     return due;
   }
 
-  /** Forgets sessions that have been quiet for a while. */
+  /** Forgets sessions and people that have been quiet for a while. */
   tidy(nowMs: number): void {
     for (const [session, bucket] of this.buckets) if (bucket.isFull(nowMs)) this.buckets.delete(session);
+    for (const [person, { bucket }] of this.accounts) if (bucket.isFull(nowMs)) this.accounts.delete(person);
+  }
+
+  private bucketOf(session: SessionId, nowMs: number): TokenBucket {
+    let bucket = this.buckets.get(session);
+    if (!bucket) {
+      bucket = new TokenBucket(this.limits.postsPerSecond, this.limits.postBurst, nowMs);
+      this.buckets.set(session, bucket);
+    }
+    return bucket;
+  }
+
+  private accountOf(person: PersonKey, nowMs: number): Account {
+    let account = this.accounts.get(person);
+    if (!account) {
+      const { postsPerSecond, postBurst } = this.limits;
+      const bucket = new TokenBucket(SESSIONS_AT_FULL_RATE * postsPerSecond, SESSIONS_AT_FULL_RATE * postBurst, nowMs);
+      account = { bucket, lastDueMs: Number.NEGATIVE_INFINITY };
+      this.accounts.set(person, account);
+    }
+    return account;
   }
 }

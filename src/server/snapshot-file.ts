@@ -4,7 +4,7 @@
  *
  *   chunks of the chat (chat/snapshot.ts) · the head
  */
-import type { SnapshotWalk } from '../chat/snapshot';
+import { type ChatFacts, emptyLists, SnapshotReader, type SnapshotWalk } from '../chat/snapshot';
 import { ChatState } from '../chat/state';
 import { VolumeInfo } from '../history/volume';
 import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../lib/schema';
@@ -15,6 +15,9 @@ import { type Bad, pack, unpack } from '../wire/msgpack';
 const VERSION = 1;
 /** The most sessions and rooms in one chunk. If they have much data, there are fewer. */
 const CHUNK_ITEMS = 1000;
+/** Whatever was written can be read. Only servers write snapshots, and the hash in a file's name guards it on its way. */
+const ANY_SIZE = Number.POSITIVE_INFINITY;
+const UNBOUNDED = { bytes: ANY_SIZE, values: ANY_SIZE };
 
 const Head = record({
   /** The chat has all rounds below this one. */
@@ -24,9 +27,9 @@ const Head = record({
   /** The total size of all rounds below (checkpoints.ts). */
   size: count,
   /** All volumes, in the order of their events. Together they have every event that is kept. */
-  volumes: listOf(VolumeInfo),
+  volumes: listOf(VolumeInfo, ANY_SIZE),
   /** The bytes of each chunk of the chat. */
-  chunks: listOf(count),
+  chunks: listOf(count, ANY_SIZE),
 });
 type Head = Of<typeof Head>;
 
@@ -48,26 +51,39 @@ export function* snapshotChunks(head: Omit<Head, 'chunks'>, walk: SnapshotWalk):
 
 /** Restores the chat from a snapshot. */
 export function* openSnapshot(file: KeptFile): Work<Snapshot | Bad> {
-  const head = unpack(yield* call('readLast', file.name), ([version, ...row]) => {
-    if (version !== VERSION) throw new SchemaError('a snapshot of an unknown version');
-    return fromRow(Head, row, 'the head of a snapshot');
-  });
+  const lists = emptyLists();
+  const read = yield* readChunks(file, new SnapshotReader(lists));
+  return 'bad' in read ? read : { ...read.head, file, chat: new ChatState({ ...read.facts, ...lists }) };
+}
+
+/** Reads a snapshot as `openSnapshot` does, but keeps nothing of it. @returns undefined: it can be used */
+export function* checkSnapshot(file: KeptFile): Work<Bad | undefined> {
+  const read = yield* readChunks(file, new SnapshotReader());
+  return 'bad' in read ? read : undefined;
+}
+
+function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head; facts: ChatFacts } | Bad> {
+  const head = unpack(yield* call('readLast', file.name), readHead, UNBOUNDED);
   if ('bad' in head) return head;
-  const opened: unknown[] = [];
   let offset = 0;
-  for (const length of head.chunks) {
-    const [bytes] = yield* call('read', file.name, offset, [length]);
-    const chunk = unpack(bytes as Uint8Array, (row) => ({ row }));
-    if ('bad' in chunk) return chunk;
-    opened.push(chunk.row);
-    offset += CHUNK_EXTRA_BYTES + length;
-  }
   try {
-    const chat = ChatState.restore(opened);
-    if (chat.position === head.position) return { ...head, file, chat };
-    return { bad: `it ends at position ${chat.position}, not ${head.position}` };
+    for (const length of head.chunks) {
+      const [bytes] = yield* call('read', file.name, offset, [length]);
+      const chunk = unpack(bytes as Uint8Array, (row) => ({ row }), UNBOUNDED);
+      if ('bad' in chunk) return chunk;
+      reader.add(chunk.row);
+      offset += CHUNK_EXTRA_BYTES + length;
+    }
+    const facts = reader.end();
+    if (facts.position === head.position) return { head, facts };
+    return { bad: `it ends at position ${facts.position}, not ${head.position}` };
   } catch (error) {
     if (error instanceof SchemaError) return { bad: error.message };
     throw error;
   }
+}
+
+function readHead([version, ...row]: readonly unknown[]): Head {
+  if (version !== VERSION) throw new SchemaError('a snapshot of an unknown version');
+  return fromRow(Head, row, 'the head of a snapshot');
 }

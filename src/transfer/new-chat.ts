@@ -5,7 +5,7 @@
  * them over, with their rooms and conversations (chat/invitations.ts).
  */
 import { Application } from '../chat/apply';
-import { refuseRoom, roomOfKey } from '../chat/apply-command';
+import { roomOfKey } from '../chat/apply-command';
 import { type AccessMode, type AccessRules, NO_SESSION, type PersonKey, ROOM_RULES } from '../chat/commands';
 import type { ChainedRun } from '../chat/events';
 import { type ChatLimits, MAX_NAME_UNITS } from '../chat/limits';
@@ -219,8 +219,13 @@ export class NewChat {
       typeof room === 'string'
         ? (this.rooms.get(fold(room)) ?? AUDIT_ROOM)
         : conversationKey(this.keyOf(room[0]), this.keyOf(room[1]));
-    const full = refuseRoom(this.state, key);
-    if (full) throw badInput(shown(String(room)), `${full.message}; import less`);
+    const { roomsByKey, limits } = this.state;
+    if (!roomsByKey.has(key) && roomsByKey.size >= limits.rooms) {
+      throw badInput(
+        shown(String(room)),
+        `the cluster allows ${limits.rooms} rooms and conversations; raise limits.rooms`,
+      );
+    }
     return roomOfKey(this.state, key, key);
   }
 

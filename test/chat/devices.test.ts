@@ -252,7 +252,7 @@ describe('a person who was away for too long', () => {
     expect(verdicts(world.does(ALICE, { type: 'nick', nick: name.slice(1) }))).toEqual(['bad-nick']);
     world.open(BOB, 'robert');
     expect(state.nameFor(keyFor(ALICE), room)).toBe('@robert');
-    expect(state.readableRanges(keyFor(BOB), 0)).toEqual([{ room, from: 1, to: Number.MAX_SAFE_INTEGER }]);
+    expect(state.readableRanges(keyFor(BOB), 0)).toEqual([{ room, from: 3, to: Number.MAX_SAFE_INTEGER }]);
   });
 
   test('is kept for as long as an earlier nick, so that a new nick before a holiday does no harm', () => {

@@ -42,8 +42,8 @@ describe('a nick', () => {
   test('that looks like the nick of somebody else is refused, with the reason', () => {
     const world = new World();
     world.open(ALICE, 'alice');
-    const { refusal } = world.open(BOB, 'a1ice').opened[0] ?? {};
-    expect(refusal).toEqual({
+    const { nick, refusal } = world.open(BOB, 'a1ice').opened[0] ?? {};
+    expect({ nick, ...refusal }).toEqual({
       nick: 'a1ice',
       code: 'nick-in-use',
       message: 'a1ice looks like alice, which belongs to somebody else',
@@ -215,7 +215,7 @@ describe('who may connect', () => {
     expect(world.state.claims.of('bob')).toBeUndefined();
     const refusal = { code: 'banned', message: 'you are banned by alice: spam' };
     expect(applied.closed).toEqual([BOB, CAROL].map((session) => ({ session, refusal })));
-    expect(world.open(BOB, 'bob').opened[0]?.refusal).toEqual({ ...refusal, nick: 'bob' });
+    expect(world.open(BOB, 'bob').opened).toMatchObject([{ refusal, nick: 'bob' }]);
     const key = keyFor(BOB);
     expect(verdicts(world.does(ALICE, pardon('ban', key), pardon('ban', key)))).toEqual(['ok', 'no-such-person']);
     expect(refused(world, BOB, 'bob')).toBe('');

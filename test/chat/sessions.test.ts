@@ -12,7 +12,7 @@ describe('opening a session', () => {
   test('creates it and its person, with the nick as written', () => {
     const world = new World();
     expect(world.open(ALICE, 'Alice').opened).toEqual([
-      { session: ALICE, server: 1, attachment: `${ALICE}-1`, position: 0 },
+      { session: ALICE, server: 1, attachment: `${ALICE}-1`, nick: 'Alice', position: 0 },
     ]);
     const key = keyFor(ALICE);
     const session = { person: key, device: key, server: 1, attachment: `${ALICE}-1`, online: true, lastSeq: 0 };
@@ -80,7 +80,6 @@ describe('opening a session', () => {
     expect(world.open(id(1), 'robert', own).opened[0]?.refusal).toEqual({
       code: 'other-person',
       message: 'this device belongs to bob',
-      nick: 'robert',
     });
     world.does(BOB, { type: 'nick', nick: 'robert' });
     expect(told(world.open(id(1), 'BOB', own))).toEqual(['nick lobby robert: BOB']);

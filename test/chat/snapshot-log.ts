@@ -177,8 +177,9 @@ function nextOf(state: ChatState, { session: who, back, unknown, commands }: Ext
 }
 
 /** The results of a round as plain data. */
-export function told({ round, time, runs, audiences, outcomes, gaps, opened, closed, changed }: Applied): Applied {
-  return { round, time, runs, audiences, outcomes, gaps, opened, closed, changed };
+export function told(applied: Applied): Applied {
+  const { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed } = applied;
+  return { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed };
 }
 
 /** The whole state as plain data, without what differs between servers: editions. */
@@ -203,7 +204,8 @@ export function everything(state: ChatState) {
       person: state.personOf(key),
       sessions: state.sessionsOf(key).map(({ id: session }) => session),
       conversations: [...state.conversations(key)],
-      nicks: claims.countOf(key),
+      nicks: claims.ownedBy(key),
+      founded: state.foundedBy(key),
       isOperator: permissions.isOperator(key),
     })),
     codes: CODES.map((code) => state.invitedBy(code, 0) ?? ''),

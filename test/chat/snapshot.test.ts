@@ -140,6 +140,12 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     list[at.at(-1) as number] = value;
   };
 
+  const addClaimOfNobody = (chunks: unknown[]) => {
+    const claims = (chunks[2] as unknown[])[2] as unknown[];
+    field([2, 2], [...claims, 'carol', keyFor(id(7)), '', 0, 0])(chunks);
+    field([0, 3, 1], 3)(chunks);
+  };
+
   const OUT = 'of the snapshot is missing or out of place';
   const NO_COUNT = 'not a whole number from 0 to 9007199254740991';
   test.each<[string, (chunks: unknown[]) => void, string]>([
@@ -159,15 +165,15 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
     ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],
     ['no number', field([1, 0], 'one'), `chunk 1 ${OUT}`],
-    ['a field too many', field([0, 2, 29], 0), 'the head: 30 values, not 29'],
+    ['a field too many', field([0, 2, 32], 0), 'the head: 33 values, not 32'],
     ['a count too few', field([0, 3, 5], undefined), `counts: ${NO_COUNT}`],
     ['a limit that is none', field([0, 2, 5], ''), `textBytes: ${NO_COUNT}`],
     ['a negative number', field([0, 2, 1], -1), `position: ${NO_COUNT}`],
-    ['half an epoch', field([0, 2, 19], ['a']), 'epochs: not a list of at most 262144'],
-    ['a mode that is none', field([0, 2, 20], 7), 'mode: unknown kind'],
-    ['operators that are none', field([0, 2, 21], 'alice'), 'operators: not a list of at most 2000'],
+    ['half an epoch', field([0, 2, 22], ['a']), 'epochs: not a list of at most 262144'],
+    ['a mode that is none', field([0, 2, 23], 7), 'mode: unknown kind'],
+    ['operators that are none', field([0, 2, 24], 'alice'), 'operators: not a list of at most 2000'],
     ['a nick claimed twice', field([2, 2, 0], 'alice'), 'the snapshot has a claimed nick twice'],
-    ['a claim of nobody', field([2, 2, 1], keyFor(id(7))), 'the nick bob belongs to nobody'],
+    ['a claim of nobody', addClaimOfNobody, 'the nick carol belongs to nobody'],
     ['a person twice', field([4, 2, 0], keyFor(ALICE)), 'the snapshot has a person twice'],
     ['a nick twice', field([4, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
     ['a nick that is none', field([3, 2, 1], 7), 'nick: not a text'],
@@ -195,7 +201,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a room of the future', field([7, 2, 6], 99_999), 'room lobby is ahead of the snapshot'],
     ['no floor', field([7, 2, 12], []), `position: ${NO_COUNT}`],
     ['a pause that is none', field([7, 2, 17], -1), `pauseMs: ${NO_COUNT}`],
-    ['half a speaker', field([7, 2, 20], ['x']), 'recentPosts: not a list of at most 262144'],
+    ['half a speaker', field([7, 2, 22], ['x']), 'recentPosts: not a list of at most 262144'],
   ])('%s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(11);

@@ -22,6 +22,7 @@ export const LIMITS: ChatLimits = {
   nameChars: 12,
   roomsPerPerson: 3,
   rooms: 20,
+  foundedPerPerson: 2000,
   sessions: 6,
   sessionsPerPerson: 3,
   nicksPerPerson: 3,
@@ -29,6 +30,8 @@ export const LIMITS: ChatLimits = {
   nickTtlMs: 60_000,
   rulings: 4,
   sessionWindow: 16,
+  outcomesPerPerson: 8192,
+  roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 1000,
   sessionTtlMs: 10_000,
 };

@@ -24,6 +24,7 @@ const BOUNDS = {
   windowRounds: [1, 1024],
   batchBytes: [8192, 4_194_304],
   clients: [1, 200_000],
+  rooms: [1000, 10_000_000],
   roomsPerPerson: [1, 4096],
   sessionsPerPerson: [1, 200_000],
   nicksPerPerson: [1, 200_000],

@@ -1,6 +1,8 @@
 /** Snapshots and volumes follow from the log alone, however late a server writes them. */
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { SnapshotReader } from '../../src/chat/snapshot';
+import { SchemaError } from '../../src/lib/schema';
 import type { FileWork } from '../../src/server/file-work';
 import type { ServerLimits } from '../../src/server/limits';
 import type { Restoring } from '../../src/server/restoring';
@@ -146,4 +148,43 @@ test('posts do not wait for a damaged volume', async () => {
     expect(server.core.status().position).toBe(position + 8);
   }
   expect(asked).toHaveBeenCalled();
+});
+
+test('few bytes that cause many events bring a snapshot as soon as many bytes do', async () => {
+  const server = new Server({ snapshotBytes: 100_000 });
+  for (let room = 0; room < 100; room += 1) server.post({ type: 'join', room: `room${room}` });
+  for (let change = 0; change < 20; change += 1) server.post({ type: 'nick', nick: `alice${change % 2}` });
+  await server.write(Number.POSITIVE_INFINITY);
+  expect(server.snapshots.size).toBe(1);
+});
+
+test('the log is not cut behind a snapshot that cannot be read back', async () => {
+  const server = new Server();
+  const cuts = () => server.effects.filter((effect) => effect.type === 'persist' && effect.write.cut !== undefined);
+  const talk = async () => {
+    for (let line = 0; line < 12; line += 1) {
+      server.post(say('x'.repeat(1000)));
+      await server.write(Number.POSITIVE_INFINITY);
+    }
+  };
+  const reading = jest.spyOn(SnapshotReader.prototype, 'end').mockImplementation(() => {
+    throw new SchemaError('it is inconsistent');
+  });
+  await talk();
+  reading.mockRestore();
+  expect([cuts(), await server.storage.list('snapshots')]).toEqual([[], []]);
+  expect(server.effects).toContainEqual({ type: 'log', level: 'error', text: expect.stringContaining('read back') });
+  await talk();
+  expect(cuts()).not.toEqual([]);
+});
+
+test('what a round defers is proposed again until all of it is applied', () => {
+  const server = new Server();
+  for (let room = 0; room < 200; room += 1) server.post({ type: 'join', room: `room${room}` });
+  const { position, applied } = server.core.status();
+  const nicks = Array.from({ length: 10 }, (_, at) => ({ type: 'nick', nick: `alice${at % 2}` }) as const);
+  server.submit(7, 1, server.seq, nicks);
+  server.pass(200);
+  expect(server.core.status().position - position).toBe(10 * (200 + ROOMS.length));
+  expect(server.core.status().applied - applied).toBeGreaterThanOrEqual(5);
 });

@@ -1,5 +1,5 @@
 import { Pending, type PendingLimits } from '../../src/server/pending';
-import { RateLimiter } from '../../src/server/rate-limiter';
+import { RateLimiter, SESSIONS_AT_FULL_RATE } from '../../src/server/rate-limiter';
 
 const LIMITS = {
   pendingCommands: 10,
@@ -12,7 +12,7 @@ const LIMITS = {
 function unlimited(): RateLimiter {
   return new RateLimiter(
     { postsPerSecond: 1, postBurst: 1 },
-    () => true,
+    () => undefined,
     () => {},
   );
 }
@@ -126,15 +126,15 @@ test('what has no result is proposed again, after twice the time at each attempt
 });
 
 describe('a session that posts too fast', () => {
-  /** Two per second, four at once. The session `free` is not limited. */
+  /** Two per second, four at once. The session `free` is not limited. Others belong to the person of their first letter. */
   function paced(limits: Partial<PendingLimits> = { slowedBytes: 1e4, slowedBytesOfAll: 1e4 }) {
     const slowed: string[] = [];
     const rateLimiter = new RateLimiter(
       { postsPerSecond: 2, postBurst: 4 },
-      (session) => session === 'free',
+      (session) => (session === 'free' ? undefined : (session[0] as string)),
       (session) => slowed.push(session),
     );
-    return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), slowed };
+    return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), rateLimiter, slowed };
   }
 
   /** Everything that is proposed now, with room for this many groups. */
@@ -216,6 +216,39 @@ describe('a session that posts too fast', () => {
     expect([more('c', 6, 1), more('d', 1, 100)]).toEqual([false, true]);
     pending.forget('a');
     expect(more('c', 6, 18)).toBe(true);
+  });
+
+  test('gains little from more sessions of its person', () => {
+    const { pending } = paced({ pendingBytes: 1000, pendingBytesOfAll: 1000 });
+    for (let number = 0; number < 20; number += 1) say(pending, `a${number}.`, 1, 4);
+    say(pending, 'b', 1, 4);
+    expect(proposed(pending, 0)).toHaveLength(SESSIONS_AT_FULL_RATE * 4 + 4);
+    let later = 0;
+    for (let nowMs = 10; nowMs <= 3000; nowMs += 10) later += proposed(pending, nowMs).length;
+    expect(later).toBe(SESSIONS_AT_FULL_RATE * 2 * 3);
+  });
+
+  test('pays for long commands by their bytes', () => {
+    const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
+    for (const seq of [1, 2]) pending.add('a', 0, seq, 1, bytes('long', 32 * 1024), 0);
+    expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
+  });
+
+  test('waits with what was deferred until its person has paid for the fan-out, and pays for it only once', () => {
+    const { pending, rateLimiter } = paced();
+    pending.add('a', 0, 1, 4, bytes('nicks'), 0);
+    expect(proposed(pending, 0)).toEqual(['nicks']);
+    rateLimiter.charge('a', 20 * 2048, 0);
+    pending.defer('a');
+    expect([proposed(pending, 0), proposed(pending, 999), proposed(pending, 1000)]).toEqual([[], [], ['nicks']]);
+  });
+
+  test('cannot take the room of all with more sessions of its person', () => {
+    const { pending } = paced({ pendingBytesOfAll: 300 });
+    const add = (session: string) => pending.add(session, 0, 1, 1, bytes(session, 100), 0);
+    expect(['a1', 'a2', 'a3', 'b'].map(add)).toEqual([true, true, false, true]);
+    pending.settle('a1', 1, 0);
+    expect(add('a3')).toBe(true);
   });
 
   test('is forgotten if it leaves while it waits', () => {

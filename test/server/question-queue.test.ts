@@ -73,9 +73,27 @@ test('a session that asks nothing more is forgotten', () => {
   ask('a', 'a1');
   queue.tick(10_000);
   end('a1', 900_000);
-  const { lines } = queue as unknown as { lines: ReadonlyMap<string, unknown> };
+  const { askers } = queue as unknown as { askers: ReadonlyMap<string, unknown> };
   queue.tick(10_100);
-  expect(lines.size).toBe(1);
+  expect(askers.size).toBe(1);
   queue.tick(20_000);
-  expect(lines.size).toBe(0);
+  expect(askers.size).toBe(0);
+});
+
+test('the sessions of a person share what they may get, and take turns', () => {
+  const queue = new QuestionQueue({ questionsOfClient: 4, answerBytesPerSec: 100_000, answerBytesAtOnce: 100_000 });
+  const answered: string[] = [];
+  const ask = (session: string, person: string) => {
+    const start = (done: (bytes: number) => void) => {
+      answered.push(session);
+      done(100_000);
+    };
+    queue.ask(session, start, person);
+  };
+  queue.tick(0);
+  for (const session of ['a1', 'a1', 'a1', 'a2']) ask(session, 'ann');
+  ask('b1', 'bob');
+  expect(answered).toEqual(['a1', 'b1']);
+  for (const nowMs of [1000, 2000, 3000]) queue.tick(nowMs);
+  expect(answered.slice(2)).toEqual(['a1', 'a2', 'a1']);
 });

@@ -19,6 +19,7 @@ import { decodeBatch } from '../../src/wire/batch';
 import type { PeerEnvelope } from '../../src/wire/peer';
 import { checkBounds } from './bounds';
 import type { VirtualDisk } from './disk';
+import { GREEDY_KEY } from './greedy';
 import type { Posted } from './history';
 import { KeptFiles, type KeptLine, readRoom } from './kept-files';
 import type { Rulings } from './member';
@@ -74,6 +75,8 @@ const CLOCKS_DIFFER_MS = 2 * 3_600_000;
 const LEADERS_DIFFER_MS = 1000;
 /** Of so many rounds, the last ones, is looked at whether enough servers still know what was chosen. */
 const REMEMBERED_ROUNDS = 32;
+/** The most work of one command within the limits of config.ts, bytes. */
+const ONE_COMMAND_WORK = 20_000;
 
 export class Checks {
   /** The value of each round: the first that any server took for committed; and in which ballot that server held it. */
@@ -177,7 +180,7 @@ export class Checks {
     if (replica.parts.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
     if (replica.election.role === 'leader') this.onLeads(server, replica.election.ballot);
-    if (this.files.after(server)) this.made += 1;
+    if (this.files.after(server, this.reference)) this.made += 1;
     this.paths.after(server.core, this.led.size);
     if (seen.events % NOW_AND_THEN === 0) this.look(server, opened);
   }
@@ -460,7 +463,10 @@ export class Checks {
     }
     if (batch) {
       const { time } = this.reference;
-      const { runs, outcomes } = this.reference.apply(round, batch);
+      const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
+      if (deferred.size > 0) this.paths.take('commands deferred to a later round');
+      if (work.total > this.reference.limits.roundWork + ONE_COMMAND_WORK)
+        throw new Violation('bounded', `round ${round} causes ${work.total} bytes of work`);
       if (this.change) this.generations[this.change.generation] = this.change.tickets.map((ticket) => ticket.id);
       const backMs = time - this.reference.time;
       if (backMs > 0 && backMs < LEADERS_DIFFER_MS) {
@@ -471,7 +477,7 @@ export class Checks {
         if (kind === 'message') this.lines.set(position, text);
         if (LINES.has(kind)) this.linesIn(room).push({ position, text });
         // What the configuration says is no command's doing.
-        if (kind === 'audit' && seq > 0) this.ruled += 1;
+        if (kind === 'audit' && seq > 0 && !text.endsWith(GREEDY_KEY)) this.ruled += 1;
       }
     }
     this.digests.push(this.reference.digest());

@@ -424,11 +424,11 @@ export class VirtualCluster {
     this.trace.line(this.agenda.nowMs, host, text);
   }
 
-  private transportOf(process: VirtualProcess): Transport {
+  transportOf(process: VirtualProcess): Transport {
     return new VirtualTransport(this.network, process, this.config.limits.transport.peerQuestions);
   }
 
-  private process(host: Host): VirtualProcess {
+  process(host: Host): VirtualProcess {
     return new VirtualProcess(host, this.agenda, this.bytes, (process, act) => this.watch(process, act));
   }
 
@@ -499,6 +499,7 @@ export class VirtualCluster {
 
   private logOf(host: string): Logger {
     const line = (text: string) => {
+      if (/cannot be read back/.test(text)) this.violate(new Violation('snapshots read back', `${host}: ${text}`));
       if (/this server leads/.test(text)) this.counts.elections += 1;
       if (/continues from the snapshot/.test(text)) this.counts.restored += 1;
       if (/gets it from another server/.test(text)) this.checks.paths.take('a damaged file fetched again');

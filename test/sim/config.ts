@@ -32,9 +32,11 @@ function balancerOf(id: number): BalancerConfig {
 }
 
 function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipelineRounds, roomBytes }: Plan): Limits {
-  const { paxos, server, client, balancer, ...others } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
+  const { paxos, chat, server, client, balancer, ...others } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   return {
     ...others,
+    // A greedy member reaches its shares, and rounds their budget.
+    chat: { ...chat, textBytes: 1024, roomsPerPerson: 12, foundedPerPerson: 24, rooms: 200, roundWork: 4096 },
     // What comes in pages comes in several.
     paxos: {
       ...paxos,

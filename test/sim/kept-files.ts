@@ -4,11 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { eventsOf, LINES } from '../../src/chat/events';
+import type { ChatState } from '../../src/chat/state';
 import type { History } from '../../src/history/history';
 import { readPage } from '../../src/history/reading';
 import type { VolumeInfo } from '../../src/history/volume';
 import type { Checkpoints } from '../../src/server/checkpoints';
 import type { Work } from '../../src/storage/work';
+import { beyondBounds } from '../greedy/bounds';
 import type { Opened, Watched } from './checks';
 import type { VirtualDisk } from './disk';
 import type { RarePaths } from './rare-paths';
@@ -31,7 +33,7 @@ export class KeptFiles {
   constructor(private readonly paths: RarePaths) {}
 
   /** After anything happened on a server. @returns whether there was something new to check */
-  after({ id, core, disk }: Watched): boolean {
+  after({ id, core, disk }: Watched, reference: ChatState): boolean {
     const { latest } = (core as unknown as Opened).checkpoints;
     const before = this.latest.get(core);
     if (!latest || before === latest) return false;
@@ -40,6 +42,8 @@ export class KeptFiles {
     this.countPruned(before?.volumes ?? [], volumes);
     const known = this.snapshots.get(round);
     this.snapshots.set(round, file.name);
+    const [beyond] = known === undefined ? beyondBounds(reference) : [];
+    if (beyond) throw new Violation('bounded', `the state has too much of ${beyond}`);
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }

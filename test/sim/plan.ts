@@ -56,7 +56,7 @@ export const TARGETED: readonly FaultKind[] = [
 /** What lasts when all else is mended: the others go on without whoever it hits. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way'] as const;
 /** What is so for a whole run: answers that pass for later ones, no disks; what lasts at its end, and what comes after it. */
-export const CONDITIONS = ['stale-answers', 'memory', 'all-old-copies', ...LASTING, 'members'] as const;
+export const CONDITIONS = ['stale-answers', 'memory', 'all-old-copies', ...LASTING, 'members', 'greedy'] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 export type Lasting = (typeof LASTING)[number];
@@ -108,6 +108,8 @@ export interface Plan {
   readonly allOldCopies: boolean;
   /** Servers are added, removed and replaced while the faults come. */
   readonly changesMembers: boolean;
+  /** One more member sends the largest and the most of every command. */
+  readonly hasGreedy: boolean;
 }
 
 export interface PlanOptions {
@@ -131,6 +133,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'slow-for-minutes': 0.15,
   'one-way': 0.2,
   members: 0.25,
+  greedy: 0.25,
 };
 
 /** How many rounds a leader has under way. */
@@ -177,6 +180,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     staleAnswers: wanted.has('stale-answers'),
     allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory'),
     changesMembers: wanted.has('members'),
+    hasGreedy: wanted.has('greedy'),
     lasting: size.servers > 1 ? LASTING.filter((one) => wanted.has(one)) : [],
   };
   const kinds = FAULT_KINDS.filter((kind) => wanted.has(kind));

@@ -50,6 +50,7 @@ export const RARE_PATHS = [
   'accepted values void after a change',
   'a change entered by another process',
   'a change entered with another disk',
+  'commands deferred to a later round',
   'a group repeated',
   'a group repeated with more in it',
 ] as const;

@@ -1,6 +1,7 @@
 /** One run: a cluster, the faults of a seed, people who talk; then calm, and a look at what came of it. */
 import { randomInt } from '../../src/lib/prng';
 import { VirtualCluster } from './cluster';
+import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
 import type { Member } from './member';
 import { Operator } from './operator';
@@ -78,6 +79,7 @@ class Run {
     cluster.start();
     for (const fault of plan.faults) this.trouble.plan(fault);
     this.talk();
+    const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
     const operator = new Operator(cluster, plan, this.trouble);
     if (plan.changesMembers) operator.start();
     if (plan.allOldCopies) cluster.agenda.at(plan.durationMs / 2, () => this.copyAll());
@@ -92,6 +94,7 @@ class Run {
     if (!cluster.violation) {
       const mendedAtMs = cluster.nowMs;
       this.trouble.mend();
+      if (greedy) await this.goOnDespiteGreed(greedy);
       await this.goOn(() => this.isEqual());
       calmAfterMs = cluster.nowMs - mendedAtMs;
       for (const lasting of plan.lasting) await this.goOnDespite(lasting);
@@ -136,6 +139,14 @@ class Run {
     await this.goOn(() => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit)), LASTING_WITHIN_MS);
     trouble.mend();
     await this.goOn(() => this.isEqual());
+  }
+
+  private async goOnDespiteGreed(greedy: Greedy): Promise<void> {
+    const { cluster } = this;
+    const isServed = greedy.takeShare();
+    await this.until(isServed, cluster.nowMs + CALM_WITHIN_MS);
+    if (!isServed()) cluster.violate(new Violation('shares', 'beside a greedy member, a calm one is not served'));
+    greedy.stop();
   }
 
   private async goOnWithoutBalancer(): Promise<void> {

@@ -4,7 +4,7 @@
  */
 
 import type { Entry, PersonKey } from '../../../src/chat/commands';
-import type { ChatEvent, EventRun, Opened, Outcome } from '../../../src/chat/events';
+import type { ChatEvent, EventRun, Opened, Outcome, Refusal } from '../../../src/chat/events';
 import { eventsOf, isPostedLine, runOf } from '../../../src/chat/events';
 import { listOwnRooms } from '../../../src/chat/listings';
 import type { Session } from '../../../src/chat/sessions';
@@ -251,9 +251,9 @@ export class ModelCluster {
     this.time += 1;
     const applied = chat.apply(round, { time: this.time, steady: this.time, entries: [entry] });
     this.events.push(...eventsOf(applied.runs));
-    for (const { session: id, attachment, position, refusal } of applied.opened) {
+    for (const { session: id, attachment, position, nick, refusal } of applied.opened) {
       const line = this.lines.find(({ openId, session }) => session === id && openId === attachment);
-      if (line && refusal) this.refuse(line, refusal);
+      if (line && refusal) this.refuse(line, { ...refusal, nick });
       else if (line) this.welcome(line, id, position);
     }
     for (const { session, firstSeq, count, firstPosition, refusal } of applied.outcomes) {
@@ -278,7 +278,7 @@ export class ModelCluster {
     }
   }
 
-  private refuse(line: Line, refusal: NonNullable<Opened['refusal']>): void {
+  private refuse(line: Line, refusal: Refusal & Pick<Opened, 'nick'>): void {
     this.answer(line, { type: 'refused', session: line.session, ...refusal });
     Object.assign(line, CLOSED);
   }

@@ -1,0 +1,57 @@
+/**
+ * The work of a round. A few bytes of a command can cause many events: a new nick is one in each room of its person. So work
+ * is measured by what comes out, in the bytes that it may take in a delivery. It follows from the log alone.
+ *
+ * A round takes commands until its budget is spent. The others are deferred, and their server proposes them again.
+ */
+import type { PersonKey } from './commands';
+import type { EventRun } from './events';
+
+/** What a run takes besides its names and texts. */
+const RUN_BYTES = 64;
+/** The most bytes that one UTF-16 unit of a name takes. */
+const UNIT_BYTES = 3;
+/** What a command counts that causes no event. */
+const OUTCOME_BYTES = 64;
+/** So many people's fan-out fits into one round. */
+const SHARES = 64;
+
+export class Work {
+  /** Of the round so far, bytes. */
+  total = 0;
+  /** Each person's fan-out: the work of all events of a command but the first. Their rate pays for it afterwards. */
+  readonly fanOut = new Map<PersonKey, number>();
+
+  /** @param budget bytes */
+  constructor(private readonly budget: number) {}
+
+  get isSpent(): boolean {
+    return this.total >= this.budget;
+  }
+
+  /** Whether the round has room for one more command of this person. */
+  admits(person: PersonKey): boolean {
+    if (this.isSpent) return false;
+    return this.fanOut.size === 0 || SHARES * (this.fanOut.get(person) ?? 0) < this.budget;
+  }
+
+  addRun(run: EventRun): void {
+    this.total += workOf(run);
+  }
+
+  /** Counts commands that caused no event: they were refused, were repeated, or changed something quietly. */
+  addOutcomes(count: number): void {
+    this.total += OUTCOME_BYTES * count;
+  }
+
+  /** Notes what one command of a person caused. @param runs of the round @param first the index of the command's first run */
+  charge(person: PersonKey, runs: readonly EventRun[], first: number): void {
+    if (runs.length <= first + 1) return;
+    const bytes = runs.slice(first + 1).reduce((sum, run) => sum + workOf(run), 0);
+    this.fanOut.set(person, (this.fanOut.get(person) ?? 0) + bytes);
+  }
+}
+
+function workOf({ room, nick, texts }: EventRun): number {
+  return RUN_BYTES + UNIT_BYTES * (room.length + nick.length) + texts.bytes.length + texts.count;
+}

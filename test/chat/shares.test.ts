@@ -1,0 +1,125 @@
+/** What one person may take of a round and of the state, and what gives it back. */
+import type { Command, Entry } from '../../src/chat/commands';
+import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { keyFor, NOTHING_SEEN } from '../people';
+import { ALICE, BOB, groupOf, id, say, told, verdicts, World } from './world';
+
+const join = (room: string): Command => ({ type: 'join', room });
+const leave = (room: string): Command => ({ type: 'leave', room, text: '' });
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+const TEN_MINUTES = 10 * 60_000;
+const LASTING = { sessionTtlMs: 86_400_000, nickTtlMs: 86_400_000 };
+
+describe('a round', () => {
+  const nicks = ['ann', 'alice', 'ann', 'alice'].map((nick): Command => ({ type: 'nick', nick }));
+
+  test("takes only a share of one person's fan-out; the rest comes later, once and in order", () => {
+    const world = World.withTwo({ roundWork: 64 * 300 });
+    world.does(ALICE, join('attic'), join('yard'));
+    const group = groupOf(ALICE, 4, 0, nicks);
+    const first = world.apply(group, groupOf(BOB, 2, 0, [say('lobby', 'hello')]));
+    expect([verdicts(first), [...first.deferred]]).toEqual([['ok', 'ok', 'ok'], [ALICE]]);
+    expect(told(first).at(-1)).toBe('message lobby bob: hello');
+    expect([...first.work.fanOut.keys()]).toEqual([keyFor(ALICE)]);
+    const second = world.apply(group);
+    expect([verdicts(second).length, second.events.length, second.deferred.size]).toEqual([4, 6, 0]);
+  });
+
+  test('defers everybody once its budget is spent, also if all commands were refused', () => {
+    const world = World.withTwo({ roundWork: 1024 });
+    const refused = Array.from({ length: 20 }, () => leave('nowhere'));
+    const done = world.apply(groupOf(ALICE, 2, 0, refused), groupOf(BOB, 2, 0, [say('lobby', 'hello')]));
+    expect([done.outcomes.length, [...done.deferred], done.events]).toEqual([16, [ALICE, BOB], []]);
+  });
+
+  test('counts the nick that an opening changes, too', () => {
+    const world = World.withTwo({ roundWork: 6400 });
+    world.does(ALICE, join('attic'), join('yard'), { type: 'nick', nick: 'ann' });
+    const opens = ['alice', 'ann'].map((nick, at) => opening(id(at + 1), { nick, named: true }));
+    expect(world.apply(...opens).opened.map(({ nick }) => nick)).toEqual(['alice']);
+  });
+
+  test('answers an opening with a refusal if it also ends the session', () => {
+    const world = World.withTwo();
+    world.does(ALICE, { type: 'invite', code: 'code' });
+    const phone = opening(id(1), { key: keyFor(id(1)), code: 'code', device: 'phone' });
+    const { opened } = world.apply(phone, groupOf(ALICE, 3, 0, [{ type: 'remove', device: 'phone' }]));
+    expect(opened).toMatchObject([{ session: id(1), refusal: { code: 'device-removed' } }]);
+  });
+
+  function opening(session: string, more: Partial<Extract<Entry, { type: 'open' }>>): Entry {
+    const fields = { key: keyFor(ALICE), nick: '', device: '', code: '', named: false, guest: false };
+    return { type: 'open', session, server: 1, attachment: 'a', resume: false, ...NOTHING_SEEN, ...fields, ...more };
+  }
+});
+
+describe('rooms and conversations', () => {
+  test('count against the share of whoever began them', () => {
+    const world = World.withTwo({ foundedPerPerson: 2 });
+    const done = world.does(ALICE, direct('bob'), join('attic'), direct('alice'), direct('bob'));
+    expect(verdicts(done)).toEqual(['ok', 'too-many-rooms', 'too-many-rooms', 'ok']);
+    expect(verdicts(world.join(BOB, 'attic'))).toEqual(['ok']);
+    expect(verdicts(world.join(ALICE, 'attic'))).toEqual(['ok']);
+  });
+
+  test('are begun by guests only while the cluster is half empty, and by operators even when it is full', () => {
+    const world = World.withTwo({ rooms: 4 });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, operators: [keyFor(ALICE)], guests: true } });
+    world.open(id(1), 'guest', { guest: true });
+    expect(verdicts(world.join(id(1), 'third'))).toEqual(['too-many-rooms']);
+    expect(verdicts(world.does(BOB, join('a'), join('b'), direct('bob')))).toEqual(['ok', 'ok', 'too-many-rooms']);
+    expect(verdicts(world.does(ALICE, direct('bob')))).toEqual(['ok']);
+  });
+
+  test('end if they have neither people nor lines, and give the share back', () => {
+    const world = World.withTwo({ ...LASTING, foundedPerPerson: 4 });
+    world.does(ALICE, join('empty'), leave('empty'), join('used'), say('used', 'stays'), leave('used'));
+    world.does(ALICE, { type: 'tags', room: '@bob', text: '+typing=active', next: false });
+    expect(verdicts(world.join(ALICE, 'more'))).toEqual(['too-many-rooms']);
+    world.sweep(TEN_MINUTES);
+    expect(world.state.roomsByKey.size).toBe(4);
+    expect(world.state.sweepDue(world.timeMs + 1)).toBe(true);
+    world.sweep(1);
+    expect([[...world.state.roomsByKey.keys()], world.state.conversations(keyFor(BOB))]).toEqual([
+      ['lobby', 'used'],
+      [],
+    ]);
+    expect(verdicts(world.join(ALICE, 'more'))).toEqual(['ok']);
+  });
+
+  test('stay closed if an operator has closed them', () => {
+    const world = World.withTwo(LASTING).governedBy(ALICE);
+    world.does(ALICE, { type: 'shut', room: 'lobby', text: '' });
+    world.sweep(TEN_MINUTES + 1);
+    expect(verdicts(world.join(BOB, 'lobby'))).toEqual(['room-shut']);
+  });
+
+  test('show nothing of an earlier room with their name', () => {
+    const world = World.withTwo(LASTING);
+    world.does(ALICE, join('board'), { type: 'topic', room: 'board', text: 'secret' }, leave('board'));
+    const { position } = world.state;
+    world.sweep(TEN_MINUTES + 1);
+    world.join(BOB, 'board');
+    expect(world.state.roomsByKey.get('board')).toMatchObject({ topic: '', operators: [keyFor(BOB)] });
+    expect(world.state.floorOf('board')).toBe(position);
+  });
+});
+
+test('if a person keeps too many outcomes, the session with the most ends', () => {
+  const world = World.withTwo({ sessionWindow: 100, outcomesPerPerson: 30 });
+  world.open(id(1), '', { key: keyFor(ALICE) });
+  const refused = (count: number) => Array.from({ length: count }, () => leave('nowhere'));
+  expect(world.does(id(1), ...refused(18)).closed).toEqual([]);
+  expect(world.does(ALICE, ...refused(11)).closed).toEqual([]);
+  expect(world.does(ALICE, ...refused(1)).closed).toMatchObject([
+    { session: id(1), refusal: { code: 'session-gone' } },
+  ]);
+});
+
+test('a long code is refused, and old drafts make room for new ones', () => {
+  const world = World.withTwo({ textBytes: 10_000 });
+  const drafts = ['lobby', '@bob'].map((room): Command => ({ type: 'draft', room, text: 'x'.repeat(10_000) }));
+  const done = world.does(ALICE, { type: 'invite', code: 'x'.repeat(65) }, ...drafts);
+  expect(verdicts(done)).toEqual(['bad-code', 'ok', 'ok']);
+  expect(world.state.people.get(keyFor(ALICE))?.drafts.map(({ room }) => room[0])).toEqual(['@']);
+});

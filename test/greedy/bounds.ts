@@ -1,0 +1,122 @@
+/**
+ * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
+ * fails here until it has a bound. docs/SECURITY.md says whose share each is, and what frees it.
+ */
+import { type ChatLimits, MAX_KEYS, MAX_NAME_UNITS } from '../../src/chat/limits';
+import { ChatFacts, LISTS } from '../../src/chat/snapshot';
+import type { ChatState } from '../../src/chat/state';
+import type { Schema } from '../../src/lib/schema';
+
+const KEY = 43;
+
+/** UTF-16 units of a text, or items of a list. A text with a pattern and a list with a small bound of its own need no row. */
+function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
+  const name = 2 * limits.nameChars;
+  // Folding makes up to three letters of one.
+  const roomKey = Math.max(3 * name, 1 + 2 * KEY);
+  return {
+    'head.birth': 16,
+    'head.chain': 16,
+    'head.epochs': 256,
+    'head.epochs.id': 8,
+    'head.cluster.used': 65_535,
+    'rulings.nicks': 8,
+    'rulings.nicks[]': name,
+    'rulings.text': limits.topicBytes,
+    'rulings.by': name,
+    'claims.nick': name,
+    'claims.offered': KEY,
+    'people.nick': name,
+    'people.away': limits.topicBytes,
+    'people.code': 64,
+    'people.inviter': KEY,
+    'people.devices': 64,
+    'people.devices.name': MAX_NAME_UNITS,
+    'people.removed': 64,
+    'people.rooms': limits.roomsPerPerson,
+    'people.rooms.room': roomKey,
+    'people.past': 256,
+    'people.past.room': roomKey,
+    'people.drafts': 64,
+    'people.drafts.room': roomKey,
+    'people.drafts.text': limits.textBytes,
+    'sessions.attachment': 32,
+    'sessions.outcomes.runs': limits.sessionWindow,
+    'sessions.outcomes.runs.refusal.message': 300,
+    'rooms.key': roomKey,
+    'rooms.name': roomKey,
+    'rooms.topic': limits.topicBytes,
+    'rooms.founder': KEY,
+    'rooms.marks': 64,
+    'rooms.recentPosts': 10_000,
+    'rooms.operators': 64,
+    'rooms.quiet': 64,
+    'rooms.speakers': 64,
+    'rooms.invited': 10_000,
+    'markers.markers': 256,
+    'markers.markers.room': roomKey,
+  };
+}
+
+/** The texts and lists of a snapshot that have no bound here or in their description. */
+export function unboundedFields(limits: ChatLimits): readonly string[] {
+  const bounds = boundsOf(limits);
+  const fieldsOf = ({ holds }: Schema<unknown>, path: string): readonly string[] => {
+    if (holds.kind === 'converted' || holds.kind === 'checked') return fieldsOf(holds.inner, path);
+    if (holds.kind === 'text') return holds.pattern ? [] : [path];
+    if (holds.kind === 'record')
+      return Object.entries(holds.fields).flatMap(([name, one]) => fieldsOf(one, `${path}.${name}`));
+    if (holds.kind !== 'list') return [];
+    return [...(holds.most > MAX_KEYS ? [path] : []), ...fieldsOf(holds.item, itemPath(holds.item, path))];
+  };
+  const all = Object.entries({ head: ChatFacts, ...LISTS }).flatMap(([name, schema]) => fieldsOf(schema, name));
+  return all.filter((path) => bounds[path] === undefined);
+}
+
+/** What in the state is beyond its bound, a line each. */
+export function beyondBounds(state: ChatState): readonly string[] {
+  const bounds = boundsOf(state.limits);
+  const found = new Set<string>();
+  const check = (what: string, size: number, most = bounds[what] ?? size) => {
+    if (size > most) found.add(`${what}: ${size}, at most ${most}`);
+  };
+  const visit = ({ holds }: Schema<unknown>, row: readonly unknown[], at: number, path: string): void => {
+    if (holds.kind === 'converted' || holds.kind === 'checked') visit(holds.inner, row, at, path);
+    else if (holds.kind === 'text') check(path, (row[at] as string).length);
+    else if (holds.kind === 'list') check(path, visitAll(holds.item, row[at] as unknown[], itemPath(holds.item, path)));
+    else if (holds.kind === 'record') {
+      let place = at;
+      for (const [name, field] of Object.entries(holds.fields)) {
+        if (place < row.length) visit(field, row, place, `${path}.${name}`);
+        place += field.width;
+      }
+    }
+  };
+  const visitAll = (item: Schema<unknown>, row: readonly unknown[], path: string): number => {
+    for (let at = 0; at < row.length; at += item.width) visit(item, row, at, path);
+    return row.length / item.width;
+  };
+  const walk = state.beginSnapshot();
+  for (let chunk = walk.next(1000); chunk; chunk = walk.next(1000)) {
+    const [number, kind, row] = chunk as [number, keyof typeof LISTS, unknown[]];
+    if (number === 0) visit(ChatFacts, row, 0, 'head');
+    else if (row) visitAll(LISTS[kind], row, kind);
+  }
+  const { limits, permissions, claims } = state;
+  for (const { key, drafts } of state.people.values()) {
+    if (permissions.isUnlimited(key)) continue;
+    const sessions = state.sessionsOf(key);
+    const sum = (sizes: readonly number[]) => sizes.reduce((all, size) => all + size, 0);
+    check('sessions of a person', sessions.length, limits.sessionsPerPerson);
+    // Each session may keep its own share whatever the others keep.
+    check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
+    check('nicks of a person', claims.countOf(key), limits.nicksPerPerson);
+    check('rooms that a person has founded', state.foundedBy(key), limits.foundedPerPerson);
+    check('drafts of a person', sum(drafts.map(({ text }) => text.length)), Math.max(16_384, limits.textBytes));
+  }
+  return [...found];
+}
+
+function itemPath({ holds }: Schema<unknown>, path: string): string {
+  return holds.kind === 'text' ? `${path}[]` : path;
+}

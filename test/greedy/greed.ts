@@ -1,0 +1,141 @@
+/**
+ * What a greedy member sends: the largest and the most of every valid command. The commands come from their descriptions in
+ * chat/commands.ts, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
+ */
+import { type Command, GroupCommand } from '../../src/chat/commands';
+import type { ChatLimits } from '../../src/chat/limits';
+import { type Random, randomInt } from '../../src/lib/prng';
+import type { Schema } from '../../src/lib/schema';
+
+export interface GreedOptions {
+  readonly random: Random;
+  readonly limits: Pick<ChatLimits, 'textBytes' | 'topicBytes' | 'nameChars'>;
+  /** The longest text that it can send at all, bytes. */
+  readonly mostBytes: number;
+  /** The nicks and keys of those whom it may bother. */
+  readonly others: () => readonly string[];
+}
+
+/** Makes the value of a field for the nth command of a burst. */
+type Maker = (nth: number) => unknown;
+
+/** Fields that name a room, and those that name a person. Any other text field gets any kind of text. */
+const ROOM_FIELD = /room/i;
+const PERSON_FIELD = /nick|who|^to$|device/i;
+/** A letter of three bytes. */
+const WIDE = '語';
+/** How many of its latest names it uses again. */
+const REMEMBERED = 300;
+
+export class Greed {
+  /** The rooms that it has tried to join, and the nicks that it has tried to take; the latest last. */
+  private rooms: readonly string[] = [];
+  private nicks: readonly string[] = [];
+  private made = 0;
+
+  /** @param name makes its names and texts differ from those of everybody else */
+  constructor(
+    private readonly name: string,
+    private readonly options: GreedOptions,
+  ) {}
+
+  /** The longest valid name, a new one each time. */
+  newName(): string {
+    const start = this.unique();
+    return start + WIDE.repeat(this.options.limits.nameChars - start.length);
+  }
+
+  /** So many commands: of one kind, or of a few kinds in turns. */
+  burst(count: number): readonly Command[] {
+    const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(GroupCommand.members));
+    // Most commands need a room, and its rooms are what makes others expensive.
+    if (this.options.random.next() < 0.2) kinds[0] = GroupCommand.members.find(({ type }) => type === 'join') as never;
+    const fresh = Array.from({ length: count }, () => this.newName());
+    const makers = kinds.map((kind) => this.makerOf(kind, '', fresh));
+    const commands = Array.from({ length: count }, (_, at) => {
+      return singleOf((makers[at % makers.length] as Maker)(Math.floor(at / makers.length)) as GroupCommand);
+    });
+    const joined = commands.flatMap((one) => (one.type === 'join' ? [one.room] : []));
+    const named = commands.flatMap((one) => ('nick' in one ? [one.nick] : []));
+    this.rooms = this.remember(this.rooms, joined);
+    this.nicks = this.remember(this.nicks, named);
+    return commands;
+  }
+
+  private remember(known: readonly string[], names: readonly string[]): readonly string[] {
+    const valid = names.filter((name) => name.endsWith(WIDE));
+    return [...new Set([...known, ...valid])].slice(-REMEMBERED);
+  }
+
+  /** @param fresh names that all kinds of a burst share, so that one command can undo what another did */
+  private makerOf(schema: Schema<unknown>, field: string, fresh: readonly string[]): Maker {
+    const { holds } = schema;
+    switch (holds.kind) {
+      case 'record': {
+        const fields = Object.entries(holds.fields).map(
+          ([name, one]) => [name, this.makerOf(one, name, fresh)] as const,
+        );
+        const type = 'type' in schema ? { type: schema.type } : {};
+        return (nth) => ({ ...type, ...Object.fromEntries(fields.map(([name, make]) => [name, make(nth)])) });
+      }
+      case 'text':
+        if (holds.pattern) break;
+        return this.textMaker(field, Math.min(holds.most ?? Number.POSITIVE_INFINITY, this.options.mostBytes), fresh);
+      case 'count':
+        return this.inTurns([holds.least, holds.least + 1, holds.most]);
+      case 'flag':
+        return this.inTurns([true, false]);
+      case 'one of':
+        return this.inTurns(holds.names);
+      case 'custom':
+        if (holds.name !== 'texts') break;
+        return this.textMaker(field, this.options.mostBytes, fresh);
+      case 'list': {
+        const make = this.makerOf(holds.item, field, fresh);
+        return () => Array.from({ length: holds.most }, (_, nth) => make(nth));
+      }
+      default:
+    }
+    throw new Error(`the greedy member cannot make the field ${field} yet`);
+  }
+
+  private textMaker(field: string, most: number, fresh: readonly string[]): Maker {
+    const { limits, others } = this.options;
+    const people = [...others(), ...this.nicks.slice(-4)];
+    const long = () => {
+      const bytes = Math.min(most, this.pick([0, 64, limits.topicBytes, limits.textBytes, limits.textBytes, most]));
+      return () => (bytes === 0 ? '' : this.unique().padEnd(bytes, '.'));
+    };
+    const isNew = () => (nth: number) => fresh[nth];
+    const ownRoom = () => this.inTurns(this.rooms);
+    const conversation = () => this.inTurns(people.map((nick) => `@${nick}`));
+    const somebody = () => this.inTurns(people);
+    const ownNick = () => this.inTurns(this.nicks);
+    if (ROOM_FIELD.test(field)) return this.pick([isNew, isNew, ownRoom, ownRoom, ownRoom, conversation, long])();
+    if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, ownNick, long])();
+    return this.pick([long, long, long, long, isNew])();
+  }
+
+  /** One of the values all the time, two by turns, or all of them one after the other. */
+  private inTurns(values: readonly unknown[]): Maker {
+    if (values.length === 0) return () => this.newName();
+    const first = randomInt(this.options.random, 0, values.length);
+    const period = this.pick([1, 2, values.length]);
+    return (nth) => values[(first + (nth % period)) % values.length];
+  }
+
+  private unique(): string {
+    this.made += 1;
+    return `${this.name}${this.made.toString(36)}_`;
+  }
+
+  private pick<Item>(items: readonly Item[]): Item {
+    return items[randomInt(this.options.random, 0, items.length)] as Item;
+  }
+}
+
+/** A client posts lines one by one. */
+function singleOf(command: GroupCommand): Command {
+  if (command.type !== 'lines') return command;
+  return { type: 'say', room: command.room, text: command.texts as unknown as string, kind: command.kind };
+}

@@ -1,0 +1,168 @@
+/** Greedy members, guests and operators against the state machine, with all that they send in a moment in one round. */
+import fc from 'fast-check';
+import { type Command, type Entry, GroupCommand, type PersonKey } from '../../src/chat/commands';
+import type { ChatLimits } from '../../src/chat/limits';
+import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import type { ChatState } from '../../src/chat/state';
+import { History } from '../../src/history/history';
+import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
+import { openSnapshot, snapshotChunks } from '../../src/server/snapshot-file';
+import { MemoryDisk } from '../../src/storage/memory-disk';
+import { memoryStorage } from '../../src/storage/server-storage';
+import { finish } from '../../src/storage/work';
+import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
+import { ALICE, BOB, groupOf, id, LIMITS, say, verdicts, World } from '../chat/world';
+import { keyFor, NOTHING_SEEN } from '../people';
+import { beyondBounds, unboundedFields } from './bounds';
+import { Greed } from './greed';
+
+const SMALL: ChatLimits = {
+  ...LIMITS,
+  nameChars: 16,
+  roomsPerPerson: 8,
+  rooms: 100,
+  foundedPerPerson: 12,
+  sessions: 100,
+  nicks: 2000,
+  rulings: 20,
+  sessionWindow: 64,
+  outcomesPerPerson: 48,
+  roundWork: 16_384,
+};
+/** The most work of one command or opening: an event in each room and conversation of a person. */
+const COMMAND_WORK = 8192;
+const PAUSES_MS = [0, 0, 0, 0, 500, 70_000, 11 * 60_000, 15 * 86_400_000];
+const DEVICES = [1, 2, 3, 4, 5].map((number) => keyFor(id(0x100 + number)));
+
+/** Five devices that open sessions as they like, and send bursts on them. The first is an operator, the last a guest. */
+class Crowd {
+  readonly world = new World(SMALL);
+  private readonly history = new History([], 0);
+  private readonly greed: Greed;
+  private readonly sessions: { readonly session: string; readonly key: PersonKey }[] = [];
+  private codes: readonly string[] = [''];
+
+  constructor(private readonly random: Random) {
+    const { state } = this.world;
+    this.world.open(ALICE, 'alice');
+    this.world.open(BOB, 'bob');
+    this.world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, operators: DEVICES.slice(0, 1), guests: true } });
+    this.history.append(this.world.runs);
+    const others = () => [...DEVICES, ...DEVICES.map((key) => state.nickOf(state.personOf(key)))];
+    this.greed = new Greed('g', { random, limits: SMALL, mostBytes: 2000, others });
+  }
+
+  round(): void {
+    const { world } = this;
+    world.timeMs += this.pick(PAUSES_MS);
+    const wanted = Array.from({ length: randomInt(this.random, 1, 7) }, () => this.entry());
+    // Only what a server would decode is valid.
+    const batch = decodeBatch(encodeBatch({ time: 0, steady: 0 }, wanted.map(encodeEntry)));
+    expect(batch).toMatchObject({ passedOver: 0 });
+    const before = world.runs.length;
+    const { opened, work } = world.apply(...wanted);
+    this.history.append(world.runs.slice(before));
+    expect(opened.filter(({ session, refusal }) => !refusal && !world.state.sessions.has(session))).toEqual([]);
+    expect(work.total).toBeLessThan(SMALL.roundWork + COMMAND_WORK);
+  }
+
+  private entry(): Entry {
+    const { state } = this.world;
+    const dice = this.random.next();
+    if (dice < 0.1) return { type: 'sweep' };
+    const { session } = this.pick(this.sessions.slice(-6)) ?? {};
+    if (dice < 0.35 || session === undefined) return this.open();
+    if (dice < 0.4) return { type: 'detach', session, attachment: 'attached' };
+    const commands = this.greed.burst(this.pick([1, 2, 24]));
+    this.codes = [
+      ...this.codes,
+      ...commands.flatMap((one) => ('code' in one && one.code.length < 100 ? [one.code] : [])),
+    ];
+    // It never says that it has an outcome.
+    return groupOf(session, (state.sessions.get(session)?.lastSeq ?? 0) + 1, Number.POSITIVE_INFINITY, commands);
+  }
+
+  private open(): Entry {
+    const { claims } = this.world.state;
+    const fresh = { session: id(0x1000 + this.sessions.length), key: this.pick(DEVICES) };
+    const { session, key } = (this.random.next() < 0.2 && this.pick(this.sessions)) || fresh;
+    this.sessions.push({ session, key });
+    return {
+      ...{ type: 'open', session, key, server: 1, attachment: 'attached', resume: false, ...NOTHING_SEEN },
+      device: 'd'.repeat(512),
+      code: this.pick(['', '', this.codes.at(-1) ?? '']),
+      nick: this.pick([this.greed.newName(), this.pick([...claims])?.nick ?? '']),
+      named: this.random.next() < 0.3,
+      guest: key === DEVICES.at(-1),
+    };
+  }
+
+  private pick<Item>(items: readonly Item[]): Item {
+    return items[randomInt(this.random, 0, items.length)] as Item;
+  }
+}
+
+async function readBack(state: ChatState): Promise<string> {
+  const storage = memoryStorage(new MemoryDisk());
+  const head = { round: 1, position: state.position, size: 0, volumes: [] };
+  const file = await storage.keep('snapshots', 1, snapshotChunks(head, state.beginSnapshot()));
+  const snapshot = await finish(openSnapshot(file), storage);
+  return 'bad' in snapshot ? snapshot.bad : snapshot.chat.fullDigest();
+}
+
+test('every text and list of the state has a bound', () => {
+  expect(unboundedFields(LIMITS)).toEqual([]);
+});
+
+test('the greedy member sends every kind of command', () => {
+  const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, mostBytes: 100, others: () => [] });
+  const sent = new Set(Array.from({ length: 300 }, () => greed.burst(3).map(({ type }) => type)).flat());
+  expect(sent.size).toBe(GroupCommand.members.length);
+});
+
+test('whatever greedy people send, rounds and state stay within their bounds, and snapshots read back', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.noShrink(fc.nat()), async (seed) => {
+      const crowd = new Crowd(seededRandom(seed));
+      const { state } = crowd.world;
+      for (let round = 1; round <= 150; round += 1) {
+        crowd.round();
+        if (round % 10 !== 0) continue;
+        expect(beyondBounds(state)).toEqual([]);
+        expect(await readBack(state)).toBe(state.fullDigest());
+      }
+    }),
+    { numRuns: 12 },
+  );
+});
+
+test('after one member has taken all that they can, others post, make a room and invite', () => {
+  const world = World.withTwo({ ...SMALL, nicks: 400, rooms: 50 });
+  const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, mostBytes: 2000, others: () => ['alice'] });
+  let session = BOB;
+  for (let burst = 0; burst < 600; burst += 1) {
+    if (!world.state.sessions.has(session)) {
+      session = id(0x1000 + burst);
+      world.open(session, '', { key: keyFor(BOB) });
+    }
+    const firstSeq = (world.state.sessions.get(session)?.lastSeq ?? 0) + 1;
+    world.apply(groupOf(session, firstSeq, 0, greed.burst(24)));
+  }
+  expect(world.state.foundedBy(keyFor(BOB))).toBe(SMALL.foundedPerPerson);
+  const commands: Command[] = [
+    say('lobby', 'still here'),
+    { type: 'join', room: 'new' },
+    { type: 'invite-person', nick: 'carol', code: 'for carol', forDay: false },
+    { type: 'direct', nick: 'carol', text: 'welcome', kind: 'message' },
+  ];
+  expect(verdicts(world.does(ALICE, ...commands))).toEqual(['ok', 'ok', 'ok', 'ok']);
+});
+
+test('a snapshot reads back however large the state is', async () => {
+  const world = new World({ textBytes: 65_536, sessions: 200, nicks: 200 });
+  for (let number = 1; number <= 140; number += 1) {
+    world.open(id(number), `n${number}`);
+    world.does(id(number), { type: 'draft', room: `@n${number}`, text: 'x'.repeat(65_536) });
+  }
+  expect(await readBack(world.state)).toBe(world.state.fullDigest());
+});

@@ -1,0 +1,120 @@
+/** `npm run greedy`: one greedy member and eight calm ones on three real servers, each of which is killed once. Needs Linux. */
+import { fork } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Command, Option } from 'commander';
+import { endWith } from '../../bench/command';
+import { clientSecurity } from '../../src/cli/security';
+import { loadConfig } from '../../src/config/load';
+import { EXIT } from '../../src/lib/exit';
+import { thisMachine } from '../../src/lib/machine';
+import { seededRandom } from '../../src/lib/prng';
+import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { Cluster, synod } from '../e2e/cluster';
+import { person } from '../people';
+import { CalmMember, GreedyMember, type Seat } from './members';
+
+const CALM = Array.from({ length: 8 }, (_, at) => `calm${'abcdefgh'[at]}`);
+const MOST_MB = 300;
+/** A calm member who waits longer is not being served. */
+const MOST_WAIT_MS = 10_000;
+const POST_MS = 250;
+/** Each calm member makes a room and invites somebody once in so many posts. */
+const SHARE_EVERY = 40;
+const BURST_MS = 20;
+
+const flags = new Command('greedy')
+  .description('One member sends the largest and the most of every command to a real cluster, while eight others talk.')
+  .option('--minutes <n>', 'for how long', Number, 10)
+  .option('--sessions <n>', 'of the greedy member', Number, 24)
+  .option('--seed <seed>', 'chooses the commands (default: by chance)', Number, randomInt(1e9))
+  .addOption(new Option('--member <config>').hideHelp())
+  .parse()
+  .opts<{ minutes: number; sessions: number; seed: number; member?: string }>();
+
+if (flags.member) beGreedy(flags.member);
+else endWith(run());
+
+async function run(): Promise<void> {
+  const { minutes, sessions, seed } = flags;
+  console.log(`greedy --minutes ${minutes} --sessions ${sessions} --seed ${seed}`);
+  const cluster = await Cluster.start({ limited: true });
+  const problems: string[] = [];
+  const seatOf = seatsAt(cluster.config);
+  const calm = CALM.map((nick, at) => new CalmMember(seatOf(nick, at + 1), (what) => problems.push(what)));
+  // A process of its own, so that its work does not delay the calm members.
+  const greedy = fork(__filename, ['--member', cluster.config, '--sessions', `${sessions}`, '--seed', `${seed}`]);
+  let posts = 0;
+  const talking = setInterval(() => {
+    posts += 1;
+    for (const [at, one] of calm.entries()) (posts + at) % SHARE_EVERY === 0 ? one.takeShare() : one.say();
+  }, POST_MS);
+  try {
+    const peaksMb: number[] = [];
+    for (const id of [...cluster.serverIds, 0]) {
+      await sleep((minutes * 60_000) / 4);
+      const { servers } = await cluster.status();
+      const now = servers.map(({ pid }) => peakMbOf(pid));
+      peaksMb.push(...now);
+      console.log(`peak memory: ${now.join(', ')} MB; ${Math.max(...servers.map((one) => one.position))} events`);
+      if (id > 0) await restart(cluster, id);
+    }
+    clearInterval(talking);
+    greedy.send('report');
+    console.log(`the greedy member: ${(await once(greedy, 'message'))[0]}`);
+    await cluster.until(() => calm.every((one) => one.isServed), 'all calm members are served');
+    const waits = calm.flatMap((one) => one.waitsMs).sort((a, b) => a - b);
+    const [p50, p99, most = 0] = [0.5, 0.99, 1].map((share) => waits[Math.ceil(share * waits.length) - 1]);
+    console.log(`the calm members: ${waits.length} commands, p50 ${p50} ms, p99 ${p99} ms, at most ${most} ms`);
+    if (most > MOST_WAIT_MS) problems.push(`a calm member waited ${most} ms`);
+    if (Math.max(...peaksMb) >= MOST_MB) problems.push(`a server needed ${Math.max(...peaksMb)} MB`);
+    problems.push(...(await problemsOfFiles(cluster)));
+    if (problems.length > 0) throw new Error(problems.slice(0, 10).join('\n'));
+    console.log('nothing was wrong');
+  } finally {
+    clearInterval(talking);
+    greedy.kill('SIGKILL');
+    for (const one of calm) one.dispose();
+    await cluster.stop();
+  }
+}
+
+async function restart(cluster: Cluster, id: number): Promise<void> {
+  await cluster.signal(`server ${id}`, 'SIGKILL');
+  const beganMs = performance.now();
+  cluster.startServer(id);
+  await cluster.until(({ servers }) => servers.every(({ state }) => /follower|leader/.test(state)), 'all vote');
+  console.log(`server ${id} was killed, and voted again after ${Math.round(performance.now() - beganMs)} ms`);
+}
+
+async function problemsOfFiles(cluster: Cluster): Promise<readonly string[]> {
+  await cluster.untilEqual();
+  for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
+  const { status, stdout, stderr } = await synod(['verify', '--config', cluster.config]);
+  const unreadable = [...cluster.logs.values()].flatMap((log) => log.match(/.*cannot be read back.*/g) ?? []);
+  return [...unreadable, ...(status === EXIT.ok ? [] : [stdout + stderr])];
+}
+
+function beGreedy(file: string): void {
+  const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 512, mostBytes: 60_000 };
+  const member = new GreedyMember(seatsAt(file)('greedy', 0), { ...appetite, others: CALM });
+  setInterval(() => member.act(), BURST_MS);
+  process.on('disconnect', () => process.exit());
+  process.on('message', () => {
+    const { applied, refused } = member.outcomes;
+    process.send?.(`${applied} commands applied, ${refused} refused`, () => process.exit());
+  });
+}
+
+function seatsAt(file: string): (nick: string, number: number) => Seat {
+  const config = loadConfig(file);
+  const security = clientSecurity(config, undefined, {}, () => {});
+  const transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
+  return (nick, number) => ({ nick, signer: person(number), config, transport, machine: thisMachine });
+}
+
+function peakMbOf(pid: number): number {
+  return Math.round(Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024);
+}

@@ -1,0 +1,51 @@
+/**
+ * A greedy member, who sends bursts while the faults come, and a calm one whom it bothers. Both keep out of the rooms of the
+ * others, whose transcripts are judged.
+ */
+import { CalmMember, GreedyMember, type Seat } from '../greedy/members';
+import { person, personKey } from '../people';
+import type { VirtualCluster } from './cluster';
+import { streamOf } from './plan';
+import { Host, type VirtualProcess } from './process';
+import { Violation } from './trace';
+
+const [GREEDY, CALM] = [9001, 9002];
+export const GREEDY_KEY = personKey(GREEDY);
+const BURST_MS = 150;
+
+export class Greedy {
+  private readonly greedyProcess: VirtualProcess;
+  private readonly calmProcess: VirtualProcess;
+  private readonly calm: CalmMember;
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    seed: number,
+  ) {
+    this.greedyProcess = cluster.process(new Host('greedy'));
+    this.calmProcess = cluster.process(new Host('calm'));
+    const appetite = { random: streamOf(seed, 33), sessions: 2, burst: 16, mostBytes: 1500, others: ['calm'] };
+    const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
+    this.greedyProcess.timers.every(BURST_MS, () => greedy.act());
+    this.calm = new CalmMember(this.seatOf(this.calmProcess, CALM), (what) => {
+      throw new Violation('shares', what);
+    });
+  }
+
+  /** While the greedy member goes on, the calm one makes a room, posts and invites. @returns whether it has been served */
+  takeShare(): () => boolean {
+    this.calmProcess.guard(() => this.calm.takeShare())();
+    return () => this.calm.isServed;
+  }
+
+  stop(): void {
+    this.greedyProcess.kill();
+    this.calmProcess.kill();
+  }
+
+  private seatOf(machine: VirtualProcess, number: number): Seat {
+    const { cluster } = this;
+    const transport = cluster.transportOf(machine);
+    return { nick: machine.host.name, signer: person(number), config: cluster.config, transport, machine };
+  }
+}
