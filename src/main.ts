@@ -148,7 +148,7 @@ function commandLine(onEnd: (status: number) => void): Command {
     .option('--identity <file>', IDENTITY)
     .addOption(insecure())
     .option('--keygen', KEYGEN)
-    .option('--host <address>', 'where to listen', '127.0.0.1')
+    .option('--host <address>', 'where to listen; :: is everywhere, with IPv4 and IPv6', '127.0.0.1')
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'what the door calls itself (default: the name of the cluster and .synod)')

@@ -80,7 +80,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     keys: ['public-keys'],
     client: ['text/cluster'],
     config: 'types',
-    transport: 'types',
+    transport: ['lookup', 'names', 'security', 'transport'],
     server: 'types',
     balancer: 'types',
   },

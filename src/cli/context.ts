@@ -10,6 +10,7 @@ import { announce, type Logger, logOf } from '../lib/log';
 import { systemClock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import { Throttle } from '../lib/rate';
+import type { OnName } from '../transport/names';
 import type { SocketSecurity } from '../transport/security';
 import type { Transport } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
@@ -68,7 +69,20 @@ export function transportOf(config: ClusterConfig, random: Random, security: Soc
     onDrop: ({ address, direction, reason, bytes }) =>
       onDrop(`dropped a message ${direction} at ${address}: ${reason}, ${bytes} bytes`),
     onRefusal: (refusal) => onRefusal(refusalInWords(refusal)),
+    onName: namesTo(log),
   });
+}
+
+/** Logs the news of host names. */
+export function namesTo(log: Logger): OnName {
+  return ({ name, addresses, trouble, error }) => {
+    if (!trouble) return log.info(`the name ${name} now stands for ${addresses.join(', ')}`);
+    const meanwhile = addresses.length > 0 ? `, so its last address is used (${addresses.join(', ')})` : '';
+    if (trouble === 'unknown name')
+      return log.warn(`the name ${name} is unknown${meanwhile}; check its spelling, or add it to DNS or /etc/hosts`);
+    const what = error === undefined ? 'is slow' : `failed with ${error}${meanwhile}`;
+    log.warn(`the lookup of the name ${name} ${what}; check the name server, or add the name to /etc/hosts`);
+  };
 }
 
 /** Logs at most one warning every `intervalMs`, with the number of those left out. */

@@ -24,7 +24,7 @@ import { sharingConnections } from '../transport/channels';
 import type { ClientTransport, LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
-import { configOf, tell } from './context';
+import { configOf, namesTo, tell } from './context';
 import { signersFor } from './identity';
 import type { IrcFlags } from './irc';
 import { keygen } from './keygen';
@@ -106,7 +106,8 @@ function sendPulses({ endpoints }: Target, transport: ClientTransport): void {
 }
 
 function transportTo({ limits, security }: Target): ClientTransport {
-  const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+  const onName = namesTo(logOf('irc'));
+  const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   return sharingConnections(sockets, CHANNELS);
 }
 

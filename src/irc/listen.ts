@@ -122,6 +122,15 @@ class Newcomers {
   }
 }
 
+/** Where a client is, for counting its tries. With IPv6 that is its /64 network, because it may use any address in there. */
+export function originOf({ remoteAddress = '' }: Pick<Socket, 'remoteAddress'>): string {
+  const address = remoteAddress.replace(/^::ffff:(?=.*\.)/, '');
+  if (!address.includes(':') || address === '::1') return address;
+  const [before = [], after = []] = address.split('::').map((part) => part.split(':').filter(Boolean));
+  const zeros = Array<string>(8 - before.length - after.length).fill('0');
+  return `${[...before, ...zeros, ...after].slice(0, 4).join(':')}::/64`;
+}
+
 function peerOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }
@@ -142,7 +151,8 @@ async function listening(
   });
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    server.listen(port, host, MAX_NEWCOMERS, () => {
+    // Without a host Node listens on both families, or on IPv4 alone where there is no IPv6.
+    server.listen(port, host === '::' ? undefined : host, MAX_NEWCOMERS, () => {
       server.off('error', reject);
       resolve();
     });
@@ -259,7 +269,7 @@ export class LineReader {
 function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers): void {
   let isClean = false;
   const handlers = onClient({
-    address: socket.remoteAddress ?? '',
+    address: originOf(socket),
     send: (lines, onWritten) => {
       // A socket that is destroyed reports no error for what it did not write.
       if (socket.writable)
@@ -291,7 +301,7 @@ function serveWebSocket(socket: WebSocket, tcp: Socket, onClient: OnClient, newc
   const isPage = socket.protocol === OF_PAGE;
   const isBinary = socket.protocol === 'binary.ircv3.net';
   const handlers = onClient({
-    address: tcp.remoteAddress ?? '',
+    address: originOf(tcp),
     isPage,
     send: (lines, onWritten) => {
       const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();

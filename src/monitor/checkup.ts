@@ -1,12 +1,11 @@
 /** Examines this host for `synod doctor`. The command does that where it runs, and each server does it when it is asked. */
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import type { ClusterConfig } from '../config/schema';
 import { readPublicKeys } from '../keys/public-keys';
-import { errorCode } from '../lib/files';
 import { balancerName } from '../lib/format';
 import { VERSION } from '../lib/version';
+import { answered, lookUp } from '../transport/lookup';
+import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../transport/names';
 import type { Domain, RefusalReason } from '../transport/security';
 import type { OnLink, Transport } from '../transport/transport';
 import { PROTOCOL_VERSION } from '../wire/frames';
@@ -16,16 +15,13 @@ import type { DiskProbe } from './disk';
 /** How long a connection may take, and then its handshake, milliseconds. */
 const CONNECT_MS = 2500;
 
-const REACH_OF_ERROR: Readonly<Record<string, Reach>> = {
-  ECONNREFUSED: 'closed',
-  ENOTFOUND: 'unknown-name',
-  EAI_AGAIN: 'unknown-name',
-};
 const REACH_OF_REFUSAL: Readonly<Record<RefusalReason, Reach>> = {
   key: 'not-admitted',
   'other key': 'other-key',
   'broken off': 'other-key',
   mechanism: 'no-handshake',
+  'unknown name': 'unknown-name',
+  'slow name': 'slow-name',
 };
 
 export interface Port {
@@ -80,16 +76,16 @@ export async function checkHost(
   };
 }
 
-/** First with TCP alone, because ZeroMQ does not say why it cannot connect. */
+/** First the name and TCP alone, because ZeroMQ does not say why it cannot connect. */
 async function tryPort(port: Port, transport: Transport): Promise<Reach> {
-  const [, ipv6, name, number] = /^tcp:\/\/(?:\[(.*)\]|(.*)):(\d+)$/.exec(port.address) ?? [];
-  const socket = connect({ host: ipv6 ?? name, port: Number(number), family: ipv6 ? 6 : 4 });
-  try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) }).finally(() => socket.destroy());
-    return await tryHandshake(port, transport);
-  } catch (error) {
-    return REACH_OF_ERROR[errorCode(error)] ?? 'silent';
-  }
+  const { host, port: number } = partsOf(port.address) as HostAndPort;
+  const { answer, slow } = isName(host) ? lookUp(host) : answered({ addresses: [host] });
+  const found = await Promise.race([answer, slow]);
+  if (!found) return 'slow-name';
+  if ('error' in found) return REACH_OF_REFUSAL[troubleOf(found.error)];
+  const reached = await firstToAccept(found.addresses, number, AbortSignal.timeout(CONNECT_MS));
+  if ('host' in reached) return tryHandshake(port, transport);
+  return reached.errors.includes('ECONNREFUSED') ? 'closed' : 'silent';
 }
 
 function tryHandshake({ address, publishes }: Port, transport: Transport): Promise<Reach> {

@@ -73,6 +73,10 @@ const REACH_WORDS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, str
   closed: ['the connection is refused', 'start it. If it runs, check its address, its "listen" and the firewall'],
   silent: ['no answer', 'check that its host is up, and that firewalls and routes let TCP through in this direction'],
   'unknown-name': ['the name is unknown', 'add the name to DNS or /etc/hosts, or put an IP address into cluster.json'],
+  'slow-name': [
+    'the lookup of the name is slow or gets no answer',
+    'check the name servers in /etc/resolv.conf, or add the name to /etc/hosts',
+  ],
   'not-admitted': ['the key is not admitted there', `${SAME_KEYS}, and restart a process that got a new key`],
   'other-key': ['it does not have the expected key', `${SAME_KEYS}, and restart it if it got a new key`],
   'no-handshake': [

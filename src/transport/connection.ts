@@ -3,6 +3,7 @@
  * them.
  */
 import type { Dealer, EventType, Publisher, Reply, Request, Router, Socket, Subscriber } from 'zeromq';
+import { AddressSearch, addressOf, isName, type Name, partsOf } from './names';
 import { INSECURE, type OnRefusal, type RefusalReason, type SocketSecurity } from './security';
 import { type LinkState, type OnLink, TransportError } from './transport';
 
@@ -23,6 +24,7 @@ export class Binding {
   /** The address as ZeroMQ names it; undefined while it is not bound. */
   private endpoint: string | undefined;
 
+  /** @param address with an IP address, `*` or `localhost` */
   constructor(
     private readonly socket: Publisher | Reply | Router,
     private readonly address: string,
@@ -30,7 +32,15 @@ export class Binding {
 
   /** @throws TransportError after closing the socket */
   async bind(): Promise<void> {
-    await bindTo(this.address, this.socket);
+    try {
+      const local = localAddress(this.address);
+      // With IPv6, `*` stands for both families. ZeroMQ falls back to IPv4 on a host without IPv6.
+      this.socket.ipv6 = isIpv6(local) || local.startsWith('tcp://*:');
+      await this.socket.bind(local);
+    } catch (cause) {
+      this.socket.close();
+      throw addressError(this.address, cause);
+    }
     this.onBound();
   }
 
@@ -46,7 +56,7 @@ export class Binding {
   private bindAgain(tries: number): void {
     if (this.socket.closed) return;
     try {
-      this.socket.bindSync(this.address);
+      this.socket.bindSync(localAddress(this.address));
       this.onBound();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE' || tries === 0) throw error;
@@ -70,86 +80,117 @@ const LOST: readonly EventType[] = [
 ];
 const TRIES_AGAIN: readonly EventType[] = ['connect:retry', 'connect:delay', 'connect', 'handshake'];
 
+export interface ConnectionOptions {
+  readonly security: SocketSecurity;
+  /** How long to wait after a refusal. */
+  readonly retryMs: number;
+  readonly nameOf: (host: string) => Name;
+  /** Is told if the host's name has no address. */
+  readonly onLink: OnLink;
+}
+
 /**
- * The connection of a socket that connects. It uses the current keys, and connects again after a refusal, which ZeroMQ
- * does not do. The refusal may have been temporary: another process had the address, or the list of keys has changed
- * since.
+ * The connection of a socket that connects. It uses the current keys and the current address of a name. It connects again
+ * after a refusal, which ZeroMQ does not do. The refusal may have been temporary: another process had the address, or the
+ * list of keys has changed since.
  */
 export class Connection {
   /** The public key that the other end should have. */
   private theirs = '';
+  /** What ZeroMQ connects to; undefined until a name has an address. */
+  private endpoint: string | undefined;
+  /** Undefined for an IP address. */
+  private readonly search: AddressSearch | undefined;
+  private isUp = false;
   private retry: NodeJS.Timeout | undefined;
 
-  /** @param retryMs how long to wait after a refusal */
   constructor(
     private readonly socket: Subscriber | Request | Dealer,
     private readonly address: string,
-    private readonly security: SocketSecurity,
-    private readonly retryMs: number,
-  ) {}
+    private readonly options: ConnectionOptions,
+  ) {
+    const parts = partsOf(address);
+    if (!parts || !isName(parts.host)) return;
+    this.search = new AddressSearch(options.nameOf(parts.host), parts.port, {
+      onAddress: (endpoint) => this.connectTo(endpoint),
+      onTrouble: (trouble) => socket.closed || options.onLink('down', trouble),
+    });
+  }
 
   /** @throws TransportError after closing the socket */
   connect(): void {
-    if (this.security !== INSECURE) {
-      const { own, theirs } = this.security.connecting(this.address);
-      this.socket.curvePublicKey = own.publicKey;
-      this.socket.curveSecretKey = own.secretKey;
-      this.socket.curveServerKey = theirs;
-      this.theirs = theirs;
-    }
-    connectTo(this.address, this.socket);
+    if (this.search) this.search.start();
+    else this.connectTo(this.address);
   }
 
   /** Must get all events of the socket's monitor. */
   readonly onEvent: OnEvent = (type) => {
     if (this.socket.closed) return;
-    if (LOST.includes(type)) this.retry ??= setTimeout(() => this.again(), this.retryMs);
-    else if (TRIES_AGAIN.includes(type)) this.close();
+    if (LOST.includes(type)) this.retry ??= setTimeout(() => this.connectTo(this.endpoint), this.options.retryMs);
+    else if (TRIES_AGAIN.includes(type)) this.cancelRetry();
+    if (type === 'handshake') {
+      this.isUp = true;
+      this.search?.stop();
+    } else if (LOST.includes(type) || LINK_LOST.includes(type)) {
+      if (!this.isUp && LOST.includes(type)) this.search?.onHandshakeFailed();
+      this.isUp = false;
+      this.search?.start();
+    }
   };
 
   /** Connects again if the other end should have another key now. */
   rekey(): void {
-    if (this.security === INSECURE || this.socket.closed) return;
-    if (this.security.connecting(this.address).theirs !== this.theirs) this.again();
+    const { security } = this.options;
+    if (security === INSECURE || this.socket.closed) return;
+    if (security.connecting(this.address).theirs !== this.theirs) this.connectTo(this.endpoint);
   }
 
   close(): void {
+    this.cancelRetry();
+    this.search?.stop();
+  }
+
+  private cancelRetry(): void {
     clearTimeout(this.retry);
     this.retry = undefined;
   }
 
-  private again(): void {
-    this.close();
-    if (this.socket.closed) return;
-    this.socket.disconnect(this.address);
-    this.connect();
+  /** Ends the connection that there was. */
+  private connectTo(endpoint: string | undefined): void {
+    const { socket, options } = this;
+    this.cancelRetry();
+    if (socket.closed || endpoint === undefined) return;
+    if (this.endpoint !== undefined) socket.disconnect(this.endpoint);
+    this.endpoint = endpoint;
+    if (options.security !== INSECURE) {
+      const { own, theirs } = options.security.connecting(this.address);
+      socket.curvePublicKey = own.publicKey;
+      socket.curveSecretKey = own.secretKey;
+      socket.curveServerKey = theirs;
+      this.theirs = theirs;
+    }
+    socket.ipv6 = isIpv6(endpoint);
+    try {
+      socket.connect(endpoint);
+    } catch (cause) {
+      socket.close();
+      throw addressError(this.address, cause);
+    }
   }
 }
 
 // ---- Addresses ------------------------------------------------------------------------------------------------------
 
-/** @throws TransportError after closing the socket */
-export async function bindTo(address: string, socket: Publisher | Reply | Router): Promise<void> {
-  try {
-    await socket.bind(address);
-  } catch (cause) {
-    socket.close();
-    throw addressError(address, cause);
-  }
-}
-
-/** @throws TransportError after closing the socket */
-export function connectTo(address: string, socket: Subscriber | Request | Dealer): void {
-  try {
-    socket.connect(address);
-  } catch (cause) {
-    socket.close();
-    throw addressError(address, cause);
-  }
+/** The address in a form that ZeroMQ need not look up. @throws Error if there is none */
+function localAddress(address: string): string {
+  const parts = partsOf(address);
+  if (!parts || parts.host === '*' || !isName(parts.host)) return address;
+  if (parts.host === 'localhost') return addressOf({ ...parts, host: '127.0.0.1' });
+  throw new Error(`${parts.host} is not an IP address`);
 }
 
 /** Whether the host is an IPv6 address, which is written in brackets. */
-export function isIpv6(address: string): boolean {
+function isIpv6(address: string): boolean {
   return address.startsWith('tcp://[');
 }
 

@@ -39,15 +39,18 @@ export function newKeyPair(): KeyPair {
   return curveKeyPair();
 }
 
+/** A host name has no address: there is no such name, or its lookup is slow or gets no answer. */
+export type NameTrouble = 'unknown name' | 'slow name';
+
 /**
- * Why a connection was refused:
+ * Why a connection was refused, or could not even be tried:
  * - `key`: the bound side does not accept the key of the connecting side
  * - `other key`: the connecting side expected another key
  * - `mechanism`: only one side uses CURVE, or the other side does not speak ZMTP at all
  * - `broken off`: the other end closed the connection during the handshake; a bound side does that in the first two
  *   cases
  */
-export type RefusalReason = 'key' | 'other key' | 'mechanism' | 'broken off';
+export type RefusalReason = 'key' | 'other key' | 'mechanism' | 'broken off' | NameTrouble;
 
 /** A connection that one side refused. */
 export interface Refusal {

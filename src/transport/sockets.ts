@@ -389,6 +389,9 @@ export class ZeroMqDealer implements Dealer {
 
 /** How long to wait if the connection is full, milliseconds. */
 const RETRY_MS = 2;
+/** After so many tries in a row the pauses are longer: the host's name may have no address for days. */
+const QUICK_TRIES = 200;
+const LATE_RETRY_MS = 100;
 /** Sent messages are removed from the array in groups of this many. */
 const COMPACT_AFTER = 1024;
 
@@ -449,14 +452,17 @@ export class Outbox {
   }
 
   private async sendAll(): Promise<void> {
+    let tries = 0;
     for (let frames = this.waiting[this.next]; frames; frames = this.waiting[this.next]) {
       try {
         await this.sink.send(frames);
+        tries = 0;
         if (!this.closed) this.advance(frames);
       } catch (error) {
         if (this.closed) return;
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
-        await pause(RETRY_MS);
+        tries += 1;
+        await pause(tries < QUICK_TRIES ? RETRY_MS : LATE_RETRY_MS);
       }
     }
     this.reset();

@@ -14,7 +14,7 @@ export type PeerKey = string;
 /** Whether a socket's connection is open, as ZeroMQ reports it. This is a hint, not a proof. */
 export type LinkState = 'up' | 'down';
 
-/** @param refused why the connection was refused, if it was */
+/** @param refused why the connection was refused or cannot be tried, if that is known */
 export type OnLink = (state: LinkState, refused?: RefusalReason) => void;
 
 /**

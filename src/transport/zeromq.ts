@@ -6,13 +6,14 @@ import {
   Binding,
   Connection,
   disconnectEvents,
-  isIpv6,
   linkEvents,
   type OnEvent,
   readMonitor,
   refusalEvents,
 } from './connection';
 import type { TransportLimits } from './limits';
+import { type LookUp, lookUp } from './lookup';
+import { Name, type OnName } from './names';
 import { INSECURE, type OnRefusal, type SocketSecurity, ZapHandler } from './security';
 import type { OnFrames } from './sockets';
 import {
@@ -48,6 +49,10 @@ export interface ZeroMqOptions {
   readonly onDrop?: OnDrop;
   /** Gets each connection that was refused. */
   readonly onRefusal?: OnRefusal;
+  /** Gets the news of host names. */
+  readonly onName?: OnName;
+  /** By default the system is asked. */
+  readonly lookUp?: LookUp;
 }
 
 export function createZeroMqTransport(options: ZeroMqOptions): Transport {
@@ -71,6 +76,7 @@ class ZeroMqTransport implements Transport {
   private readonly connecting;
   private readonly open = new Set<Open>();
   private readonly bindings = new Map<string, Binding>();
+  private readonly names = new Map<string, Name>();
   private readonly context: Context;
   private zap: Promise<ZapHandler> | undefined;
 
@@ -117,10 +123,10 @@ class ZeroMqTransport implements Transport {
   }
 
   connectSubscriber(address: string, onMessage: (payload: Uint8Array) => void, onLink: OnLink): ZeroMqSubscriber {
-    const socket = new Subscriber({ ...this.connectingToServer(address), ...this.receiving });
+    const socket = new Subscriber({ ...this.connectingToServer(), ...this.receiving });
     socket.subscribe();
     const link = new ZeroMqSubscriber(socket, this.guard(address));
-    const subscriber = this.connected(address, socket, link, linkEvents(socket, onLink));
+    const subscriber = this.connected(address, socket, link, onLink);
     void subscriber.receiveAll(onMessage);
     return subscriber;
   }
@@ -136,7 +142,7 @@ class ZeroMqTransport implements Transport {
   connectRequester(address: string): ZeroMqRequester {
     const { peerQuestions } = this.options.limits;
     const socket = new Request({
-      ...this.connectingToServer(address),
+      ...this.connectingToServer(),
       ...this.receiving,
       relaxed: true,
       correlate: true,
@@ -172,9 +178,9 @@ class ZeroMqTransport implements Transport {
       ...this.keepalive(),
       tcpMaxRetransmitTimeout: this.options.limits.zmtpTimeoutMs,
     };
-    const socket = new Dealer({ ...this.connectingTo(address), ...this.sending, ...this.receiving, ...byTcp });
+    const socket = new Dealer({ ...this.all, ...this.connecting, ...this.sending, ...this.receiving, ...byTcp });
     const link = new ZeroMqDealer(socket, this.guard(address), this.options.limits);
-    const dealer = this.connected(address, socket, link, linkEvents(socket, onLink));
+    const dealer = this.connected(address, socket, link, onLink);
     void dealer.receiveAll(onMessage);
     return dealer;
   }
@@ -226,13 +232,25 @@ class ZeroMqTransport implements Transport {
     address: string,
     socket: Subscriber | Request | Dealer,
     link: Link,
-    onEvent?: OnEvent,
+    onLink: OnLink = () => {},
   ): Link {
     const { limits, security } = this.options;
-    const connection = new Connection(socket, address, security, REFUSED_PAUSES * limits.reconnectMaxMs);
-    this.opened(address, socket, link, onEvent, connection);
+    const connection = new Connection(socket, address, {
+      security,
+      retryMs: REFUSED_PAUSES * limits.reconnectMaxMs,
+      nameOf: (host) => this.nameOf(host),
+      onLink,
+    });
+    this.opened(address, socket, link, linkEvents(socket, onLink), connection);
     connection.connect();
     return link;
+  }
+
+  private nameOf(host: string): Name {
+    const name =
+      this.names.get(host) ?? new Name(host, this.options.lookUp ?? lookUp, this.options.onName ?? (() => {}));
+    this.names.set(host, name);
+    return name;
   }
 
   /** @throws TransportError */
@@ -245,7 +263,7 @@ class ZeroMqTransport implements Transport {
   /** The ZAP handler has to run before the socket is bound, so that even the first connection is checked. */
   private async bindingAt(address: string) {
     const { security } = this.options;
-    const all = { ...this.allAt(this.listeningAt(address)), backlog: BACKLOG };
+    const all = { ...this.all, backlog: BACKLOG };
     if (security === INSECURE) return all;
     this.zap ??= ZapHandler.start(this.context, security);
     await this.zap;
@@ -283,21 +301,9 @@ class ZeroMqTransport implements Transport {
     return this.options.listening?.get(address) ?? address;
   }
 
-  private connectingTo(address: string) {
-    return { ...this.allAt(address), ...this.connecting };
-  }
-
   /** Only a few connect to a server, so their pauses stay short. A server that returns may be needed for a majority at once. */
-  private connectingToServer(address: string) {
-    return { ...this.connectingTo(address), reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
-  }
-
-  /**
-   * Options for all sockets. With IPv6 enabled ZeroMQ would also look up each name in IPv6, so it is enabled only where
-   * it is needed.
-   */
-  private allAt(address: string) {
-    return { ...this.all, ipv6: isIpv6(address) };
+  private connectingToServer() {
+    return { ...this.all, ...this.connecting, reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
   }
 
   private guard(address: string): SizeGuard {

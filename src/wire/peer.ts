@@ -90,7 +90,16 @@ const TrafficReply = typed('TrafficReply', { traffic: Traffic });
 const word = textLike(/^[!-~]{0,300}$/, 'a word');
 
 /** What came of trying to connect to a port. */
-const Reach = oneOf(['open', 'closed', 'silent', 'unknown-name', 'not-admitted', 'other-key', 'no-handshake']);
+const Reach = oneOf([
+  'open',
+  'closed',
+  'silent',
+  'unknown-name',
+  'not-admitted',
+  'other-key',
+  'no-handshake',
+  'slow-name',
+]);
 export type Reach = Of<typeof Reach>;
 
 /** `syncUs` is the median of some syncs. `error` is the system's code if they failed, else ''. */

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { devNull } from 'node:os';
 import WebSocket from 'ws';
 import { irc } from '../../src/cli/irc';
-import { type Listener, listenForLines, listenForWebSockets } from '../../src/irc/listen';
+import { type Listener, listenForLines, listenForWebSockets, originOf } from '../../src/irc/listen';
 import { EXIT } from '../../src/lib/exit';
 import { until } from '../transport/until';
 
@@ -105,4 +105,15 @@ test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is 
 
 test('IRC clients and browsers cannot have the same port', async () => {
   await expect(irc({ ...PLACE, port: 6667, webPort: 6667 })).rejects.toMatchObject({ status: EXIT.usage });
+});
+
+test.each([
+  ['192.0.2.7', '192.0.2.7'],
+  ['::ffff:192.0.2.7', '192.0.2.7'],
+  ['::1', '::1'],
+  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
+  ['2001:db8::7', '2001:db8:0:0::/64'],
+  ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
+])('the tries from %s count for %s', (remoteAddress, origin) => {
+  expect(originOf({ remoteAddress })).toBe(origin);
 });

@@ -1,7 +1,7 @@
 /** Why a connection was refused, in words. */
 import type { Refusal, RefusalReason } from '../../transport/security';
 
-const OF_THE_OTHER: Readonly<Record<RefusalReason, string>> = {
+const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
   key: 'its key is not on the list',
   'other key': 'it expects another key here',
   mechanism: 'it does not speak CURVE',
@@ -19,5 +19,9 @@ export function refusalInWords({ address, bound, why }: Refusal, self = 'this pr
     case 'other key':
     case 'broken off':
       return `${address} has another key than ${self} expects, or is just ending`;
+    case 'unknown name':
+      return `${address}: there is no host of this name; check its spelling, DNS and /etc/hosts`;
+    case 'slow name':
+      return `${address}: no answer to the lookup of this name; check the name server`;
   }
 }
