@@ -16,7 +16,7 @@ import {
   MAX_DEVICES,
   type Person,
 } from './people';
-import { dueFloor, keepsLess, type Retention, retentionText } from './retention';
+import { forecast, keepsLess, type Retention, retentionText } from './retention';
 import { askIn, changeList, dismiss, mayEnter, refuseOthers, refuseQuiet, setRule } from './room-rules';
 import { type EditableRoom, newRoom } from './rooms';
 import type { EditableSession } from './sessions';
@@ -149,6 +149,7 @@ function join(
     return { code: 'invite-only', message: `#${room.name} is only for people who were invited` };
   }
   room.members = [...room.members, person.key];
+  room.invited = room.invited.filter((one) => one !== person.key);
   person.rooms.set(key, state.position + 1);
   application.addEvent(room, { kind: 'join', author, seq, text: person.guest ? 'guest' : '' });
   return undefined;
@@ -311,13 +312,17 @@ function retain(
   return undefined;
 }
 
-/** Refuses a retention that would delete lines at once, and says how many; undefined: it deletes none. */
+/** Refuses a retention that lines of the room are beyond already, and says how many; undefined: none is. */
 function refuseDeletion(room: EditableRoom, retention: Retention, steady: number): Refusal | undefined {
   const { floor, lines, name } = room;
-  const last = dueFloor({ ...room, retention }, steady)?.index ?? 0;
-  if (last <= floor.index) return undefined;
-  const [gone, kept] = [last - floor.index, lines - floor.index];
-  const message = `this would delete ${gone} of the ${kept} lines of #${name} for everybody, up to line ${last}`;
+  const { through, later } = forecast(room, retention, steady);
+  if (through === floor.index && later === 0) return undefined;
+  const ofAll = `of the ${lines - floor.index} lines of #${name} for everybody`;
+  const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';
+  const message =
+    through === floor.index
+      ? `this would later delete up to ${later} ${ofAll}`
+      : `this would delete ${through - floor.index} ${ofAll}, up to line ${through}${more}`;
   return { code: 'deletes-lines', message };
 }
 

@@ -33,7 +33,7 @@ import { fold, isConversation } from './names';
 import { recordUse, removeLapsedNicks } from './nicks';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, type Person } from './people';
-import { dueFloor, EVENT_BYTES, marksBefore } from './retention';
+import { dueFloor, EVENT_BYTES, markBefore } from './retention';
 import { conversationOf, type EditableRoom, isAbandoned } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
@@ -99,12 +99,15 @@ export class Application implements Applied {
     const isLine = LINES.has(kind);
     const position = state.position + 1;
     const index = isLine ? room.lines + 1 : room.lines;
+    // Nobody can limit what a conversation keeps.
+    const hasMarks = !isConversation(room.key);
     for (let offset = 0; offset < texts.count; offset += 1) {
-      room.marks = marksBefore(room, steady);
+      const size = EVENT_BYTES + texts.lengthOf(offset);
+      if (hasMarks) markBefore(room, steady, size, kind === 'retain');
       state.position += 1;
       room.lastPosition = state.position;
       room.lastTime = steady;
-      room.bytes += EVENT_BYTES + texts.lengthOf(offset);
+      room.bytes += size;
       if (isLine) room.lines += 1;
     }
     const { session, nick } = author;

@@ -80,7 +80,7 @@ export type Lines = Of<typeof Lines>;
  * a room may `kick` there as well.
  */
 const OPERATOR_COMMANDS = [
-  /** Removes somebody from a room. The person may join again. */
+  /** Removes somebody from a room, or withdraws their invitation. The person may join again, unless it is invite-only. */
   typed('kick', { room: text, who: text, text }),
   typed('rule', { ruling: RulingKind, who: text, text }),
   /** Undoes a ruling. */

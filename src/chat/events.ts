@@ -51,6 +51,8 @@ export const EventKind = oneOf([
   /** Tags of IRC clients, such as a reaction. `tags-next` is about the next line of the same author. */
   'tags',
   'tags-next',
+  /** An operator withdrew somebody's invitation. */
+  'uninvited',
 ]);
 export type EventKind = Of<typeof EventKind>;
 

@@ -3,6 +3,7 @@ import type { PersonKey } from './commands';
 import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from './events';
 import { MAX_NAME_UNITS } from './limits';
 import { AUDIT_ROOM, fold, isConversation, matches } from './names';
+import { invitedTo } from './room-rules';
 import type { ChatState } from './state';
 
 /** How many conversations with unread lines are listed: the latest ones. */
@@ -42,6 +43,12 @@ export function listRooms(state: ChatState, key: PersonKey, name = ''): readonly
 export function listMembers(state: ChatState, room: string): readonly Row[] {
   const { members = [], operators = [], speakers = [] } = state.roomsByKey.get(room) ?? {};
   return members.map((key) => personRow(state, key, operators.includes(key), speakers.includes(key)));
+}
+
+/** Who may join an invite-only room and is not in it, in rows like those of members. @param key the room's */
+export function listInvited(state: ChatState, key: string): readonly Row[] {
+  const room = state.roomsByKey.get(key);
+  return room ? invitedTo(state, room).map((one) => personRow(state, one, room.operators.includes(one))) : [];
 }
 
 /**

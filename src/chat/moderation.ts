@@ -17,6 +17,7 @@ import type { Refusal } from './events';
 import { AUDIT_ROOM, fold, roomName } from './names';
 import { keyOf, type NamedPerson, noSuchPerson, personWith, stripAllNicks, stripNick } from './nicks';
 import { endMembership } from './people';
+import { invitedTo } from './room-rules';
 import type { EditableRoom } from './rooms';
 import type { ChatState } from './state';
 import { excerpt, refuseNote } from './text';
@@ -122,7 +123,7 @@ function kick(application: Application, { author }: Request, { room: name, who, 
   return room ? removeFrom(application, room, who, author, text) : noSuchRoom(name);
 }
 
-/** Removes somebody from a room. */
+/** Removes somebody from a room, or withdraws their invitation. They cannot return to an invite-only room by themselves. */
 export function removeFrom(
   application: Application,
   room: EditableRoom,
@@ -132,13 +133,16 @@ export function removeFrom(
 ): Result {
   const { state } = application;
   const key = keyOf(state, who);
-  if (key === undefined || !room.members.includes(key))
+  const isIn = key !== undefined && room.members.includes(key);
+  if (key === undefined || !(isIn || invitedTo(state, room).includes(key)))
     return { code: 'no-such-person', message: `${excerpt(who)} is not in ${room.name}` };
   const person = state.editPerson(key);
   room.invited = room.invited.filter((one) => one !== key);
-  application.addEventIn(room, person, 'kick', withReason(author.nick, text));
-  application.remove(person, room);
-  return withReason(`kicked ${nameOf(personWith(state, key, who))} from #${room.name}`, text);
+  if (room.rules.includes('invite-only')) room.operators = room.operators.filter((one) => one !== key);
+  application.addEventIn(room, person, isIn ? 'kick' : 'uninvited', withReason(author.nick, text));
+  if (isIn) application.remove(person, room);
+  const name = nameOf(personWith(state, key, who));
+  return withReason(isIn ? `kicked ${name} from #${room.name}` : `uninvited ${name} from #${room.name}`, text);
 }
 
 function rule(

@@ -2,9 +2,10 @@
  * How much of a room is kept. A room has *marks*, places in its past up to which it can be deleted, and a *floor*,
  * the mark up to which it is deleted. Marks follow from the log alone, so every server has the same ones.
  *
- * An event is deleted once it is beyond one limit. About a 32nd of the limit more stays, because the floor can only
- * move to a mark. In a room without a limit, marks are close together near the end and farther apart in the past, by
- * about a quarter of their distance from the end. So whatever limit is set later, a mark is near it.
+ * A limit on lines is kept exactly, as lines are numbered. The state does not know the size and time of each event, so by bytes and
+ * by age the floor moves from mark to mark, and about a 32nd of the limit more stays. A small room has a mark after each event. In
+ * a larger one without a limit, marks are close together near the end and farther apart in the past, by about a quarter of their
+ * distance from the end. So whatever limit is set later, a mark is near it.
  */
 
 import { counted } from '../lib/format';
@@ -22,7 +23,7 @@ export type Retention = Of<typeof Retention>;
 
 /** A place in a room's past, directly after an event. */
 export const Mark = record({
-  /** The position of that event; 0: before the first one. */
+  /** The position of that event; 0: before the first one. A floor between two marks has the least one that is possible. */
   position: amount,
   /** The index of the last line up to there. */
   index: amount,
@@ -30,6 +31,9 @@ export const Mark = record({
   time: amount,
   /** The bytes of all events up to there. */
   bytes: amount,
+  /** The time and the bytes of the event that follows; 0 while there is none. */
+  nextTime: amount,
+  nextBytes: amount,
 });
 export type Mark = Of<typeof Mark>;
 
@@ -44,16 +48,20 @@ export interface RetainedRoom {
   readonly bytes: number;
 }
 
+type Growing = { -readonly [Field in keyof RetainedRoom]: RetainedRoom[Field] };
+
 export const KEEP_ALL: Retention = { ageMs: 0, count: 0, bytes: 0 };
-export const NO_MARK: Mark = { position: 0, index: 0, time: 0, bytes: 0 };
+export const NO_MARK: Mark = { position: 0, index: 0, time: 0, bytes: 0, nextTime: 0, nextBytes: 0 };
 
 /** The bytes counted for an event besides its text. */
 export const EVENT_BYTES = 64;
 /** The most marks of one room. Twice 32, because thinning out leaves gaps of two sizes. */
 export const MAX_MARKS = 64;
 
-/** The least distance between marks in a room without a limit. */
-const SPACING: Retention = { ageMs: 3_600_000, count: 64, bytes: 16 * 1024 };
+/** The least distance between marks in a larger room without a limit. */
+const SPACING: Retention = { ageMs: 60_000, count: 64, bytes: 16 * 1024 };
+/** When marks are thinned out, a gap that is much shorter than this counts for little. */
+const SHORT_MS = 3_600_000;
 
 export function isLimited({ ageMs, count, bytes }: Retention): boolean {
   return ageMs > 0 || count > 0 || bytes > 0;
@@ -66,20 +74,24 @@ export function keepsLess(one: Retention, other: Retention): boolean {
 }
 
 /**
- * The marks of a room just before a new event: with one more if the last mark is far enough away.
- * @param time of the event
+ * To be called just before a new event. Adds a mark if the last one is far enough away.
+ * @param time of the event @param size its bytes @param isNeeded adds the mark in any case
  */
-export function marksBefore(room: RetainedRoom, time: number): readonly Mark[] {
+export function markBefore(room: Growing, time: number, size: number, isNeeded: boolean): void {
   const last = room.marks[room.marks.length - 1] ?? room.floor;
-  if (room.lastPosition === last.position || !isMarkDue(room, last, time)) return room.marks;
-  const marks = [...room.marks, endOf(room)];
+  if (room.lastPosition === last.position) {
+    room.floor = endOf(room, time, size);
+    return;
+  }
+  if (!isNeeded && room.marks.length >= MAX_MARKS && !isMarkDue(room, last, time)) return;
+  const marks = [...room.marks, endOf(room, time, size)];
   if (isLimited(room.retention))
     marks.splice(
       0,
       marks.findLastIndex((mark) => isExpired(room, mark, time)),
     );
   while (marks.length > MAX_MARKS) marks.splice(leastUsefulMark(room, marks), 1);
-  return marks;
+  room.marks = marks;
 }
 
 /**
@@ -88,13 +100,36 @@ export function marksBefore(room: RetainedRoom, time: number): readonly Mark[] {
  */
 export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
   if (!isLimited(room.retention)) return undefined;
-  const end = endOf(room);
-  const due = isExpired(room, end, time) ? end : room.marks.findLast((mark) => isExpired(room, mark, time));
-  return due && due.position > room.floor.position ? due : undefined;
+  const { retention, floor, marks, lines } = room;
+  const mark = [...marks, endOf(room)].findLast((one) => isExpired(room, one, time)) ?? floor;
+  const more = retention.count > 0 ? lines - retention.count - mark.index : 0;
+  const due = more > 0 ? { ...mark, position: mark.position + more, index: mark.index + more } : mark;
+  return due.position > floor.position ? due : undefined;
 }
 
-function endOf({ lastPosition, lines, lastTime, bytes }: RetainedRoom): Mark {
-  return { position: lastPosition, index: lines, time: lastTime, bytes };
+/** What a new retention does to the lines that a room has now. */
+export interface Forecast {
+  /** The next sweep deletes the lines up to this index. */
+  readonly through: number;
+  /** At most so many more are beyond a limit already. They go when the floor reaches the next mark. */
+  readonly later: number;
+}
+
+/** @param time now, on the log's steady clock */
+export function forecast(before: RetainedRoom, retention: Retention, time: number): Forecast {
+  // The event that tells of the change counts as well.
+  const size = EVENT_BYTES + retentionText(retention).length;
+  const room = { ...before, retention };
+  markBefore(room, time, size, true);
+  Object.assign(room, { lastPosition: room.lastPosition + 1, lastTime: time, bytes: room.bytes + size });
+  const floor = dueFloor(room, time) ?? room.floor;
+  const following = { ...floor, index: room.lines, time: floor.nextTime, bytes: floor.bytes + floor.nextBytes };
+  const next = room.marks.find(({ position }) => position > floor.position) ?? floor;
+  return { through: floor.index, later: isExpired(room, following, time) ? next.index - floor.index : 0 };
+}
+
+function endOf({ lastPosition, lines, lastTime, bytes }: RetainedRoom, nextTime = 0, nextBytes = 0): Mark {
+  return { position: lastPosition, index: lines, time: lastTime, bytes, nextTime, nextBytes };
 }
 
 function isMarkDue({ retention, lines, bytes }: RetainedRoom, last: Mark, time: number): boolean {
@@ -151,7 +186,7 @@ function gapByDistance({ lines, lastTime, bytes }: RetainedRoom, from: Mark, to:
   return (
     (to.index - from.index) / (lines - from.index + SPACING.count) +
     (to.bytes - from.bytes) / (bytes - from.bytes + SPACING.bytes) +
-    (to.time - from.time) / (lastTime - from.time + SPACING.ageMs)
+    (to.time - from.time) / (lastTime - from.time + SHORT_MS)
   );
 }
 

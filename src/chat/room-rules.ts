@@ -1,7 +1,7 @@
 /**
  * Who may do what in a room. Whoever creates a room is its operator, and can name others. They set the topic and how much is
  * kept, remove people, and mute them there. A room whose operators are all gone has none: then everybody in it may do so. They
- * can also make the room invite-only.
+ * can also make the room invite-only. Then only its members read it. An invitation lets somebody join once, and read nothing before.
  */
 import type { Application } from './apply';
 import { notInRoom, type Request, refuseRoom, roomOf, roomOfKey } from './apply-command';
@@ -17,8 +17,8 @@ import { refuseNote } from './text';
 const MAX_LISTED = 64;
 /** How many operators a refusal names, at most. */
 const MAX_NAMED = 4;
-/** How many people can be invited into a room that is only for them, at most. */
-const MAX_INVITED = 10_000;
+/** How many invitations into an invite-only room can be open at a time. */
+const MAX_INVITED = 500;
 
 /** @param what completes `only operators of #lobby may …` */
 export function refuseOthers(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
@@ -67,7 +67,7 @@ export function changeList(
   return undefined;
 }
 
-/** Turns a rule of a room on or off. Whoever is in the room when it becomes invite-only counts as invited. */
+/** Turns a rule of a room on or off. Invitations end with the rule that made them necessary. */
 export function setRule(
   application: Application,
   { person, author, seq }: Request,
@@ -80,19 +80,21 @@ export function setRule(
   if (refusal) return refusal;
   if (room.rules.includes(rule) === on) return undefined;
   room.rules = ROOM_RULES.filter((one) => (one === rule ? on : room.rules.includes(one)));
-  if (rule === 'invite-only') room.invited = on ? room.members : [];
+  if (rule === 'invite-only') room.invited = [];
   application.addEvent(room, { kind: on ? 'rule' : 'no-rule', author, seq, text: rule });
   return undefined;
 }
 
-/** Whether a person may join a room, and see what is there. */
-export function mayEnter(
-  { permissions }: ChatState,
-  { rules, members, invited, operators }: Room,
-  key: PersonKey,
-): boolean {
-  if (!rules.includes('invite-only') || permissions.isOperator(key)) return true;
-  return [members, invited, operators].some((list) => list.includes(key));
+/** Who is not in an invite-only room, and may join it: its operators, then whoever is invited. */
+export function invitedTo({ people }: ChatState, { key, rules, operators, invited }: Room): readonly PersonKey[] {
+  if (!rules.includes('invite-only')) return [];
+  return [...new Set([...operators, ...invited])].filter((one) => people.get(one)?.rooms.has(key) === false);
+}
+
+/** Whether a person who is not in a room may join it. Operators of the cluster always may. */
+export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
+  if (!room.rules.includes('invite-only') || state.permissions.isOperator(key)) return true;
+  return invitedTo(state, room).includes(key);
 }
 
 /** Invites somebody into a room. */
@@ -117,15 +119,16 @@ export function askIn(
   const full = refuseRoom(state, conversation, person);
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
-    if (room.invited.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'invited people');
-    room.invited = [...room.invited, key];
+    const others = room.invited.filter((one) => state.people.has(one));
+    if (others.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'open invitations');
+    room.invited = [...others, key];
   }
   const place = roomOfKey(state, conversation, conversation, person.key);
   application.addEvent(place, { kind: 'invitation', author, seq, text: room.name });
   return undefined;
 }
 
-/** Removes somebody from a room. They may join again. */
+/** Removes somebody from a room, or withdraws their invitation. */
 export function dismiss(
   application: Application,
   { person, author }: Request,

@@ -62,7 +62,7 @@ export const StoredRoom = record({
   quiet: listOf(PersonKey),
   /** Who may post while the room is moderated, besides its operators. */
   speakers: listOf(PersonKey),
-  /** Who may join while the room is only for people who were invited. */
+  /** Who was invited while the room is invite-only, and has not joined since. */
   invited: listOf(PersonKey),
 });
 

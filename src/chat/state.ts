@@ -10,7 +10,7 @@ import { ClusterRecord, NEW_CLUSTER } from './cluster';
 import type { AccessMode, AccessRules, Batch, PersonKey, RulingKind, SessionId } from './commands';
 import { Digest } from './digest';
 import { Epochs } from './epochs';
-import { type Applied, type EventRun, LINES, Outcome } from './events';
+import { type Applied, type ChatEvent, type EventRun, LINES, Outcome } from './events';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
 import { AUDIT_ROOM, fold, isConversation, roomName } from './names';
 import { type Claim, Claims, lapsedNicks } from './nicks';
@@ -28,7 +28,6 @@ import {
 import { Permissions, type Ruling } from './permissions';
 import { type ReadMarker, ReadMarkers } from './read-markers';
 import { dueFloor } from './retention';
-import { mayEnter } from './room-rules';
 import {
   conversationKey,
   conversationOf,
@@ -432,15 +431,23 @@ export class ChatState {
     return room ? Math.max(room.floor.position, room.since) : 0;
   }
 
+  /** Whether a room still has this event. */
+  keeps({ room, kind, position, index }: Pick<ChatEvent, 'room' | 'kind' | 'position' | 'index'>): boolean {
+    const floor = this.roomsByKey.get(room)?.floor;
+    if (!floor || position <= this.floorOf(room)) return false;
+    // Other events have the index of the line before them.
+    return LINES.has(kind) ? index > floor.index : index >= floor.index;
+  }
+
   /**
-   * Everybody can read a room, unless it is only for people who were invited. Only its two people can read a conversation, and only
-   * operators the audit room.
+   * Everybody can read a room, unless it is invite-only: then only its members can. Only its two people can read a conversation, and
+   * only operators the audit room.
    */
   canRead(person: PersonKey, room: string): boolean {
     if (room === AUDIT_ROOM) return this.permissions.isOperator(person);
     if (isConversation(room)) return conversationOf(room).includes(person);
-    const found = this.roomsByKey.get(room);
-    return !found || mayEnter(this, found, person);
+    if (!this.roomsByKey.get(room)?.rules.includes('invite-only')) return true;
+    return this.people.get(person)?.rooms.has(room) ?? false;
   }
 
   /** The key of the conversation with whoever has this nick, whether there is one yet or not; undefined: nobody has it. */

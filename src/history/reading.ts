@@ -107,10 +107,12 @@ export interface PageQuery {
   readonly limit: number;
   /** What is at or below this position is gone, by the room's retention. */
   readonly floor: number;
+  /** So are the lines up to this index, and what happened before them. */
+  readonly floorLine?: number;
 }
 
 /** What these runs, the last ones of the room in their order, have for the page. */
-export function lastLines(runs: readonly EventRun[], { before, limit, floor }: PageQuery): Page {
+export function lastLines(runs: readonly EventRun[], { before, limit, floor, floorLine = 0 }: PageQuery): Page {
   const last = runs.findLast(({ index }) => index < before);
   const oldest = last ? Math.min(before, last.index + last.texts.count) - limit : 0;
   const found: EventRun[] = [];
@@ -118,7 +120,7 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor }: P
   for (const run of runs) {
     const { position, index, texts } = run;
     // Offsets of the first event above the floor, of the first one of the page, and after the last one.
-    const kept = Math.max(0, floor + 1 - position);
+    const kept = Math.max(0, floor + 1 - position, floorLine - index + (isLine(run) ? 1 : 0));
     const from = Math.max(kept, oldest - index);
     const to = Math.min(texts.count, before - index);
     if (from < to) found.push(sliceRun(run, from, to));
@@ -139,13 +141,13 @@ function thinned(runs: readonly EventRun[], mostOthers: number): readonly EventR
 }
 
 export function* readPage(history: History, query: PageQuery): Work<Page> {
-  const { room, before, floor } = query;
+  const { room, before, floor, floorLine = 0 } = query;
   let page: Page = { runs: [], more: false };
   try {
     yield* readBelow(history, room, before, (block) => {
       // While there are no `more`, all that was read and is of use is in the page.
       page = lastLines([...runsOf(block), ...page.runs], query);
-      return page.more || block.position <= floor;
+      return page.more || block.position <= floor || block.linesBefore < floorLine;
     });
   } catch (error) {
     // What comes after the damage is a page as well.

@@ -22,18 +22,19 @@ export interface Found {
 }
 
 /** The last lines of a room that have a text in them, as far as they are among those that are searched at once. */
-export function* searchRoom(history: History, { room, text, before, limit, floor }: Search): Work<Found> {
+export function* searchRoom(history: History, search: Search): Work<Found> {
+  const { room, text, before, limit, floor, floorLine = 0 } = search;
   const needle = folded(text);
   let found: readonly ChatEvent[] = [];
   let [lines, next] = [0, 0];
   const isAll = yield* readBelow(history, room, before, (block) => {
     const own = eventsOf(runsOf(block)).filter((event) => {
       const isThere = isLine(event) && event.kind !== 'lost' && event.position > floor && event.index < before;
-      return isThere && folded(event.text).includes(needle);
+      return isThere && event.index > floorLine && folded(event.text).includes(needle);
     });
     found = [...own, ...found];
     lines += block.lines - block.linesBefore;
-    next = block.position <= floor || block.linesBefore === 0 ? 0 : block.linesBefore + 1;
+    next = block.position <= floor || block.linesBefore <= floorLine ? 0 : block.linesBefore + 1;
     return next === 0 || found.length >= limit || lines >= SEARCH_LINES;
   });
   const events = found.slice(-limit);

@@ -187,6 +187,7 @@ export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly 
     case 'reopen':
     case 'slow':
     case 'retain':
+    case 'uninvited':
     case 'mute':
     case 'unmute':
       return [{ tags, source: server, command: 'NOTICE', params: [target, presenceText(event)] }];

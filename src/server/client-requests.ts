@@ -10,6 +10,7 @@ import {
   listConversations,
   listDevices,
   listDrafts,
+  listInvited,
   listMembers,
   listNicks,
   listPeople,
@@ -225,9 +226,10 @@ export class ClientRequests {
   /** @returns the approximate size of the answer, bytes */
   private tellMissed(client: AttachedClient, after: number, missed: Missed): number {
     const { chat } = this.parts;
-    const runs = this.fitting(missed.events.map(runOf));
+    const events = missed.events.filter((event) => chat.keeps(event));
+    const runs = this.fitting(events.map(runOf));
     // The next page has what does not fit in this one.
-    const through = runs.length < missed.events.length ? (runs.at(-1)?.position ?? after) : missed.through;
+    const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
     // A live client stays live. If it reads something again, an event was lost or the request came twice or late.
     client.live ||= live;
@@ -248,6 +250,7 @@ export class ClientRequests {
     if (!query) return done(0);
     const reading = () => readPage(this.parts.history, query);
     this.read(client, id, done, reading, ({ runs, more }) => {
+      if (this.readable(client, id, room) === undefined) return 0;
       // Keeps the latest ones. The client can ask for what is before them.
       const fitting = this.fitting(runs.toReversed()).toReversed();
       const cut = fitting.length < runs.length;
@@ -262,6 +265,7 @@ export class ClientRequests {
     if (!page) return done(0);
     const reading = () => searchRoom(this.parts.history, { ...page, text });
     this.read(client, id, done, reading, ({ events, before }) => {
+      if (this.readable(client, id, request.room) === undefined) return 0;
       const fitting = this.fitting(events.map(runOf).toReversed()).toReversed();
       const cut = fitting.length < events.length;
       const runs = this.seenBy(client.person, fitting);
@@ -294,10 +298,14 @@ export class ClientRequests {
       before: before === 0 ? Number.POSITIVE_INFINITY : before,
       limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
       floor: chat.floorOf(room),
+      floorLine: (chat.roomsByKey.get(room) as Room).floor.index,
     };
   }
 
-  /** The key of the room that a client means by this name. If it may not read the room, tells it so and returns undefined. */
+  /**
+   * The key of the room that a client means by this name. If it may not read the room, tells it so and returns undefined. Reading
+   * takes a while, and may find lines that were said after the reader left. So ask again before lines are sent.
+   */
   private readable(client: AttachedClient, id: number, name: string): string | undefined {
     const { chat } = this.parts;
     const room = chat.resolveRoom(client.person, name);
@@ -333,7 +341,7 @@ export class ClientRequests {
     const { id } = request;
     if (rows) this.tell(client, { type: 'answer', id, rows });
     else {
-      const nobody = ['names', 'rules'].includes(request.what)
+      const nobody = ['names', 'rules', 'invited'].includes(request.what)
         ? `there is no room ${request.name}`
         : `nobody is called ${request.name}`;
       const message = request.what === 'rulings' ? 'only operators may see that' : nobody;
@@ -350,10 +358,12 @@ export class ClientRequests {
       case 'rooms':
         return listRooms(chat, client.person, request.name).slice(0, limit);
       case 'names':
+      case 'invited':
       case 'rules': {
         const room = chat.resolveRoom(client.person, request.name);
         if (room === undefined || !chat.canRead(client.person, room)) return undefined;
-        return request.what === 'rules' ? listRules(chat, room) : listMembers(chat, room).slice(0, limit);
+        const list = { names: listMembers, invited: listInvited, rules: listRules }[request.what];
+        return list(chat, room).slice(0, limit);
       }
       case 'whois':
         return whois(chat, client.person, request.name);
@@ -383,7 +393,8 @@ export class ClientRequests {
     if (room === undefined) return done(0);
     const reading = () => eventOfRoom(this.parts.history, room, request, this.parts.chat.floorOf(room));
     this.read(client, id, done, reading, (event) => {
-      if (event) this.tell(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
+      if (event && this.parts.chat.keeps(event))
+        this.tell(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
       else this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: notThere(request) });
       return 0;
     });

@@ -25,7 +25,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
       if (!kind) continue;
       const line = { type: 'line', room: roomOf(chat, run.room), time: iso(run.time), nick: run.nick, kind } as const;
       // Lines that a room has deleted stay in their volume for a while.
-      for (const { position, text } of eventsOf([run])) if (position > chat.floorOf(run.room)) yield { ...line, text };
+      for (const event of eventsOf([run])) if (chat.keeps(event)) yield { ...line, text: event.text };
     }
   }
   yield { type: 'end' };

@@ -83,6 +83,8 @@ const QueryKind = oneOf([
   'rules',
   /** With whom the person has conversations. */
   'conversations',
+  /** Who may join an invite-only room, and is not in it. */
+  'invited',
 ]);
 export type QueryKind = Of<typeof QueryKind>;
 

@@ -27,8 +27,7 @@ function roomOf(world: World, key = 'lobby') {
 
 /** The events of a room that are not deleted. */
 function kept(world: World, key = 'lobby'): readonly ChatEvent[] {
-  const { floor } = roomOf(world, key);
-  return world.history.filter(({ room, position }) => room === key && position > floor.position);
+  return world.history.filter((event) => event.room === key && world.state.keeps(event));
 }
 
 function linesOf(events: readonly ChatEvent[]): number {
@@ -157,6 +156,86 @@ describe('the command', () => {
     talk(world, 500);
     world.sweep(1e9);
     expect(roomOf(world).floor).toEqual(floor);
+  });
+});
+
+describe('what the command says', () => {
+  const ask = (world: World, limits: Partial<Retention>) =>
+    world.does(ALICE, { ...retain('lobby', limits), confirmed: false } as Command).outcomes[0]?.refusal?.message;
+
+  test('one line of eight is the last one', () => {
+    const world = governed(LIMITS);
+    talk(world, 8);
+    expect(ask(world, { count: 1 })).toBe('this would delete 7 of the 8 lines of #lobby for everybody, up to line 7');
+    world.does(ALICE, retain('lobby', { count: 1 }));
+    world.sweep(0);
+    expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
+  });
+
+  /** The model knows every event. It keeps a line unless a limit is reached without it. */
+  function linesWithin({ history, timeMs }: World, { ageMs = 0, count = 0, bytes = 0 }: Partial<Retention>): number {
+    let [lines, size] = [0, 0];
+    for (const event of history.filter(({ room }) => room === 'lobby').toReversed()) {
+      const isOld = ageMs > 0 && event.time < timeMs - ageMs;
+      if (isOld || (count > 0 && lines >= count) || (bytes > 0 && size >= bytes)) break;
+      lines += linesOf([event]);
+      size += bytesOf([event]);
+    }
+    return lines;
+  }
+
+  const burst = (mostLines: number) =>
+    fc.record({
+      ms: fc.constantFrom(0, 1000, 60_000, 5 * HOUR),
+      lines: fc.integer({ min: 1, max: mostLines }),
+      size: fc.constantFrom(1, 80, 700),
+      room: fc.constantFrom('lobby', 'lobby', 'garden'),
+      hasTopic: fc.boolean(),
+    });
+  const limits = fc.record(
+    {
+      count: fc.constantFrom(1, 2, 7, 100, 1000),
+      bytes: fc.constantFrom(1, 300, 2000, 50_000),
+      ageMs: fc.constantFrom(500, 90_000, HOUR, 24 * HOUR),
+    },
+    { requiredKeys: [] },
+  );
+
+  test.each([
+    ['small', 4, 10],
+    ['large', 120, 25],
+  ])('is what happens in a %s room, now and at later sweeps', (what, mostLines, maxLength) => {
+    const bursts = (most: number) => fc.array(burst(mostLines), { maxLength: most, size: 'max' });
+    const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
+      const world = governed(LIMITS);
+      world.join(ALICE, 'garden');
+      const play = ({ ms, lines, size, room, hasTopic }: (typeof earlier)[number]) => {
+        world.does(ALICE, ...Array.from({ length: lines }, () => say(room, 'x'.repeat(size))));
+        if (hasTopic) world.does(ALICE, { type: 'topic', room, text: 'new' });
+        world.timeMs += ms;
+      };
+      earlier.forEach(play);
+      const before = linesOf(kept(world));
+      const message = ask(world, wanted) ?? '';
+      if (message !== '') world.does(ALICE, retain('lobby', wanted));
+      world.sweep(0);
+      const [now = 0, later = 0] = [/delete (\d+) of/, /later \D*(\d+)/].map((at) =>
+        Number(at.exec(message)?.[1] ?? 0),
+      );
+      expect(linesOf(kept(world))).toBe(before - now);
+      const beyond = () => linesOf(kept(world)) - linesWithin(world, wanted);
+      const isExact = what === 'small' || !(wanted.bytes || wanted.ageMs);
+      expect(beyond()).toBeGreaterThanOrEqual(0);
+      expect(beyond()).toBeLessThanOrEqual(later);
+      if (isExact) expect(later).toBe(0);
+      for (const one of afterwards) {
+        play(one);
+        world.sweep(0);
+        expect(isExact ? beyond() : Math.min(0, beyond())).toBe(0);
+        expect(linesOf(kept(world))).toBeLessThanOrEqual(wanted.count ?? Number.POSITIVE_INFINITY);
+      }
+    });
+    fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
   });
 });
 

@@ -1,7 +1,9 @@
 /** What operators of a room may do there, and others may not. */
+import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { listMembers, listPeople, listRooms, whois } from '../../src/chat/listings';
+import { listInvited, listMembers, listPeople, listRooms, whois } from '../../src/chat/listings';
 import { matches } from '../../src/chat/names';
+import { ONGOING } from '../../src/chat/people';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
@@ -110,15 +112,14 @@ test('a private room lets in only whoever was there or is invited, and hides its
     [1, 'lobby', true],
   ]);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['invite-only']);
-  // Whoever was there may come back.
-  world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
-  expect(verdicts(world.does(BOB, joinLobby, askIn('carol')))).toEqual(['ok', 'not-operator']);
+  expect(verdicts(world.does(BOB, askIn('carol')))).toEqual(['not-operator']);
 
   const invited = world.does(ALICE, askIn('carol'));
   expect(invited.events).toMatchObject([{ kind: 'invitation', nick: 'alice', text: 'lobby', index: 1 }]);
   expect(invited.audiences[0]?.toSorted()).toEqual([ALICE, CAROL].map(keyFor).toSorted());
-  expect(seenBy(CAROL)).toEqual([1, 'lobby', true]);
+  expect(seenBy(CAROL)).toEqual([0, '', false]);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['ok']);
+  expect(seenBy(CAROL)).toEqual([1, 'lobby', true]);
   expect(verdicts(world.does(ALICE, askIn('carol'), askIn('nobody')))).toEqual(['already-in-room', 'no-such-person']);
 
   // Whoever is removed needs another invitation.
@@ -126,6 +127,62 @@ test('a private room lets in only whoever was there or is invited, and hides its
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['invite-only']);
   expect(told(world.does(ALICE, isPrivate(false)))).toEqual(['no-rule lobby alice: invite-only']);
   expect(verdicts(world.does(CAROL, joinLobby))).toEqual(['ok']);
+});
+
+describe('a private room', () => {
+  const leave: Command = { type: 'leave', room: 'lobby', text: '' };
+  const invitedOf = ({ state }: World) => listInvited(state, 'lobby').map(({ name, count }) => `${name} ${count}`);
+
+  test('lists who may join, and an operator can withdraw that', () => {
+    const world = three();
+    world.does(ALICE, op('carol'), isPrivate(true));
+    for (const who of [BOB, CAROL]) world.does(who, leave);
+    expect(verdicts(world.does(BOB, joinLobby))).toEqual(['invite-only']);
+    world.does(ALICE, askIn('bob'));
+    expect(invitedOf(world)).toEqual(['carol 1', 'bob 0']);
+    expect(told(world.does(ALICE, kick('bob'), kick('carol')))).toEqual([
+      expect.stringMatching(/^uninvited lobby bob: alice/),
+      expect.stringMatching(/^uninvited lobby carol: alice/),
+    ]);
+    expect(invitedOf(world)).toEqual([]);
+    for (const who of [BOB, CAROL]) expect(verdicts(world.does(who, joinLobby))).toEqual(['invite-only']);
+  });
+
+  test('is read by exactly those whom it lists, and joined only by those who are shown as invited', () => {
+    const nick = fc.constantFrom('alice', 'bob', 'carol');
+    const command = fc.oneof(
+      fc.constantFrom<Command>(joinLobby, joinLobby, leave, isPrivate(true), isPrivate(false), say('lobby', 'x')),
+      nick.chain((who) => fc.constantFrom(askIn(who), kick(who), op(who), op(who, false))),
+      nick.chain((who) =>
+        fc.constantFrom<Command>(
+          { type: 'rule', ruling: 'ban', who, text: '' },
+          { type: 'shut', room: 'lobby', text: '' },
+          { type: 'reopen', room: 'lobby', text: '' },
+        ),
+      ),
+    );
+    const people = [ALICE, BOB, CAROL];
+    fc.assert(
+      fc.property(fc.array(fc.tuple(fc.constantFrom(...people), command), { size: 'medium' }), (steps) => {
+        const world = three().governedBy(CAROL);
+        const { state } = world;
+        world.does(ALICE, isPrivate(true));
+        const isClosed = () => state.roomsByKey.get('lobby')?.rules.includes('invite-only');
+        for (const [who, step] of steps) {
+          const isShown = listInvited(state, 'lobby').some(({ name }) => name === state.nickOf(keyFor(who)));
+          const mayJoin = !isClosed() || isShown || who === CAROL;
+          if (world.does(who, step).events[0]?.kind === 'join') expect(mayJoin).toBe(true);
+          const listed = listMembers(state, 'lobby').map(({ name }) => name);
+          for (const key of isClosed() ? people.map(keyFor) : []) {
+            const isListed = listed.includes(state.nickOf(key));
+            const isFollowed = state.readableRanges(key, 0).some(({ room, to }) => room === 'lobby' && to === ONGOING);
+            const ways = [state.canRead(key, 'lobby'), listRooms(state, key, 'lobby').length > 0, isFollowed];
+            expect(ways).toEqual([isListed, isListed, isListed]);
+          }
+        }
+      }),
+    );
+  });
 });
 
 test('anybody in an open room may invite others, and its operators may let everybody set the topic', () => {

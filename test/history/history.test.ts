@@ -18,6 +18,7 @@ test('a page is the same, wherever its lines lie', () => {
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),
     limit: fc.integer({ min: 1, max: 40 }),
     floor: fc.oneof(fc.constant(0), fc.nat(300)),
+    floorLine: fc.oneof(fc.constant(0), fc.nat(40)),
   });
   fc.assert(
     fc.property(shape, query, ({ happenings: all, ...filling }, { room: at, ...asked }) => {
@@ -34,8 +35,8 @@ test('a page is the same, wherever its lines lie', () => {
 test('the last lines are those asked for, with what happened between them, and above the floor', () => {
   const kinds = [0, 3, 0, 0, 3, 0];
   const events = eventsFrom(kinds.map((kind) => ({ room: 0, kind, text: '' })));
-  const positions = (before: number, limit: number, floor = 0) => {
-    const page = lastLines(events.map(runOf), { room: 'lobby', before, limit, floor });
+  const positions = (before: number, limit: number, floor = 0, floorLine = 0) => {
+    const page = lastLines(events.map(runOf), { room: 'lobby', before, limit, floor, floorLine });
     const { events: found, more } = eventsIn(page);
     return [found.map(({ position }) => position), more];
   };
@@ -43,6 +44,7 @@ test('the last lines are those asked for, with what happened between them, and a
   expect(positions(4, 2)).toEqual([[3, 4, 5], true]);
   expect(positions(2, 5)).toEqual([[1, 2], false]);
   expect(positions(Number.POSITIVE_INFINITY, 9, 3)).toEqual([[4, 5, 6], false]);
+  expect(positions(Number.POSITIVE_INFINITY, 9, 1, 3)).toEqual([[5, 6], false]);
   expect(positions(1, 9)).toEqual([[], false]);
 });
 

@@ -33,13 +33,15 @@ test('a search finds what is there, once, from the last line to the first, where
     before: fc.oneof(fc.constant(Number.POSITIVE_INFINITY), fc.integer({ min: 1, max: 200 })),
     limit: fc.integer({ min: 1, max: 20 }),
     floor: fc.oneof(fc.constant(0), fc.nat(300)),
+    floorLine: fc.oneof(fc.constant(0), fc.nat(40)),
   });
   fc.assert(
     fc.property(happenings, filling, asked, (all, shape, query) => {
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
       const { history, store } = filled(events, shape);
       const found = searchAll(history, store, query).flatMap(({ events: some }) => some.toReversed());
-      expect(found).toEqual(events.filter((event) => isFound(event, query.before, query.floor)).toReversed());
+      const kept = events.filter(({ index }) => index > query.floorLine);
+      expect(found).toEqual(kept.filter((event) => isFound(event, query.before, query.floor)).toReversed());
     }),
     { numRuns: 50 },
   );

@@ -3,6 +3,7 @@ import path from 'node:path';
 import fc from 'fast-check';
 import { withBackup } from '../../src/backup/folder';
 import { FIRST_LIMITS } from '../../src/chat/limits';
+import { listInvited } from '../../src/chat/listings';
 import { nickName, roomName } from '../../src/chat/names';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { refuseText } from '../../src/chat/text';
@@ -73,7 +74,8 @@ describe('JSON Lines', () => {
       'alice,robert action robert: waves',
     ]);
     expect(told).toEqual([]);
-    expect([BOB, id(4)].map((who) => chat.canRead(keyFor(who), 'secret'))).toEqual([true, false]);
+    expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
+    expect(chat.canRead(keyFor(id(4)), 'secret')).toBe(false);
     expect(chat.permissions.image()).toMatchObject({ mode: 'listed', rulings: [{ kind: 'ban', key: keyFor(id(3)) }] });
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
   });

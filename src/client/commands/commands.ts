@@ -308,6 +308,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     json: jsonForm('invite', { room: 'text', nick: 'text' }, ({ room, nick }) => post({ type: 'ask-in', room, nick })),
   },
   {
+    name: 'invited',
+    usage: '',
+    help: 'list who may join this private room and is not in it; /kick withdraws an invitation',
+    action: (_, __, room) => ofRoom('invitations', room, (name) => ask({ type: 'query', what: 'invited', name })),
+  },
+  {
     name: 'rules',
     usage: '',
     help: 'show which of these rules this room has: invite-only, free-topic, moderated',

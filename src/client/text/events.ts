@@ -98,6 +98,8 @@ export function presenceText({ nick, event, text }: PresenceEvent): string {
       return `${who} set how much of this room is kept: ${what}`;
     case 'kick':
       return `${who} was removed from the room by ${what}`;
+    case 'uninvited':
+      return `the invitation of ${who} was withdrawn by ${what}`;
     case 'mute':
       return `${who} was muted by ${what}`;
     case 'unmute':
@@ -203,13 +205,14 @@ export function answerLines({ what, name, rows, device }: AnswerEvent): readonly
     people: 'who is here',
     conversations: 'your conversations',
     rules: `rules of ${roomLabel(name)}`,
+    invited: `invited into ${roomLabel(name)}`,
   }[what];
   const row = ({ name: label, text, count }: AnswerEvent['rows'][number]) => {
     if (what === 'devices') {
       const which = text === device ? `${label} (this one)` : label;
       return `${which}: since ${dateOf(count)}, key ${text.slice(0, KEY_CHARS)}…`;
     }
-    const isPerson = what === 'names' || what === 'people';
+    const isPerson = what === 'names' || what === 'people' || what === 'invited';
     const person = `${count & IS_OPERATOR ? '@' : ''}${label}${count & IS_GUEST ? ' (guest)' : ''}`;
     const named = what === 'rooms' ? `${label} (${count})` : isPerson ? person : label;
     return `${named}${text && `: ${text}`}`;

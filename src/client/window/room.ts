@@ -307,6 +307,7 @@ function peopleAfter(people: readonly Person[], { event, nick, text }: PresenceE
     case 'no-rule':
     case 'speaker':
     case 'no-speaker':
+    case 'uninvited':
     case 'tags':
     case 'tags-next':
       return people;

@@ -25,7 +25,7 @@ export const ROOM_COMMANDS: Commands = {
   KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', least: 2, run: kick },
   INVITE: { help: 'INVITE nick #room: invite somebody into a room', onceWith: 2, run: invite },
   MODE: {
-    help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers',
+    help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers. I: who is invited',
     least: 1,
     run: mode,
   },
@@ -221,6 +221,7 @@ async function mode(connection: Connection, { params, reply }: Call): Promise<vo
   const room = roomIn(target);
   if (room === undefined) return userMode(connection, target, changes, reply);
   if (changes === undefined) return showModes(connection, target, reply);
+  if (/^\+?I$/.test(changes) && people.length === 0) return showInvited(connection, target, reply);
   let on = true;
   for (const letter of changes) {
     if (letter === '+' || letter === '-') {
@@ -276,6 +277,14 @@ async function showModes(connection: Connection, target: string, reply: Call['re
   );
   // Only people in a room can post there.
   reply.send(connection.numeric(RPL.CHANNELMODEIS, target, `+${['n', ...signs].join('')}`));
+}
+
+async function showInvited(connection: Connection, target: string, reply: Call['reply']): Promise<void> {
+  const found = await connection.session.ask({ type: 'query', what: 'invited', name: roomIn(target) ?? '' });
+  if (found.type !== 'answer')
+    return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
+  for (const { name } of found.rows) reply.send(connection.numeric(RPL.INVEXLIST, target, `${name}!*@*`));
+  reply.send(connection.numeric(RPL.ENDOFINVEXLIST, target, 'End of invitations; KICK withdraws one'));
 }
 
 /** `i`: WHOIS does not tell strangers in which rooms they are. `-o`: lay down the powers that OPER gave. */
