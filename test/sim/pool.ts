@@ -26,14 +26,15 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
   const { from, count, plan, mutant, threads = availableParallelism(), onResult } = options;
   let next = from;
   let failed: RunResult | undefined;
+  // The lowest seed counts, whichever thread is first.
+  const hasFailedBelow = (seed: number) => failed !== undefined && failed.seed < seed;
   const runSome = async () => {
     const worker = workerWith(mutant);
     try {
       while (!failed && next < from + count) {
         next += 1;
         const result = await orEndless(ask(worker, { seed: next - 1, options: plan, wants: 'result' }), next - 1);
-        // The lowest seed counts, whichever thread is first.
-        if (failed && failed.seed < result.seed) return;
+        if (hasFailedBelow(result.seed)) return;
         if (result.violation) failed = result;
         onResult?.(result);
       }
