@@ -67,7 +67,7 @@ class Chains {
 
   add(block: Block): Block {
     const digest = this.digests.get(block.room);
-    // A room that has ended never had a line.
+    // Nobody reads or checks a room that has ended.
     if (!digest) return { ...block, digest: emptyRoomDigest(block.room, this.chat.birth) };
     const lines = runsOf(block).filter(({ kind }) => LINES.has(kind));
     const after = lines.reduce((before, run) => digestAfter(before, run), digest);

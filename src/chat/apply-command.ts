@@ -3,6 +3,7 @@ import { unreachable } from '../lib/assert';
 import type { Application, Author } from './apply';
 import type { CommandOf, GroupCommand, Lines, PersonKey } from './commands';
 import type { Refusal } from './events';
+import { endLinksOf, forget } from './forgetting';
 import { invitePerson, uninvite } from './invitations';
 import { moderate, record, refuseMuted } from './moderation';
 import { badRoom, fold, isConversation, nickName, roomName } from './names';
@@ -13,8 +14,8 @@ import {
   type EditablePerson,
   keepDraft,
   MAX_CODE_UNITS,
-  MAX_DEVICES,
   type Person,
+  refuseDevice,
 } from './people';
 import { forecast, keepsLess, type Retention, retentionText } from './retention';
 import { askIn, changeList, dismiss, mayEnter, refuseOthers, refuseQuiet, setRule } from './room-rules';
@@ -118,7 +119,8 @@ function direct(
   const refusal = refuseText(text, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
   const key = state.conversationWith(person.key, name);
-  if (key === undefined) return noSuchNick(name);
+  // Nobody would read what is written to somebody who was forgotten.
+  if (key === undefined || !state.claims.of(name)) return noSuchNick(name);
   const full = refuseRoom(state, key, person);
   if (full) return full;
   application.addEvent(roomOfKey(state, key, key, person.key), { kind, author, seq, text });
@@ -240,7 +242,7 @@ function depart(application: Application, request: Request, { text }: CommandOf<
   const { person, author } = request;
   const refusal = refuseNote(text, application.state.limits);
   if (refusal) return refusal;
-  if (person.guest) application.forget(person, refuseMuted(application.state, person.key) ? '' : text);
+  if (person.guest) forget(application, person, refuseMuted(application.state, person.key) ? '' : text);
   else application.end(application.state.edit(author.session));
   return undefined;
 }
@@ -250,9 +252,8 @@ function invite(
   person: EditablePerson,
   { code }: CommandOf<'invite'>,
 ): Refusal | undefined {
-  if (person.devices.length >= MAX_DEVICES) {
-    return { code: 'too-many-devices', message: `you have ${MAX_DEVICES} devices, the most allowed; remove one first` };
-  }
+  const refusal = code === '' ? undefined : refuseDevice(person);
+  if (refusal) return refusal;
   if (code.length > MAX_CODE_UNITS) return BAD_CODE;
   // Time 0: a code that is too old still belongs to whoever made it.
   const host = state.invitedBy(code, 0);
@@ -280,6 +281,8 @@ function remove(
     return { code: 'last-device', message: 'this is your only device: without it nobody could be you again' };
   }
   state.removeDevice(person, key);
+  // Whoever had the device may have made them.
+  endLinksOf(application, person.key);
   const message = `${person.nick} has removed this device; /devices add lets it in again`;
   for (const { id, device } of state.sessionsOf(person.key)) {
     if (device === key) application.end(state.edit(id), { code: 'device-removed', message });

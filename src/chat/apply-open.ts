@@ -2,6 +2,7 @@
 import type { Application } from './apply';
 import type { Open, PersonKey } from './commands';
 import type { Refusal } from './events';
+import { madeUpKey, moveRulings } from './forgetting';
 import { refuseAccess } from './moderation';
 import { fold, nickName } from './names';
 import { claimNick, refuseNick } from './nicks';
@@ -88,8 +89,14 @@ function refuseOpen({ state, steady }: Application, open: Open): Refusal | undef
   if (session) return undefined;
   const full = refuseSession(state, host);
   if (full) return full;
-  if (!state.people.has(host)) return refuseNick(state, nick, host);
+  if (!state.people.has(host)) return (open.guest ? refuseGuest(state) : undefined) ?? refuseNick(state, nick, host);
   return isNamed ? undefined : otherPerson;
+}
+
+/** Anybody can be many guests, so they get no nick once half of all nicks are taken. */
+function refuseGuest({ claims, limits }: ChatState): Refusal | undefined {
+  if (claims.size < limits.nicks / 2) return undefined;
+  return { code: 'too-many-nicks', message: 'the cluster is too full for guests; an operator can raise limits.nicks' };
 }
 
 /** Refuses another session if the cluster or the person has as many as allowed. */
@@ -119,14 +126,18 @@ function longestOffline(state: ChatState, person: PersonKey): Session | undefine
 
 /** The person who opens a new session, with the device. A new person gets the nick that they ask for. */
 function personFor(application: Application, open: Open): EditablePerson {
-  const { state, time, steady } = application;
+  const { state, round, time, steady } = application;
   const { key, code } = open;
   const device = { key, name: open.device, since: time };
-  const owner = state.invitedBy(code, steady) ?? state.personOf(key);
+  let owner = state.invitedBy(code, steady) ?? state.personOf(key);
   const nick = nickName(open.nick, state.limits) ?? '';
   if (!state.people.has(owner)) {
+    if (open.guest) {
+      owner = madeUpKey('guest', open.session, round, state.position);
+      moveRulings(state, key, owner);
+    }
     claimNick(application, owner, nick);
-    state.addPerson(newPerson(device, nick, open.guest));
+    state.addPerson({ ...newPerson(device, nick, open.guest), key: owner });
   }
   const person = state.editPerson(owner);
   if (!hasDevice(person, key)) state.addDevice(person, device);

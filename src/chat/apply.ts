@@ -28,9 +28,9 @@ import {
   type Outcome,
   type Refusal,
 } from './events';
+import { forgetOverdue, GUEST_MS } from './forgetting';
 import { endRefusedSessions, recordRules } from './moderation';
 import { fold, isConversation } from './names';
-import { recordUse, removeLapsedNicks } from './nicks';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, type Person } from './people';
 import { dueFloor, EVENT_BYTES, markBefore } from './retention';
@@ -144,7 +144,6 @@ export class Application implements Applied {
   /** Calls a person by another nick, which they must own. The people with whom they have conversations see it as well. */
   rename(person: EditablePerson, nick: string, session = NO_SESSION, seq = 0): void {
     const { state } = this;
-    recordUse(this, person);
     const draft = { kind: 'nick', author: { session, nick: person.nick }, seq, text: nick } as const;
     const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
     for (const key of [...person.rooms.keys(), ...conversations]) this.addEvent(state.editRoom(key), draft);
@@ -152,17 +151,6 @@ export class Application implements Applied {
     // A guest has only one nick.
     if (person.guest && fold(person.nick) !== fold(nick)) state.removeClaim(person);
     person.nick = nick;
-  }
-
-  /**
-   * Forgets a person: a guest who leaves, or somebody who was away for too long. Their nick is free. Their conversations stay, and
-   * are theirs again if they return. @param text the reason that others see
-   */
-  forget(person: EditablePerson, text: string): void {
-    for (const { id } of this.state.sessionsOf(person.key)) this.end(this.state.edit(id));
-    this.removeEverywhere(person, text, 'quit');
-    this.state.removeClaim(person);
-    this.state.removePerson(person.key);
   }
 
   /** Any sign of life brings an offline session back online. */
@@ -195,7 +183,7 @@ export class Application implements Applied {
     const person = this.state.people.get(key);
     if (!person) return;
     this.onChanged(person);
-    recordUse(this, person);
+    if (person.guest) this.state.editPerson(key).until = this.steady + GUEST_MS;
   }
 
   /** To be called before the person changes. */
@@ -370,7 +358,7 @@ function applyDetach(application: Application, { session: id, attachment }: Deta
   if (state.sessions.get(id)?.attachment === attachment) application.goOffline(state.edit(id));
 }
 
-/** Checks every session, nick and room. With the most that are allowed that takes milliseconds, a few times a minute. */
+/** Checks every session, person and room. With the most that are allowed that takes milliseconds, a few times a minute. */
 function applySweep(application: Application): void {
   const { state, steady } = application;
   for (const { id, online, lastActive } of [...state.sessions.values()]) {
@@ -378,7 +366,7 @@ function applySweep(application: Application): void {
       if (lastActive < steady - state.limits.offlineAfterMs) application.goOffline(state.edit(id));
     } else if (lastActive < steady - state.limits.sessionTtlMs) application.end(state.edit(id));
   }
-  removeLapsedNicks(application);
+  forgetOverdue(application);
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, steady)) {
       state.removeRoom(room.key);

@@ -286,8 +286,8 @@ export const Entry = union(
   Touch,
   Detach,
   /**
-   * Housekeeping: marks silent sessions as offline, ends those that were offline too long, frees unused nicks and
-   * deletes what rooms need not keep. It is in the log so that all servers do it at the same place, by the log's
+   * Housekeeping: marks silent sessions as offline, ends those that were offline too long, forgets guests and unused
+   * invitations, and deletes what rooms need not keep. It is in the log so that all servers do it at the same place, by the log's
    * time.
    */
   typed('sweep', {}),

@@ -1,15 +1,16 @@
 /**
  * Invitations by link. Whoever is invited is a person at once, with a nick but without a device. The link has the code with which their
- * first device joins, as any other device would (apply-open.ts).
+ * first device joins, as any other device would (apply-open.ts). If none does in time, the person is forgotten (forgetting.ts).
  */
 import type { Application } from './apply';
 import type { Request } from './apply-command';
 import type { CommandOf, PersonKey } from './commands';
 import type { Refusal } from './events';
+import { endLink, madeUpKey } from './forgetting';
 import { moderate, refuseMuted, refuseNonOperator } from './moderation';
 import { nickName } from './names';
 import { claimNick, refuseNick } from './nicks';
-import { BAD_CODE, MAX_CODE_UNITS, newPerson, type Person } from './people';
+import { BAD_CODE, hasLink, MAX_CODE_UNITS, newPerson, type Person } from './people';
 import type { ChatState } from './state';
 import { excerpt } from './text';
 
@@ -23,14 +24,15 @@ export function invitePerson(
   request: Request,
   command: CommandOf<'invite-person'>,
 ): Refusal | undefined {
-  const { state, steady } = application;
+  const { state, round, steady } = application;
   const { person: inviter } = request;
   const { code, forDay } = command;
   const earlier = invitedBy(state, inviter, command.nick);
   // Only the same inviter gets the same person. Another one could take over their private rooms and direct messages.
-  const key =
-    earlier?.devices.length === 0 && earlier.inviter === inviter.key ? earlier.key : newKey(application, request);
-  const refusal = refuseInviter(state, inviter) ?? refuseNick(state, command.nick, key);
+  const isAgain = earlier?.devices.length === 0 && earlier.inviter === inviter.key;
+  const key = isAgain ? earlier.key : madeUpKey('link', request.author.session, round, request.seq);
+  const refusal =
+    refuseInviter(state, inviter) ?? refuseLink(state, inviter.key, key) ?? refuseNick(state, command.nick, key);
   if (refusal) return refusal;
   if (code === '' || code.length > MAX_CODE_UNITS || state.invitedBy(code, 0) !== undefined) return BAD_CODE;
   if (state.permissions.mode === 'listed' && !state.permissions.isListed(key)) {
@@ -39,9 +41,13 @@ export function invitePerson(
   }
   const nick = nickName(command.nick, state.limits) as string;
   claimNick(application, key, nick);
-  if (!state.people.has(key))
-    state.addPerson({ ...newPerson({ key, name: '', since: 0 }, nick), devices: [], inviter: inviter.key });
-  state.invite(state.editPerson(key), code, steady + (forDay ? DAY_MS : ONCE_MS), forDay);
+  const until = steady + (forDay ? DAY_MS : ONCE_MS);
+  if (!isAgain)
+    state.addPerson({ ...newPerson({ key, name: '', since: 0 }, nick), devices: [], inviter: inviter.key, until });
+  const person = state.editPerson(key);
+  // Somebody who was imported is a member already, and stays one.
+  if (person.until > 0) person.until = until;
+  state.invite(person, code, until, forDay);
   return undefined;
 }
 
@@ -54,10 +60,21 @@ export function uninvite(
   const { state } = application;
   const invited = invitedBy(state, person, nick);
   if (!invited) return { code: 'no-such-person', message: `you have not invited ${excerpt(nick)}` };
-  if (invited.devices.length === 0) application.forget(state.editPerson(invited.key), '');
-  else if (invited.isCodeReusable) state.invite(state.editPerson(invited.key), '', 0);
-  else return { code: 'bad-code', message: `${invited.nick} has used the link already; an operator can /ban them` };
+  if (!hasLink(invited)) {
+    const what = invited.devices.length === 0 ? 'has no link' : 'has used the link already; an operator can /ban them';
+    return { code: 'bad-code', message: `${invited.nick} ${what}` };
+  }
+  endLink(application, state.editPerson(invited.key));
   return undefined;
+}
+
+/** Each link holds a nick, so a person may have as many open ones as nicks. @param invited whom the new one is for */
+function refuseLink(state: ChatState, inviter: PersonKey, invited: PersonKey): Refusal | undefined {
+  const { permissions, limits } = state;
+  if (permissions.isOperator(inviter) || permissions.isUnlimited(inviter)) return undefined;
+  if (state.linksOf(inviter).filter((key) => key !== invited).length < limits.nicksPerPerson) return undefined;
+  const message = `you have ${limits.nicksPerPerson} open invitations, the most allowed; end one with synod invite --revoke`;
+  return { code: 'too-many-nicks', message };
 }
 
 /** Whoever came by a link, or as a guest, has no key of the cluster. So they cannot pass on access to it. */
@@ -70,10 +87,4 @@ function refuseInviter(state: ChatState, { key, guest, inviter }: Person): Refus
 function invitedBy({ people, claims, permissions }: ChatState, asker: Person, nick: string): Person | undefined {
   const person = people.get(claims.of(nick)?.key ?? '');
   return person?.inviter && (person.inviter === asker.key || permissions.isOperator(asker.key)) ? person : undefined;
-}
-
-/** Has the form of a key, but no device has it. It names the command, so it never was that of anybody else. */
-function newKey({ round }: Application, { author, seq }: Request): PersonKey {
-  const digits = (number: number) => number.toString(36).padStart(11, '0');
-  return `${author.session}${digits(round)}${digits(seq)}-link`;
 }

@@ -37,10 +37,8 @@ export const CHAT_BOUNDS = {
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
   nicksPerPerson: [1, 10_000_000],
-  /** All nicks that belong to somebody. */
+  /** All nicks that belong to somebody. Each person has one, so this limits the people as well. */
   nicks: [1, 10_000_000],
-  /** How long an unused nick is kept at most, milliseconds of the log's steady clock. */
-  nickTtlMs: [60_000, 100 * 365 * DAY_MS],
   /** All rulings of operators. */
   rulings: [1, 100_000],
   /** How many outcomes are kept for a session. A client never has more unacknowledged commands. */
@@ -78,7 +76,6 @@ export const FIRST_LIMITS: ChatLimits = {
   sessionsPerPerson: 256,
   nicksPerPerson: 256,
   nicks: 200_000,
-  nickTtlMs: 365 * 24 * 3600 * 1000,
   rulings: 10_000,
   sessionWindow: 4096,
   outcomesPerPerson: 8192,

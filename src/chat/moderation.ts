@@ -14,6 +14,7 @@ import {
   type RulingKind,
 } from './commands';
 import type { Refusal } from './events';
+import { endLinksOf } from './forgetting';
 import { AUDIT_ROOM, fold, roomName } from './names';
 import { keyOf, type NamedPerson, noSuchPerson, personWith, stripAllNicks, stripNick } from './nicks';
 import { endMembership } from './people';
@@ -170,6 +171,7 @@ function rule(
   endRefusedSessions(application);
   if (ruling === 'ban' && state.people.has(key)) {
     application.removeEverywhere(state.editPerson(key), `was banned by ${withReason(by, text)}`);
+    endLinksOf(application, key);
     // A banned person cannot use nicks, but others can.
     stripAllNicks(application, key);
   }

@@ -1,9 +1,9 @@
 /**
  * Nicks and the people who own them. Each person is called by one nick, and keeps those that they had before. A nick belongs to
- * the first person who takes it, until that person releases it, gives it to somebody else, or does not use it for too long.
+ * the first person who takes it, until that person releases it or gives it to somebody else, or an operator takes it away.
  * Nobody else can take a nick that looks like it.
  */
-import { count, type Of, record, text } from '../lib/schema';
+import { type Of, record, text } from '../lib/schema';
 import { isKeyText } from '../lib/signer';
 import type { Application } from './apply';
 import { type CommandOf, PersonKey } from './commands';
@@ -20,28 +20,8 @@ export const Claim = record({
   key: PersonKey,
   /** The key of the person to whom it is offered; '' for nobody. */
   offered: text,
-  /** When it was taken, on the log's steady clock. */
-  since: count,
-  /** When its person last came or went while called by it, on the same clock. */
-  seen: count,
 });
 export type Claim = Of<typeof Claim>;
-
-/** An unused nick is kept for this many times as long as it was used, … */
-const USE_COUNTS = 10;
-/** … and for at least two weeks, in milliseconds. So whoever takes many nicks without using them soon loses them. */
-const LEAST_KEPT_MS = 14 * 24 * 3600 * 1000;
-
-/** A guest who is gone is forgotten after this time. */
-const GUEST_MS = 60_000;
-
-/** How many people a sweep forgets, at most. Each may leave hundreds of rooms. */
-const MAX_FORGOTTEN = 100;
-
-/** When a nick becomes free unless it is used again, on the log's steady clock. */
-export function lapsesAt({ since, seen }: Claim, nickTtlMs: number): number {
-  return seen + Math.min(nickTtlMs, Math.max(LEAST_KEPT_MS, USE_COUNTS * (seen - since)));
-}
 
 /** All claims, found by nick and by what a nick looks like. */
 export class Claims {
@@ -170,16 +150,8 @@ export function refuseNick(state: ChatState, asked: string, key: PersonKey): Ref
 }
 
 /** Gives a nick to a person. `refuseNick` must have allowed it. */
-export function claimNick({ state, steady }: Application, key: PersonKey, nick: string): void {
-  const known = state.claims.of(nick);
-  const claim = known?.key === key ? known : { nick: known?.nick ?? nick, key, since: steady };
-  state.setClaim({ ...claim, offered: '', seen: steady });
-}
-
-/** Records that a person came or went. How long they keep the nick counts from then on. */
-export function recordUse({ state, steady }: Application, { nick }: Person): void {
-  const claim = state.claims.of(nick);
-  if (claim) state.setClaim({ ...claim, seen: steady });
+export function claimNick({ state }: Application, key: PersonKey, nick: string): void {
+  state.setClaim({ nick: state.claims.of(nick)?.nick ?? nick, key, offered: '' });
 }
 
 /** @see Command */
@@ -232,37 +204,14 @@ export function stripAllNicks(application: Application, key: PersonKey): void {
   for (const claim of application.state.claims.ownedBy(key)) stripNick(application, claim);
 }
 
-/**
- * Claims on nicks that were unused for too long. People keep the nick by which they are called while they are here, and as long
- * as they own another one: whoever changes their nick before a holiday is not forgotten sooner.
- */
-export function* lapsedNicks(state: ChatState, steady: number): Generator<Claim> {
-  for (const claim of state.claims) {
-    const isGuest = claim.seen + GUEST_MS < steady && state.people.get(claim.key)?.guest;
-    if (!isGuest && lapsesAt(claim, state.limits.nickTtlMs) >= steady) continue;
-    if (!isPresent(state, claim) || (!state.isOnline(claim.key) && state.claims.countOf(claim.key) === 1)) yield claim;
-  }
-}
-
-/** Whoever was away for so long that they lose the nick by which they are called is forgotten. */
-export function removeLapsedNicks(application: Application): void {
-  const { state, steady } = application;
-  const lapsed = [...lapsedNicks(state, steady)];
-  for (const claim of lapsed) if (!isPresent(state, claim)) state.removeClaim(claim);
-  const people = lapsed.filter((claim) => isPresent(state, claim)).slice(0, MAX_FORGOTTEN);
-  for (const { key } of people) application.forget(state.editPerson(key), 'was away for too long');
-}
-
-/** Whether the owner of the nick is called by it now. */
-function isPresent({ people }: ChatState, { nick, key }: Claim): boolean {
-  return fold(people.get(key)?.nick ?? '') === fold(nick);
-}
-
 /** Refuses another nick if the cluster or the person has as many as allowed. */
 function refuseNewClaim({ claims, permissions, limits }: ChatState, key: PersonKey, nick: string): Refusal | undefined {
   // Operators and listed people can always get in, even if somebody has taken all nicks.
   if (claims.size >= limits.nicks && !claims.of(nick) && !permissions.isListed(key)) {
-    return { code: 'too-many-nicks', message: `the cluster is full: it allows ${limits.nicks} nicks` };
+    return {
+      code: 'too-many-nicks',
+      message: `the cluster is full: it allows ${limits.nicks} nicks; an operator can raise limits.nicks`,
+    };
   }
   if (permissions.isUnlimited(key) || claims.countOf(key) < limits.nicksPerPerson) return undefined;
   return {

@@ -1,6 +1,7 @@
 /**
  * People. A person is in rooms, has a nick and conversations, and uses any number of devices. Each device has a key of its own.
- * The key of the first device names the person, also after that device was removed.
+ * The key of the first device names the person, also after that device was removed. Guests, and people who were invited by a link,
+ * have a key that the log made up (forgetting.ts).
  */
 import { converted, count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { PersonKey } from './commands';
@@ -39,6 +40,8 @@ const facts = {
   nick: text,
   /** Whether the person is forgotten a minute after leaving. */
   guest: flag,
+  /** When the person is forgotten unless they are here, on the steady clock; 0: never. */
+  until: count,
   /** The away text; '' if the person is not away. */
   away: text,
   /** The hash of the code with which one more device may join; '' for none. It is valid until this time on the steady clock. */
@@ -58,7 +61,7 @@ export const Person = record({
   // These lists are replaced, never changed in place.
   /** In the order in which they were added. */
   devices: listOf(Device),
-  /** The keys of devices that were removed, the latest last. */
+  /** The keys of devices that were removed, the latest last. None is ever dropped: it could come back as somebody new. */
   removed: listOf(PersonKey),
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */
   rooms: converted(
@@ -82,6 +85,8 @@ export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
 export const ONGOING = Number.MAX_SAFE_INTEGER;
 /** How many devices a person may have. */
 export const MAX_DEVICES = 64;
+/** … and ever have had, removed ones included. */
+export const MAX_DEVICES_EVER = 1024;
 /** How many ended memberships are kept for a person. */
 const MAX_PAST = 256;
 /** How many drafts are kept for a person. Beyond that, the one that changed least recently is dropped. */
@@ -98,6 +103,7 @@ export function newPerson(device: Device, nick: string, guest = false): Person {
     key: device.key,
     nick,
     guest,
+    until: 0,
     away: '',
     code: '',
     codeUntil: 0,
@@ -115,6 +121,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
     key,
     nick,
     guest,
+    until: person.until,
     away,
     code,
     codeUntil,
@@ -140,6 +147,10 @@ export function endMembership(person: EditablePerson, room: string, position: nu
   if (from === undefined) return;
   person.rooms.delete(room);
   person.past = [...person.past, { room, from, to: position }].slice(-MAX_PAST);
+  dropDraft(person, room);
+}
+
+export function dropDraft(person: EditablePerson, room: string): void {
   person.drafts = person.drafts.filter((draft) => draft.room !== room);
 }
 
@@ -152,6 +163,21 @@ export function keepDraft(person: EditablePerson, draft: Draft): void {
     return units > MAX_DRAFT_UNITS;
   });
   person.drafts = [...others.slice(lastDropped + 1), draft].slice(-MAX_DRAFTS_OF_ONE);
+}
+
+/** Whether a link that somebody else made lets devices in as this person, or did until it was too old. */
+export function hasLink({ inviter, code, devices, isCodeReusable }: Person): boolean {
+  return inviter !== '' && code !== '' && (devices.length === 0 || isCodeReusable);
+}
+
+/** Says why a person cannot have one more device; undefined: they can. */
+export function refuseDevice({ guest, devices, removed }: Person): Refusal | undefined {
+  const refusal = (message: string): Refusal => ({ code: 'too-many-devices', message });
+  if (guest) return refusal('a guest has only one device; ask an operator for an invitation');
+  if (devices.length >= MAX_DEVICES)
+    return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);
+  if (devices.length + removed.length < MAX_DEVICES_EVER) return undefined;
+  return refusal(`you have had ${MAX_DEVICES_EVER} devices, the most allowed; use the key of one that you have`);
 }
 
 export function hasDevice({ devices }: Person, key: PersonKey): boolean {

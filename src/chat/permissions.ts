@@ -34,6 +34,8 @@ export interface PermissionsImage {
 export class Permissions {
   private written: AccessRules;
   private decided: AccessMode | '';
+  /** The keys that the configuration names. The next three have their people. */
+  private named: ReadonlySet<PersonKey> = new Set();
   private operators: ReadonlySet<PersonKey> = new Set();
   private listed: ReadonlySet<PersonKey> = new Set();
   private unlimited: ReadonlySet<PersonKey> = new Set();
@@ -47,7 +49,7 @@ export class Permissions {
     this.written = rules;
     this.decided = mode;
     for (const ruling of rulings) this.rulings.set(keyOf(ruling.kind, ruling.key), ruling);
-    this.onDevices();
+    this.findPeople();
   }
 
   get size(): number {
@@ -67,8 +69,13 @@ export class Permissions {
     return { rules: this.written, mode: this.decided, rulings: [...this.rulings.values()] };
   }
 
-  /** To be called whenever a device was added or removed. */
-  onDevices(): void {
+  /** To be called whenever these devices have got or lost their person. */
+  onDevices(keys: readonly PersonKey[]): void {
+    if (keys.some((key) => this.named.has(key))) this.findPeople();
+  }
+
+  private findPeople(): void {
+    this.named = new Set([...this.written.operators, ...this.written.listed, ...this.written.unlimited]);
     const people = (keys: readonly PersonKey[]) => new Set(keys.map(this.personOf));
     this.operators = people(this.written.operators);
     this.listed = people(this.written.listed);
@@ -115,7 +122,7 @@ export class Permissions {
   setRules(rules: AccessRules): void {
     if (rules.mode !== this.written.mode) this.decided = '';
     this.written = rules;
-    this.onDevices();
+    this.findPeople();
   }
 
   setMode(mode: AccessMode): void {

@@ -59,6 +59,19 @@ export class ReadMarkers {
     return true;
   }
 
+  remove(key: PersonKey, room: string): void {
+    const known = this.of(key);
+    const others = known.filter((marker) => marker.room !== room);
+    if (others.length > 0) this.byKey.set(key, others);
+    else this.byKey.delete(key);
+    this.count -= known.length - others.length;
+  }
+
+  removeAll(key: PersonKey): void {
+    this.count -= this.of(key).length;
+    this.byKey.delete(key);
+  }
+
   private forgetOne(): void {
     for (const [key, markers] of this.byKey) {
       if (markers.length > 1) this.byKey.set(key, markers.slice(1));

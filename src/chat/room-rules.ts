@@ -7,6 +7,7 @@ import type { Application } from './apply';
 import { notInRoom, type Request, refuseRoom, roomOf, roomOfKey } from './apply-command';
 import { type CommandOf, type PersonKey, ROOM_RULES } from './commands';
 import type { Refusal } from './events';
+import { dropForgotten } from './forgetting';
 import { refuseMuted, removeFrom } from './moderation';
 import { keyOf, noSuchPerson } from './nicks';
 import { conversationKey, type EditableRoom, type Room } from './rooms';
@@ -59,6 +60,7 @@ export function changeList(
   const found = findIn(state, person.key, command, what);
   if ('code' in found) return found;
   const { room, key } = found;
+  dropForgotten(state, room.key);
   const others = room[list].filter((one) => one !== key);
   if (command.on === others.length < room[list].length) return undefined;
   if (command.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
@@ -119,9 +121,9 @@ export function askIn(
   const full = refuseRoom(state, conversation, person);
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
-    const others = room.invited.filter((one) => state.people.has(one));
-    if (others.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'open invitations');
-    room.invited = [...others, key];
+    dropForgotten(state, room.key);
+    if (room.invited.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'open invitations');
+    room.invited = [...room.invited, key];
   }
   const place = roomOfKey(state, conversation, conversation, person.key);
   application.addEvent(place, { kind: 'invitation', author, seq, text: room.name });

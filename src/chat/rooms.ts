@@ -138,6 +138,7 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
 
 /**
  * Whether a room is due to end. One that has had a line never is: the history finds lines by the room's key and their index.
+ * Only a conversation with a forgotten person ends all the same, as its key is never used again (forgetting.ts).
  * @param steady now, on the log's steady clock
  */
 export function isAbandoned({ lines, members, shut, lastTime }: Room, steady: number): boolean {

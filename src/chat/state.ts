@@ -11,18 +11,21 @@ import type { AccessMode, AccessRules, Batch, PersonKey, RulingKind, SessionId }
 import { Digest } from './digest';
 import { Epochs } from './epochs';
 import { type Applied, type ChatEvent, type EventRun, LINES, Outcome } from './events';
+import { isOverdue } from './forgetting';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
 import { AUDIT_ROOM, fold, isConversation, roomName } from './names';
-import { type Claim, Claims, lapsedNicks } from './nicks';
+import { type Claim, Claims } from './nicks';
 import {
   type Device,
+  dropDraft,
   type EditablePerson,
   editablePerson,
-  MAX_DEVICES,
+  hasLink,
   type Membership,
   ONGOING,
   type Person,
   PersonFacts,
+  refuseDevice,
   wasMember,
 } from './people';
 import { Permissions, type Ruling } from './permissions';
@@ -54,8 +57,6 @@ export type Editable<View> = { -readonly [Field in keyof View]: View[Field] } & 
 const EMPTY_CHAIN = new Digest().hex();
 /** How much of their key names a person who has no nick any more. */
 const KEY_CHARS = 8;
-/** How many removed devices are known for a person. */
-const MAX_REMOVED = 64;
 
 export class ChatState {
   /** '' until the log has one. */
@@ -85,6 +86,8 @@ export class ChatState {
   private readonly deviceTable = new Map<PersonKey, PersonKey>();
   /** Who has invited another device, by the hash of the code. */
   private readonly codeTable = new Map<string, PersonKey>();
+  /** For whom each person has made a link that has not ended (`hasLink`). */
+  private readonly linkTable = new Map<PersonKey, Set<PersonKey>>();
   private readonly sessionTable = new Map<SessionId, EditableSession>();
   /** The sessions of each person, in the order of opening. */
   private readonly sessionsByPerson = new Map<PersonKey, Set<SessionId>>();
@@ -126,7 +129,6 @@ export class ChatState {
     for (const session of image.sessions) this.addSession(session);
     const members = membersOf(image.people);
     for (const room of image.rooms) this.addRoom({ ...room, members: members.get(room.key) ?? [] });
-    this.permissions.onDevices();
   }
 
   /**
@@ -214,20 +216,23 @@ export class ChatState {
   addPerson(person: Person): void {
     const added = editablePerson(person, this.edition);
     this.personTable.set(person.key, added);
-    for (const { key } of person.devices) this.deviceTable.set(key, person.key);
-    for (const key of person.removed) this.deviceTable.set(key, person.key);
+    for (const key of keysOf(person)) this.deviceTable.set(key, person.key);
     if (person.code !== '') this.codeTable.set(person.code, person.key);
+    this.noteLink(person, hasLink(person));
+    this.permissions.onDevices(keysOf(person));
     this.edited.people.push(added);
   }
 
   removePerson(key: PersonKey): void {
     const person = this.personTable.get(key);
     invariant(person, 'a person who is not there is removed');
-    const devices = [...person.devices.map((device) => device.key), ...person.removed];
-    for (const device of devices) this.deviceTable.delete(device);
+    for (const device of keysOf(person)) this.deviceTable.delete(device);
     this.codeTable.delete(person.code);
     this.personTable.delete(key);
-    if (devices.some((device) => device !== key)) this.permissions.onDevices();
+    this.noteLink(person, false);
+    this.markers.removeAll(key);
+    this.permissions.onDevices(keysOf(person));
+    this.edited.notes.push(`no person ${key}`);
   }
 
   /** Adds a device to a person, and uses up the code with which it joined. */
@@ -235,22 +240,21 @@ export class ChatState {
     person.devices = [...person.devices, device];
     person.removed = person.removed.filter((key) => key !== device.key);
     this.deviceTable.set(device.key, person.key);
-    if (!person.isCodeReusable || person.devices.length >= MAX_DEVICES) this.invite(person, '', 0);
+    person.until = 0;
+    if (!person.isCodeReusable || refuseDevice(person)) this.invite(person, '', 0);
     this.onDevices(device.key);
   }
 
   /** Removes a device from a person. A code that it may have made is no longer valid. */
   removeDevice(person: EditablePerson, key: PersonKey): void {
     person.devices = person.devices.filter((device) => device.key !== key);
-    const removed = [...person.removed, key];
-    for (const dropped of removed.slice(0, -MAX_REMOVED)) this.deviceTable.delete(dropped);
-    person.removed = removed.slice(-MAX_REMOVED);
+    person.removed = [...person.removed, key];
     this.invite(person, '', 0);
     this.onDevices(key);
   }
 
   private onDevices(changed: PersonKey): void {
-    this.permissions.onDevices();
+    this.permissions.onDevices([changed]);
     this.edited.notes.push(changed);
   }
 
@@ -261,6 +265,13 @@ export class ChatState {
     person.codeUntil = until;
     person.isCodeReusable = isReusable;
     if (code !== '') this.codeTable.set(code, person.key);
+    this.noteLink(person, hasLink(person));
+  }
+
+  private noteLink({ key, inviter }: Person, isOpen: boolean): void {
+    const links = this.linkTable.get(inviter);
+    if (isOpen) this.linkTable.set(inviter, (links ?? new Set<PersonKey>()).add(key));
+    else if (links?.delete(key) && links.size === 0) this.linkTable.delete(inviter);
   }
 
   addSession(session: Session): void {
@@ -284,7 +295,7 @@ export class ChatState {
   /** Adds a claim, or replaces the one on the same nick. */
   setClaim(claim: Claim): void {
     this.claims.set(claim);
-    this.edited.notes.push(`${claim.nick} ${claim.key} ${claim.offered} ${claim.seen}`);
+    this.edited.notes.push(`${claim.nick} ${claim.key} ${claim.offered}`);
   }
 
   removeClaim({ nick }: Pick<Claim, 'nick'>): void {
@@ -351,6 +362,8 @@ export class ChatState {
       const others = this.conversations(person).filter((one) => one !== key);
       if (others.length > 0) this.conversationTable.set(person, others);
       else this.conversationTable.delete(person);
+      this.markers.remove(person, key);
+      if (this.people.has(person)) dropDraft(this.editPerson(person), key);
     }
   }
 
@@ -371,6 +384,11 @@ export class ChatState {
   invitedBy(code: string, steady: number): PersonKey | undefined {
     const person = this.people.get(this.codeTable.get(code) ?? '');
     return person && person.codeUntil >= steady ? person.key : undefined;
+  }
+
+  /** For whom a person has made a link that has not ended. Sorted, so that a restored state has the same order. */
+  linksOf(inviter: PersonKey): readonly PersonKey[] {
+    return [...(this.linkTable.get(inviter) ?? [])].sort();
   }
 
   /** A person's nick. Whoever was forgotten is called by a part of their key, and `_` before it, as no nick begins. */
@@ -474,7 +492,8 @@ export class ChatState {
       if (lastActive < steady - (online ? offlineAfterMs : sessionTtlMs)) return true;
     }
     for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
-    return !lapsedNicks(this, steady).next().done;
+    for (const person of this.people.values()) if (isOverdue(this, person, steady)) return true;
+    return false;
   }
 
   /** What a person calls a room, by its key: a conversation has the nick of the other person. */
@@ -499,6 +518,11 @@ export class ChatState {
     for (let chunk = walk.next(1); chunk; chunk = walk.next(1)) digest.row(chunk);
     return digest.hex();
   }
+}
+
+/** The keys of all devices that a person has or had. */
+function keysOf({ devices, removed }: Person): readonly PersonKey[] {
+  return [...devices.map(({ key }) => key), ...removed];
 }
 
 function nothingEdited() {

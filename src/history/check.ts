@@ -75,8 +75,8 @@ export function* checkHistory(
     const { room, position, last } = block;
     blocks += 1;
     bytes += block.bytes;
-    // Of what is gone, some may be left.
-    if (last <= (floors.get(room) ?? NO_FLOOR).position) return;
+    // Of what is gone, some may be left: deleted lines, and rooms that have ended.
+    if (last <= (floors.get(room)?.position ?? last)) return;
     const known = reached.get(room)?.lines ?? 0;
     if (block.linesBefore < known) problems.push(`${room}: line ${known} is there twice`);
     const runs = runsOf(block);

@@ -277,8 +277,9 @@ export class ClientRequests {
   private onPlace(client: AttachedClient, request: RequestOf<'digest' | 'place'>, done: Done): void {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
-    const { chat } = this.parts;
-    const reading = () => answerPlace(request, spanOf(chat, room), this.parts.history);
+    // The room may have ended by the time that it is read.
+    const span = spanOf(this.parts.chat, room);
+    const reading = () => answerPlace(request, span, this.parts.history);
     this.read(client, request.id, done, reading, (answer) => {
       this.tell(client, answer);
       return 0;

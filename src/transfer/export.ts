@@ -31,11 +31,12 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield { type: 'end' };
 }
 
-function* peopleOf({ people, claims }: ChatState): Iterable<WrittenRecord> {
+function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
+  const { people, claims } = chat;
   const nicks = new Map<PersonKey, string[]>([...people.keys()].map((key) => [key, []]));
   for (const { key, nick } of claims) nicks.get(key)?.push(nick);
-  for (const { key, nick, guest, devices, removed, inviter } of people.values()) {
-    if (guest) continue;
+  for (const { key, nick, devices, removed, inviter } of people.values()) {
+    if (!isMember(chat, key)) continue;
     yield {
       type: 'person',
       nick,
@@ -49,7 +50,8 @@ function* peopleOf({ people, claims }: ChatState): Iterable<WrittenRecord> {
 }
 
 function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
-  const named = (keys: readonly PersonKey[]) => keys.map((key) => personOf(chat, key));
+  const named = (keys: readonly PersonKey[]) =>
+    keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
   for (const { key, name, topic, pauseMs, retention, ...room } of chat.roomsByKey.values()) {
     if (isConversation(key) || key === AUDIT_ROOM) continue;
     yield {
@@ -76,10 +78,14 @@ function roomOf(chat: ChatState, key: string): string | [string, string] {
     .sort() as [string, string];
 }
 
-/** Guests, and people who were forgotten, have only their key. */
-function personOf({ people }: ChatState, key: PersonKey): string {
-  const person = people.get(key);
-  return person && !person.guest ? person.nick : key;
+/** Guests and unused invitations are left out. */
+function isMember({ people }: ChatState, key: PersonKey): boolean {
+  return people.get(key)?.until === 0;
+}
+
+/** Whoever is no member has only their key. */
+function personOf(chat: ChatState, key: PersonKey): string {
+  return isMember(chat, key) ? chat.nickOf(key) : key;
 }
 
 function iso(ms: number): string {

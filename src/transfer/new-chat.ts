@@ -178,9 +178,8 @@ export class NewChat {
     return !isKeyText(nick) && !this.state.claims.conflictFor(nick, key);
   }
 
-  /** As if the nick had always been used: so it is kept for as long as any. */
   private claim(key: PersonKey, nick: string): void {
-    this.state.setClaim({ nick, key, offered: '', since: 0, seen: this.state.steady });
+    this.state.setClaim({ nick, key, offered: '' });
   }
 
   private addImporter(): void {

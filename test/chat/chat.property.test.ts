@@ -3,6 +3,7 @@
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry, type SessionId } from '../../src/chat/commands';
 import { LINES } from '../../src/chat/events';
+import { GUEST_MS } from '../../src/chat/forgetting';
 import { keyFor } from '../people';
 import { CODES, deviceCommands, opens, personCommands, SPARE } from './person-commands';
 import { groupOf, id, LIMITS, World } from './world';
@@ -81,7 +82,7 @@ const step: fc.Arbitrary<Step> = fc
       { weight: 40, arbitrary: fc.constant(0) },
       { weight: 10, arbitrary: fc.integer({ min: -100, max: 4000 }) },
       // Long enough for a person to be forgotten.
-      { weight: 1, arbitrary: fc.constant(2 * LIMITS.nickTtlMs) },
+      { weight: 1, arbitrary: fc.constant(2 * GUEST_MS) },
     ),
     fc.oneof(
       { weight: 6, arbitrary: group.map((made) => ({ group: made })) },

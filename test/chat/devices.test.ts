@@ -1,6 +1,8 @@
 /** People with several devices, each with a key of its own. */
 import type { Command, SessionId } from '../../src/chat/commands';
 import { listDevices, listMembers } from '../../src/chat/listings';
+import { MAX_DEVICES_EVER } from '../../src/chat/people';
+import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
@@ -180,16 +182,29 @@ describe('a removed device', () => {
     expect(listDevices(world.state, keyFor(ALICE)).map(({ text }) => text)).toEqual([ALICE, PHONE].map(keyFor));
   });
 
-  test('is forgotten after 64 others, in the same way as after a snapshot', () => {
-    const world = withPhone({ sessions: 100 });
+  test('stays out however many follow it, and a person can have had only so many', () => {
+    const world = withPhone().governedBy(PHONE);
     world.does(ALICE, remove('phone'));
-    for (let number = 1001; number <= 1064; number += 1) {
+    for (let number = 3; number <= MAX_DEVICES_EVER; number += 1) {
       world.does(ALICE, invite());
-      world.open(id(number), '', { device: 'other', code: CODE });
+      world.open(id(1000 + number), '', { device: 'other', code: CODE });
       world.does(ALICE, remove('other'));
     }
-    expect(world.state.personOf(keyFor(id(1001)))).toBe(keyFor(ALICE));
-    for (const state of [world.state, restored(world)]) expect(state.personOf(keyFor(PHONE))).toBe(keyFor(PHONE));
+    expect(verdicts(world.does(ALICE, invite()))).toEqual(['too-many-devices']);
+    expect(refused(world, PHONE)).toBe('device-removed');
+    expect(restored(world).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
+  });
+
+  test('gets in neither with a code or link of somebody else, nor with a link that it made, nor as a guest', () => {
+    const world = withPhone();
+    const link = (nick: string): Command => ({ type: 'invite-person', nick, code: nick, forDay: false });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+    world.does(PHONE, link('thief'));
+    world.does(ALICE, remove('phone'));
+    world.does(BOB, invite(), link('eve'));
+    const ways = [{ code: CODE }, { code: 'eve' }, { guest: true }].map((how) => refused(world, PHONE, how));
+    expect(ways).toEqual(['other-person', 'other-person', 'device-removed']);
+    expect(refused(world, TABLET, { code: 'thief' })).toBe('bad-code');
   });
 });
 
@@ -209,82 +224,12 @@ test('two devices that join and leave a room at once are there once, and togethe
   expect(names()).toEqual([]);
 });
 
-describe('a person who was away for too long', () => {
-  const day = 24 * 3_600_000;
-  const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'are you there?', kind: 'message' });
-
-  /** Alice has written to Bob, who was then forgotten. */
-  function withoutBob(): World {
-    const world = World.withTwo({ nickTtlMs: 30 * day });
-    world.does(ALICE, direct('bob'));
-    world.does(BOB, { type: 'close' });
-    world.timeMs += 14 * day;
-    world.apply({ type: 'touch', server: 1, sessions: [ALICE] }, { type: 'sweep' });
-    expect(listMembers(world.state, 'lobby')).toHaveLength(2);
-    world.timeMs += 1;
-    expect(told(world.apply({ type: 'touch', server: 1, sessions: [ALICE] }, { type: 'sweep' }))).toEqual([
-      'quit lobby bob: was away for too long',
-    ]);
-    return world;
-  }
-
-  test('is forgotten, and others can take the nick, but not the conversation', () => {
-    const world = withoutBob();
-    const { state } = world;
-    expect([state.people.has(keyFor(BOB)), refused(world, id(5))]).toEqual([false, undefined]);
-    const [room = ''] = state.conversations(keyFor(ALICE));
-    world.does(id(5), { type: 'nick', nick: 'bob' });
-    expect(world.does(ALICE, direct('bob')).events[0]?.room).not.toBe(room);
-    expect(state.canRead(keyFor(id(5)), room)).toBe(false);
-  });
-
-  test('can still be written to, and finds everything after returning', () => {
-    const world = withoutBob();
-    const { state } = world;
-    const [room = ''] = state.conversations(keyFor(ALICE));
-    const name = state.nameFor(keyFor(ALICE), room);
-    expect(name).toBe(`@_${keyFor(BOB).slice(0, 8)}`);
-    expect(state.resolveRoom(keyFor(ALICE), name)).toBe(room);
-    expect(world.does(ALICE, direct(name.slice(1))).events.map((event) => [event.room, event.index])).toEqual([
-      [room, 2],
-    ]);
-    // No nick can be like that name.
-    expect(verdicts(world.does(ALICE, { type: 'nick', nick: name.slice(1) }))).toEqual(['bad-nick']);
-    world.open(BOB, 'robert');
-    expect(state.nameFor(keyFor(ALICE), room)).toBe('@robert');
-    expect(state.readableRanges(keyFor(BOB), 0)).toEqual([{ room, from: 3, to: Number.MAX_SAFE_INTEGER }]);
-  });
-
-  test('is kept for as long as an earlier nick, so that a new nick before a holiday does no harm', () => {
-    const world = World.withTwo({ nickTtlMs: 300 * day, offlineAfterMs: 1e12 });
-    world.timeMs += 10 * day;
-    world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'close' });
-    world.sweep(100 * day);
-    expect(world.state.people.get(keyFor(BOB))?.nick).toBe('robert');
-    world.sweep(1);
-    expect(world.state.claims.of('bob')).toBeUndefined();
-    expect(told(world.sweep(0))).toEqual(['quit lobby robert: was away for too long']);
-  });
-
-  test('loses with the others what the configuration allowed a second device', () => {
-    const world = withPhone({ nickTtlMs: 30 * day }).governedBy(PHONE);
-    world.does(ALICE, { type: 'close' });
-    world.does(PHONE, { type: 'close' });
-    world.sweep(31 * day);
-    expect(world.state.people.has(keyFor(ALICE))).toBe(false);
-    for (const state of [world.state, restored(world)]) {
-      expect([ALICE, PHONE].map((who) => state.permissions.isOperator(keyFor(who)))).toEqual([false, true]);
-    }
-  });
-});
-
-test('a sweep forgets at most 100 people, and the next ones the others', () => {
-  const world = new World({ sessions: 1000, nicks: 1000 });
-  for (let number = 1; number <= 250; number += 1) world.open(id(number), `n${number}`);
-  world.sweep(2000);
-  const left = [15 * 24 * 3_600_000, 0, 0].map((ms) => {
-    world.sweep(ms);
-    return world.state.people.size;
-  });
-  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[150, 50, 0], false]);
+test('after years away a member has the same nicks, rooms and rights, and a removed device is still out', () => {
+  const world = withPhone().governedBy(ALICE);
+  world.does(PHONE, { type: 'nick', nick: 'ann' }, remove('laptop'), { type: 'close' });
+  for (const years of [0, 1, 30]) world.sweep(years * 365 * 24 * 60 * MINUTE);
+  expect([world.state.sessions.size, world.state.sweepDue(1e13)]).toEqual([0, false]);
+  expect([refused(world, ALICE), refused(world, PHONE)]).toEqual(['device-removed', undefined]);
+  expect(verdicts(world.does(PHONE, say('lobby', 'back'), { type: 'access', mode: 'open' }))).toEqual(['ok', 'ok']);
+  expect(world.state.claims.ownedBy(keyFor(ALICE)).map(({ nick }) => nick)).toEqual(['alice', 'ann']);
 });

@@ -1,6 +1,7 @@
 /** Invitations by link. */
 import type { Command } from '../../src/chat/commands';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { keyFor } from '../people';
 import { ALICE, BOB, id, told, verdicts, World } from './world';
 
 const DAY = 24 * 3600 * 1000;
@@ -91,4 +92,36 @@ test('an unused link works for a week', () => {
   expect(visit(world, PHONE)).toBe('in');
   world.timeMs = 8 * DAY;
   expect(visit(world, LAPTOP, 'other')).toBe('bad-code');
+});
+
+test('an unused invitation ends with its link, and leaves nothing; whoever came stays', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(ALICE, { type: 'access', mode: 'listed' }, invite(), invite('tom', 'other'));
+  visit(world, PHONE);
+  world.sweep(7 * DAY);
+  expect(world.state.claims.of('tom')).toBeDefined();
+  world.sweep(1);
+  expect([...world.state.people.values()].map(({ nick }) => nick)).toEqual(['alice', 'bob', 'eve']);
+  expect([world.state.claims.size, world.state.permissions.size]).toEqual([3, 1]);
+});
+
+test('a member has a share of open invitations, which end with a ban', () => {
+  const world = World.withTwo({ nicks: 100 }).governedBy(ALICE);
+  const four = ['a', 'b', 'c', 'd'].map((nick) => invite(nick, nick));
+  expect(verdicts(world.does(BOB, ...four, invite('c', 'again')))).toEqual(['ok', 'ok', 'ok', 'too-many-nicks', 'ok']);
+  visit(world, PHONE, 'a');
+  expect(verdicts(world.does(BOB, invite('d', 'd', true)))).toEqual(['ok']);
+  visit(world, LAPTOP, 'd');
+  world.does(ALICE, { type: 'rule', ruling: 'ban', who: 'bob', text: '' });
+  expect(['b', 'again', 'd'].map((code) => visit(world, TABLET, code))).toEqual(Array(3).fill('bad-code'));
+  expect(['a', 'b', 'c', 'd'].filter((nick) => world.state.claims.of(nick))).toEqual(['a', 'd']);
+});
+
+test('an imported person stays when a link for them is taken back or too old', () => {
+  const world = World.withTwo();
+  world.does(ALICE, invite());
+  world.state.editPerson(world.state.claims.of('eve')?.key ?? '').until = 0;
+  expect(verdicts(world.does(ALICE, uninvite, uninvite, invite()))).toEqual(['ok', 'bad-code', 'ok']);
+  world.sweep(8 * DAY);
+  expect([world.state.claims.of('eve')?.nick, world.state.linksOf(keyFor(ALICE))]).toEqual(['eve', []]);
 });

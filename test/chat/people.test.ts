@@ -107,26 +107,6 @@ describe('a nick', () => {
     world.does(ALICE, { type: 'release', nick: 'a' });
     expect(refused(world, CAROL, 'f')).toBe('');
   });
-
-  test('becomes free when unused for ten times as long as it was used, and for at least two weeks', () => {
-    const day = 24 * 3600 * 1000;
-    const world = World.withTwo({ nickTtlMs: 100 * day, offlineAfterMs: 1e12 });
-    const known = () => ['alice', 'bob', 'robert', 'rob'].filter((nick) => world.state.claims.of(nick)).join(' ');
-    world.sweep(2 * day);
-    world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'nick', nick: 'rob' });
-    world.sweep(14 * day);
-    expect(known()).toBe('alice bob robert rob');
-    expect([0, 1].map((ms) => world.state.sweepDue(world.timeMs + ms))).toEqual([false, true]);
-    world.sweep(1);
-    expect(known()).toBe('alice bob rob');
-    world.sweep(6 * day - 1);
-    expect(known()).toBe('alice bob rob');
-    world.sweep(1);
-    expect(known()).toBe('alice rob');
-    // Nobody who is here loses the nick by which they are called.
-    world.sweep(1000 * day);
-    expect(known()).toBe('alice rob');
-  });
 });
 
 describe('a session', () => {
@@ -414,7 +394,6 @@ describe('operators', () => {
 
 describe('a ruling can be undone by the nick with which it was made', () => {
   const ROBERT: Command = { type: 'nick', nick: 'robert' };
-  const LEAVES: Command = { type: 'close' };
 
   test.each<[RulingKind, RulingKind | undefined]>([
     ['ban', undefined],
@@ -424,14 +403,12 @@ describe('a ruling can be undone by the nick with which it was made', () => {
   ])('%s', (ruling, opposite) => {
     const undo = (who: string) => (opposite ? rule(opposite, who) : pardon(ruling, who));
     for (const who of ['bob', 'BOB', '\uff22ob', 'robert', keyFor(BOB)]) {
-      const world = governed({ nickTtlMs: 1 });
-      // Bob changes his nick to robert and leaves. Later nobody owns either nick.
+      const world = governed();
+      // Bob changes his nick to robert. Later nobody owns either nick.
       world.does(BOB, ROBERT);
       world.does(ALICE, rule(ruling, 'bob'));
-      if (ruling !== 'ban') world.does(BOB, LEAVES);
-      world.sweep(2 * 24 * 3600 * 1000);
-      world.sweep(0);
-      expect(world.state.people.has(keyFor(BOB))).toBe(false);
+      for (const nick of ['bob', 'robert']) world.does(ALICE, { type: 'strip', nick, text: '' });
+      expect(['bob', 'robert'].map((nick) => world.state.claims.of(nick))).toEqual([undefined, undefined]);
       expect(verdicts(world.does(ALICE, undo(who)))).toEqual(['ok']);
       expect(world.state.permissions.ruling(ruling, keyFor(BOB))).toBeUndefined();
     }

@@ -7,7 +7,7 @@ import { utf8Length } from '../../src/chat/text';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 
-const LIMITS = { offlineAfterMs: 1e12, sessionTtlMs: 1e12, nickTtlMs: 1e12, textBytes: 2000 };
+const LIMITS = { offlineAfterMs: 1e12, sessionTtlMs: 1e12, textBytes: 2000 };
 const HOUR = 3_600_000;
 
 function retain(room: string, limits: Partial<Retention>): Command {

@@ -8,7 +8,7 @@ const join = (room: string): Command => ({ type: 'join', room });
 const leave = (room: string): Command => ({ type: 'leave', room, text: '' });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
 const TEN_MINUTES = 10 * 60_000;
-const LASTING = { sessionTtlMs: 86_400_000, nickTtlMs: 86_400_000 };
+const LASTING = { sessionTtlMs: 86_400_000 };
 
 describe('a round', () => {
   const nicks = ['ann', 'alice', 'ann', 'alice'].map((nick): Command => ({ type: 'nick', nick }));

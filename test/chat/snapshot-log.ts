@@ -5,6 +5,7 @@
 import fc from 'fast-check';
 import { type Batch, type Command, type Entry, type SessionId, toGroupCommands } from '../../src/chat/commands';
 import type { Applied } from '../../src/chat/events';
+import { GUEST_MS } from '../../src/chat/forgetting';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -115,7 +116,7 @@ export type Round = { readonly ms: number; readonly entries: readonly Made[] };
 
 export const logs: fc.Arbitrary<readonly Round[]> = fc.array(
   fc.record({
-    ms: fc.constantFrom(0, 0, 0, 1, 1, 30, 600, 600, 3000, 2 * LIMITS.nickTtlMs),
+    ms: fc.constantFrom(0, 0, 0, 1, 1, 30, 600, 600, 3000, 2 * GUEST_MS),
     entries: fc.array(made, { minLength: 1, maxLength: 3 }),
   }),
   { minLength: 10, maxLength: 60, size: 'max' },

@@ -142,7 +142,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
 
   const addClaimOfNobody = (chunks: unknown[]) => {
     const claims = (chunks[2] as unknown[])[2] as unknown[];
-    field([2, 2], [...claims, 'carol', keyFor(id(7)), '', 0, 0])(chunks);
+    field([2, 2], [...claims, 'carol', keyFor(id(7)), ''])(chunks);
     field([0, 3, 1], 3)(chunks);
   };
 
@@ -165,30 +165,30 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
     ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],
     ['no number', field([1, 0], 'one'), `chunk 1 ${OUT}`],
-    ['a field too many', field([0, 2, 32], 0), 'the head: 33 values, not 32'],
+    ['a field too many', field([0, 2, 31], 0), 'the head: 32 values, not 31'],
     ['a count too few', field([0, 3, 5], undefined), `counts: ${NO_COUNT}`],
     ['a limit that is none', field([0, 2, 5], ''), `textBytes: ${NO_COUNT}`],
     ['a negative number', field([0, 2, 1], -1), `position: ${NO_COUNT}`],
-    ['half an epoch', field([0, 2, 22], ['a']), 'epochs: not a list of at most 262144'],
-    ['a mode that is none', field([0, 2, 23], 7), 'mode: unknown kind'],
-    ['operators that are none', field([0, 2, 24], 'alice'), 'operators: not a list of at most 2000'],
+    ['half an epoch', field([0, 2, 21], ['a']), 'epochs: not a list of at most 262144'],
+    ['a mode that is none', field([0, 2, 22], 7), 'mode: unknown kind'],
+    ['operators that are none', field([0, 2, 23], 'alice'), 'operators: not a list of at most 2000'],
     ['a nick claimed twice', field([2, 2, 0], 'alice'), 'the snapshot has a claimed nick twice'],
     ['a claim of nobody', addClaimOfNobody, 'the nick carol belongs to nobody'],
     ['a person twice', field([4, 2, 0], keyFor(ALICE)), 'the snapshot has a person twice'],
     ['a nick twice', field([4, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
     ['a nick that is none', field([3, 2, 1], 7), 'nick: not a text'],
     ['the nick of another', field([4, 2, 1], 'carol'), 'carol does not belong to whoever is called so'],
-    ['a device twice', field([4, 2, 9], [keyFor(ALICE)]), 'the snapshot has a device twice'],
+    ['a device twice', field([4, 2, 10], [keyFor(ALICE)]), 'the snapshot has a device twice'],
     [
       'a code twice',
       (chunks) => {
-        for (const at of [3, 4]) field([at, 2, 4], 'x')(chunks);
+        for (const at of [3, 4]) field([at, 2, 5], 'x')(chunks);
       },
       'the snapshot has a code for a device twice',
     ],
-    ['half a membership', field([3, 2, 10], ['lobby']), 'rooms: not a list of at most 262144'],
-    ['a membership of a wrong kind', field([3, 2, 10], [1, 2]), 'room: not a text'],
-    ['a room that is nowhere', field([3, 2, 10], ['attic', 1]), 'alice is in attic, which does not exist'],
+    ['half a membership', field([3, 2, 11], ['lobby']), 'rooms: not a list of at most 262144'],
+    ['a membership of a wrong kind', field([3, 2, 11], [1, 2]), 'room: not a text'],
+    ['a room that is nowhere', field([3, 2, 11], ['attic', 1]), 'alice is in attic, which does not exist'],
     ['a session twice', field([6, 2, 0], ALICE), 'the snapshot has a session twice'],
     ['a session of nobody', field([5, 2, 1], keyFor(id(7))), `session ${ALICE} belongs to nobody`],
     ['a session of the future', field([5, 2, 3], 99_999), `session ${ALICE} is ahead of the snapshot`],

@@ -5,7 +5,7 @@ const DAY_MS = 24 * 3_600_000;
 
 /** A lobby that keeps 30 days, is in slow mode, and has a line. */
 function settled(): World {
-  const world = World.withTwo({ nickTtlMs: 30 * DAY_MS }).governedBy(ALICE);
+  const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, count: 0, bytes: 0, confirmed: true });
   world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 5000 });
   world.say(BOB, 'lobby', 'bring the keys');

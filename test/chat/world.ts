@@ -27,7 +27,6 @@ export const LIMITS: ChatLimits = {
   sessionsPerPerson: 3,
   nicksPerPerson: 3,
   nicks: 8,
-  nickTtlMs: 60_000,
   rulings: 4,
   sessionWindow: 16,
   outcomesPerPerson: 8192,

@@ -1,0 +1,122 @@
+/** What is left of a guest who was forgotten. */
+import type { Command, SessionId } from '../../src/chat/commands';
+import { GUEST_MS, MAX_ORPHANED } from '../../src/chat/forgetting';
+import { listConversations } from '../../src/chat/listings';
+import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { ChatState } from '../../src/chat/state';
+import { backupOf, linesIn } from '../backup/folders';
+import { keyFor } from '../people';
+import { ALICE, BOB, id, say, verdicts, World } from './world';
+
+const GUEST = id(1);
+const room = 'lobby';
+const DEPART: Command = { type: 'depart', text: '' };
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+
+function withGuests(limits = {}): World {
+  const world = World.withTwo({ offlineAfterMs: 1e12, sessionTtlMs: 1e12, nicks: 1000, sessions: 1000, ...limits });
+  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true, operators: [keyFor(ALICE)] } });
+  return world;
+}
+
+/** @returns the key of the person */
+function enter(world: World, session: SessionId, nick: string): string {
+  world.open(session, nick, { guest: true });
+  return world.state.personOf(keyFor(session));
+}
+
+function chunksOf(state: ChatState): readonly unknown[] {
+  const walk = state.beginSnapshot();
+  const chunks: unknown[] = [];
+  for (let chunk = walk.next(1000); chunk; chunk = walk.next(1000)) chunks.push(chunk);
+  return chunks;
+}
+
+test.each([true, false])('whoever comes with the same key and nick inherits nothing (as a guest: %s)', (guest) => {
+  const world = withGuests();
+  const { state } = world;
+  const before = enter(world, GUEST, 'gus');
+  world.does(GUEST, { type: 'join', room }, say(room, 'x'), { type: 'read', room, index: 1 }, direct('bob'));
+  const lists = (['appoint', 'let-speak', 'silence'] as const).map((type) => ({ type, room, who: 'gus', on: true }));
+  world.does(ALICE, ...lists, { type: 'set-rule', room, rule: 'invite-only', on: true });
+  expect(ChatState.restore(chunksOf(state)).personOf(keyFor(GUEST))).toBe(before);
+  world.does(GUEST, DEPART);
+  expect(state.roomsByKey.get(room)).toMatchObject({ operators: [keyFor(ALICE)], speakers: [], quiet: [] });
+  expect(state.markers.size).toBe(0);
+  expect(JSON.stringify(chunksOf(state))).not.toContain(keyFor(GUEST));
+
+  world.open(GUEST, 'gus', { guest });
+  const now = state.personOf(keyFor(GUEST));
+  expect([state.conversations(now), state.readableRanges(now, 0)]).toEqual([[], []]);
+  expect(verdicts(world.join(GUEST, room))).toEqual(['invite-only']);
+  // Bob can still read what was written to him.
+  expect(listConversations(state, keyFor(BOB))).toEqual([{ name: `@_${before.slice(0, 8)}`, text: '', count: 1 }]);
+  expect(verdicts(world.does(BOB, direct(`_${before.slice(0, 8)}`)))).toEqual(['no-such-nick']);
+});
+
+test.each([
+  ['ban', 'banned'],
+  ['mute', 'muted'],
+] as const)('a %s stays with the key', (ruling, code) => {
+  const world = withGuests();
+  enter(world, GUEST, 'gus');
+  world.does(ALICE, { type: 'rule', ruling, who: 'gus', text: '' });
+  world.detach(GUEST);
+  world.sweep(GUEST_MS + 1);
+  expect(world.state.people.size).toBe(2);
+  const refusal = world.open(GUEST, 'other', { guest: true }).opened[0]?.refusal;
+  expect(refusal?.code ?? verdicts(world.does(GUEST, direct('bob')))[0]).toBe(code);
+});
+
+test('a guest cannot add a device', () => {
+  const world = withGuests();
+  enter(world, GUEST, 'gus');
+  expect(verdicts(world.does(GUEST, { type: 'invite', code: 'code' }))).toEqual(['too-many-devices']);
+});
+
+test('guests leave half of all nicks to members', () => {
+  const world = withGuests({ nicks: 6 });
+  const refusals = [true, true, false].map(
+    (guest, at) => world.open(id(at + 1), `n${at}`, { guest }).opened[0]?.refusal,
+  );
+  expect(refusals.map((refusal) => refusal?.code)).toEqual([undefined, 'too-many-nicks', undefined]);
+});
+
+test('guests who come, talk and go do not make the state grow', () => {
+  const world = withGuests({ rooms: 10_000 });
+  const { state } = world;
+  for (let visit = 0; visit < MAX_ORPHANED + 20; visit += 1) {
+    enter(world, GUEST, 'gus');
+    enter(world, id(2), 'gil');
+    world.does(GUEST, direct('gil'), direct('gus'), direct('bob'));
+    if (visit < 10)
+      world.does(BOB, { type: 'read', room: '@gus', index: 1 }, { type: 'draft', room: '@gus', text: 'x' });
+    for (const who of [GUEST, id(2)]) world.does(who, DEPART);
+  }
+  expect(state.conversations(keyFor(BOB))).toHaveLength(MAX_ORPHANED);
+  // Besides them there are the lobby and the audit room.
+  expect([state.roomsByKey.size, state.people.size, state.claims.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
+  expect([state.markers.size, state.people.get(keyFor(BOB))?.drafts]).toEqual([0, []]);
+  expect(ChatState.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
+});
+
+test('a backup with lines of a conversation that has ended is whole, and does not export them', async () => {
+  const world = withGuests();
+  enter(world, GUEST, 'gus');
+  for (let line = 0; line < 8; line += 1) world.does(GUEST, direct('gus'));
+  world.does(GUEST, DEPART);
+  expect((await linesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
+});
+
+test('a sweep forgets at most 100 guests, and the next ones the others', () => {
+  const world = withGuests();
+  for (let number = 101; number <= 350; number += 1) {
+    enter(world, id(number), `n${number}`);
+    world.detach(id(number));
+  }
+  const left = [GUEST_MS + 1, 0, 0].map((ms) => {
+    world.sweep(ms);
+    return world.state.people.size - 2;
+  });
+  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[150, 50, 0], false]);
+});
