@@ -43,7 +43,9 @@ async function main(): Promise<number> {
   if (lacks.porcupine) console.log(`left out: Porcupine, as ${lacks.porcupine}`);
   const faults = possibleFaults(lacks);
   const settings = { minutes, servers: Number(servers), seed, faults, folder, lacks };
-  const status = faults.length > 0 ? await runApart(settings) : EXIT.usage;
+  const isRefused = process.env.CI === 'true' && Object.values(lacks).some(Boolean);
+  if (isRefused) console.log('With CI=true nothing may be left out.');
+  const status = faults.length > 0 && !isRefused ? await runApart(settings) : EXIT.usage;
   if (status === EXIT.failure || flags.keep) console.log(`The logs and the history are in ${folder}`);
   else rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   return status;

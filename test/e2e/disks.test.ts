@@ -7,6 +7,7 @@ import {
   closeSync,
   existsSync,
   mkdirSync,
+  mkdtempSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -16,6 +17,7 @@ import {
   truncateSync,
   writeSync,
 } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Cluster, type FaultyDisk, type ServerReport, synod } from './cluster';
 import type { JsonClient } from './json-client';
@@ -72,30 +74,40 @@ function fill(file: string): void {
   }
 }
 
-test('a server whose file system is full stops with its own status, nothing is lost, and it rejoins', async () => {
-  cluster = await Cluster.create();
-  const full = 3;
-  const folder = path.join(cluster.folder, `server-${full}`);
-  mkdirSync(folder, { recursive: true });
-  if (!mount(folder, `size=${SMALL}`)) {
-    console.warn('no file system may be mounted here: a full disk is not tried');
-    return;
-  }
-  cluster.startAll();
-  await cluster.untilServing();
-  const load = await Load.start(cluster);
-  fill(path.join(folder, 'filler'));
-  expect(await cluster.ended(`server ${full}`)).toBe(DISK_FULL);
-  expect(cluster.logs.get(`server ${full}`)).toMatch(/no space|ENOSPC|full/i);
-  await load.acks(100);
-  execFileSync('mount', ['-o', `remount,size=${LARGE}`, folder], { stdio: 'ignore' });
-  cluster.startServer(full);
-  await load.acks(100);
-  await load.stop();
-  checkTranscripts(load.clients);
-  await cluster.untilEqual();
-  await verified(cluster);
-});
+function mayMount(): boolean {
+  const folder = mkdtempSync(path.join(tmpdir(), 'synod-mount-'));
+  const may = mount(folder, `size=${SMALL}`);
+  umount(folder);
+  rmSync(folder, { recursive: true });
+  return may;
+}
+
+const withMounts = mayMount() ? test : test.skip;
+
+withMounts(
+  'a server whose file system is full stops with its own status, nothing is lost, and it rejoins',
+  async () => {
+    cluster = await Cluster.create();
+    const full = 3;
+    const folder = path.join(cluster.folder, `server-${full}`);
+    mkdirSync(folder, { recursive: true });
+    expect(mount(folder, `size=${SMALL}`)).toBe(true);
+    cluster.startAll();
+    await cluster.untilServing();
+    const load = await Load.start(cluster);
+    fill(path.join(folder, 'filler'));
+    expect(await cluster.ended(`server ${full}`)).toBe(DISK_FULL);
+    expect(cluster.logs.get(`server ${full}`)).toMatch(/no space|ENOSPC|full/i);
+    await load.acks(100);
+    execFileSync('mount', ['-o', `remount,size=${LARGE}`, folder], { stdio: 'ignore' });
+    cluster.startServer(full);
+    await load.acks(100);
+    await load.stop();
+    checkTranscripts(load.clients);
+    await cluster.untilEqual();
+    await verified(cluster);
+  },
+);
 
 /** Ends the servers, and looks at what they have. */
 async function verified(running: Cluster): Promise<void> {

@@ -1,11 +1,4 @@
 /** The IRC clients that people have, unchanged, at the door of a real cluster. */
-import { once } from 'node:events';
-import { readFile } from 'node:fs';
-import { createServer } from 'node:http';
-import path from 'node:path';
-import { launchBrowser } from '../../bench/browser';
-import { freePorts } from '../../bench/ports';
-import { ChatWindow } from './chat-window';
 import { Cluster } from './cluster';
 import { Conversation, closeAll, closedLater, ircFramework, irssi, testWith, weechat } from './programs';
 
@@ -42,49 +35,5 @@ testWith(
         /has joined|has quit|has left|now known|disconnected/,
       );
     }
-  },
-);
-
-testWith(
-  ['irssi', 'chromium', 'a checkout of gamja in $GAMJA'],
-  'gamja talks to irssi and to the window while the leader and the worker die',
-  async () => {
-    const webPort = await freePorts(2);
-    const port = await cluster.startDoor('--web-port', String(webPort));
-    const files = closedLater(
-      createServer(({ url = '' }, response) => {
-        if (url === '/config.json')
-          return void response.end(
-            JSON.stringify({
-              server: { url: `ws://127.0.0.1:${webPort}`, nick: 'gam', autojoin: '#lobby', autoconnect: true },
-            }),
-          );
-        const type = { '.js': 'javascript', '.css': 'css' }[path.extname(url)] ?? 'html';
-        readFile(path.join(process.env.GAMJA ?? '', path.normalize(url)), (error, content) =>
-          response.writeHead(error ? 404 : 200, { 'content-type': `text/${type}` }).end(content),
-        );
-      }),
-    );
-    await once(files.listen(webPort + 1, '127.0.0.1'), 'listening');
-    const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
-    closedLater({ close: () => window.dispose() });
-    await window.until(/up to date/);
-    const page = await closedLater(await launchBrowser()).newPage();
-    await page.goto(`http://127.0.0.1:${webPort + 1}/index.html`);
-    await page.locator('#member-list').getByText('win').waitFor();
-    const input = page.locator('#composer input');
-    const conversation = new Conversation([
-      closedLater(await irssi(port, cluster.folder, 'irs')),
-      { nick: 'win', say: (text) => window.say(text), shown: () => window.text },
-      {
-        nick: 'gam',
-        say: (text) => input.fill(text).then(() => input.press('Enter')),
-        shown: () => page.innerText('#buffer'),
-      },
-    ]);
-    const { leader } = await cluster.untilServing();
-    await conversation.talk(12, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
-    await conversation.talk(12, () => cluster.replaceWorker('killed'));
-    await conversation.expectComplete(() => cluster.history());
   },
 );

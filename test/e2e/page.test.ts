@@ -228,6 +228,8 @@ testWith(['chromium'], 'nothing is lost to a silent network, closed tabs or a fu
   const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
   for (const text of all) await sees(three, text, '.message');
 
+  // An outbox that is still there would make room for the next one.
+  await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
   await three.evaluate(
     `for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
   );

@@ -3,14 +3,11 @@
  * that logs have no gaps, and that nothing is sent before it is durable. These tests check that once the faults stop,
  * all servers have everything that was committed, and the cluster continues.
  *
- * SYNOD_RUNS sets the number of runs (times 40), SYNOD_SEED the first seed. A failure prints the seed and the shortest
- * schedule that fails.
+ * A failure prints the seed and the shortest schedule that fails.
  */
 import * as fc from 'fast-check';
 import { act, actions, faults } from './faults';
 import { CALM, Cluster, HASTY_LIMITS } from './harness';
-
-const seed = Number(process.env.SYNOD_SEED ?? 20_261);
 
 describe.each([1, 3, 5, 7])('%i servers', (count) => {
   test('agree under random faults, and continue afterwards', () => {
@@ -26,7 +23,7 @@ describe.each([1, 3, 5, 7])('%i servers', (count) => {
         recoverAll(cluster);
         expectGoesOn(cluster);
       }),
-      { numRuns: 40, seed, endOnFailure: process.env.SYNOD_SHRINK === '0' },
+      { numRuns: 40, endOnFailure: process.env.SYNOD_SHRINK === '0' },
     );
   });
 });

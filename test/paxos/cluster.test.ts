@@ -1,6 +1,7 @@
 /** Whole clusters with one particular fault each. */
 
 import { checkReplica } from '../../src/paxos/invariants';
+import { seeds } from '../seeds';
 import { Bench, ballot } from './bench';
 import { CALM, Cluster, TEST_LIMITS } from './harness';
 
@@ -136,7 +137,7 @@ describe('a cluster', () => {
   });
 
   test('neither loses nor reorders forwarded commands while the leader stays, whatever the network does', () => {
-    for (let seed = 1; seed <= 15; seed += 1) {
+    for (const seed of seeds(15)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect();
       const [follower] = others(cluster, leader.id);

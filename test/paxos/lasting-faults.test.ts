@@ -1,17 +1,15 @@
 /**
  * Faults that last: disks that stay slow, and connections that stay cut in one direction. If a majority can still
  * agree, commands get committed. A server that says it can serve does get its clients' commands committed.
- *
- * SYNOD_RUNS sets the number of runs, SYNOD_SEED the first seed.
  */
+
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import type { PaxosMessage } from '../../src/paxos/messages';
+import { seeds } from '../seeds';
 import { Cluster } from './harness';
 
-const runs = Number(process.env.SYNOD_RUNS ?? 5);
-const firstSeed = Number(process.env.SYNOD_SEED ?? 1);
-const seeds = Array.from({ length: runs }, (_, index) => firstSeed + index);
+const RUNS = 5;
 
 const { paxos: limits, server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 
@@ -91,7 +89,7 @@ describe('with slow disks', () => {
   );
 
   test('a cluster elects a leader if only some disks are slow', () => {
-    for (const seed of seeds) {
+    for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
       const cluster = healthy(pick(random, [3, 5]), seed);
       for (const id of cluster.servers) cluster.slowDisks.set(id, pick(random, [1, 50, 500, 1500, 3000]));
@@ -170,7 +168,7 @@ describe('with connections that are cut in one direction', () => {
   });
 
   test('servers that say they can serve do commit, some always can, and leaders rarely change', () => {
-    for (const seed of seeds) {
+    for (const seed of seeds(RUNS)) {
       const random = seededRandom(seed);
       const cluster = healthy(pick(random, [3, 5]), seed);
       const { servers } = cluster;

@@ -1,4 +1,5 @@
 import type { CrashVector, RecoverReply, Standing } from '../../src/paxos/messages';
+import { seeds } from '../seeds';
 import { accepted, askedOf, Bench, ballot, bytes, ofType, sent } from './bench';
 import { Cluster } from './harness';
 
@@ -450,7 +451,7 @@ describe('a cluster', () => {
   });
 
   test('survives a server that loses its memory again and again, even while it recovers', () => {
-    for (let seed = 1; seed <= 20; seed += 1) {
+    for (const seed of seeds(20)) {
       const cluster = new Cluster(3, seed).startAll();
       cluster.elect();
       for (let times = 0; times < 6; times += 1) {
@@ -639,7 +640,7 @@ describe('one server whose disk is restored from a backup', () => {
     ['that was made while it ran', false],
     ['that was made before its last start', true],
   ])('%s loses nothing that it and the leader alone had agreed on', (_, restarts) => {
-    for (let seed = 1; seed <= 20; seed += 1) {
+    for (const seed of seeds(20)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect().id;
       const [putBack, third] = cluster.servers.filter((id) => id !== leader) as [number, number];
@@ -669,7 +670,7 @@ describe('one server whose disk is restored from a backup', () => {
 
 describe('a cluster whose disks were all restored from backups', () => {
   test.each([3, 5])('of %i servers, made one after the other while it ran, continues', (servers) => {
-    for (let seed = 1; seed <= 20; seed += 1) {
+    for (const seed of seeds(20)) {
       const cluster = new Cluster(servers, seed).startAll();
       cluster.elect();
       for (const id of cluster.servers) {

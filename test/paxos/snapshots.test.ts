@@ -2,7 +2,9 @@
  * Whole clusters that cut their logs. Servers that are behind or lost their disk get a snapshot, and nothing chosen is
  * lost.
  */
+
 import { type Random, seededRandom } from '../../src/lib/prng';
+import { seeds } from '../seeds';
 import { CALM, Cluster, HASTY_LIMITS, type Node } from './harness';
 
 const others = (cluster: Cluster, ...ids: number[]) => cluster.servers.filter((id) => !ids.includes(id));
@@ -53,7 +55,7 @@ describe('nothing that was chosen is lost', () => {
    * leader cuts its log. The other server loses its disk. Then the leader crashes, and the others ask that server.
    */
   test('when logs are cut, a server is wiped and the leader changes, in any order', () => {
-    for (let seed = 1; seed <= 150; seed += 1) {
+    for (const seed of seeds(150)) {
       const random = seededRandom(seed);
       const cluster = new Cluster(seed % 3 === 0 ? 5 : 3, seed, HASTY_LIMITS).startAll();
       const leader = cluster.elect();
@@ -96,7 +98,7 @@ describe('nothing that was chosen is lost', () => {
    */
   test('when a leader that was cut off installs a snapshot of the servers that continued without it', () => {
     let installed = 0;
-    for (let seed = 1; seed <= 60; seed += 1) {
+    for (const seed of seeds(60)) {
       const random = seededRandom(seed);
       const cluster = new Cluster(5, seed).startAll();
       const leader = cluster.elect();
@@ -200,7 +202,7 @@ describe('a server that lacks rounds which all others have cut off', () => {
 
 describe('a server that lost its disk after all others cut their logs', () => {
   test('recovers with a snapshot, votes again, and can keep the cluster going', () => {
-    for (let seed = 1; seed <= 10; seed += 1) {
+    for (const seed of seeds(10)) {
       const cluster = new Cluster(3, seed).startAll();
       const leader = cluster.elect();
       proposeSome(cluster, leader.id, 30);

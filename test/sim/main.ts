@@ -4,9 +4,10 @@ import { progress } from '../../bench/command';
 import { EXIT } from '../../src/lib/exit';
 import { mutants } from './mutants';
 import { CONDITIONS, type Condition, FAULT_KINDS, type FaultKind, type Plan, type PlanOptions } from './plan';
+import { hunt } from './planted';
 import { runAlone, runSeeds } from './pool';
 import type { RunResult } from './simulation';
-import { Summary } from './summary';
+import { FULL_SEEDS, Summary } from './summary';
 
 interface Flags {
   readonly seeds: number;
@@ -25,8 +26,6 @@ interface Flags {
 const MATTERS = [...FAULT_KINDS, ...CONDITIONS];
 /** Of what happened in the shortest run so many lines are shown, the last ones. */
 const STORY_LINES = 120;
-/** So many seeds take every rare path: one that none of them takes is a fault of the simulator. */
-const FULL_SEEDS = 1000;
 
 const flags = new Command('simulate')
   .description('Runs whole clusters in one process under random faults, and checks them at every step.')
@@ -124,16 +123,10 @@ function wrongOf(result: RunResult | undefined): readonly object[] {
 
 /** Plants each bug in turn. Fails when one is not found. */
 async function runMutants(): Promise<number> {
-  let survivors = 0;
-  const start = flags.start ?? 1;
-  for (const { name } of mutants) {
-    const found = await runSeeds({ from: start, count: flags.seeds, plan: {}, mutant: name });
-    if (!found) survivors += 1;
-    const seeds = found ? `${found.seed - start + 1} seeds` : 'not found';
-    const [words = ''] = found?.violation?.message.split('\n') ?? [];
-    process.stdout.write(`${name.padEnd(44)} ${seeds.padEnd(11)} ${words}\n`);
-  }
-  return survivors > 0 ? EXIT.failure : EXIT.ok;
+  const { start: from = 1, seeds: count, threads } = flags;
+  const names = mutants.map(({ name }) => name);
+  const { missed } = await hunt(names, { from, count, ...(threads === undefined ? {} : { threads }) });
+  return missed.length > 0 ? EXIT.failure : EXIT.ok;
 }
 
 /** Prints the shortest history that shows what is wrong. */

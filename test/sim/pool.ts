@@ -18,12 +18,14 @@ export interface PoolOptions {
   /** The name of a mutant that is planted in all threads. */
   readonly mutant?: string;
   readonly threads?: number;
+  /** No further seed begins once it has aborted. */
+  readonly signal?: AbortSignal;
   readonly onResult?: (result: RunResult) => void;
 }
 
 /** Runs seeds until one fails. @returns the first that does; undefined: none does */
 export async function runSeeds(options: PoolOptions): Promise<RunResult | undefined> {
-  const { from, count, plan, mutant, threads = availableParallelism(), onResult } = options;
+  const { from, count, plan, mutant, threads = availableParallelism(), signal, onResult } = options;
   let next = from;
   let failed: RunResult | undefined;
   // The lowest seed counts, whichever thread is first.
@@ -31,7 +33,7 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
   const runSome = async () => {
     const worker = workerWith(mutant);
     try {
-      while (!failed && next < from + count) {
+      while (!failed && !signal?.aborted && next < from + count) {
         next += 1;
         const result = await orEndless(ask(worker, { seed: next - 1, options: plan, wants: 'result' }), next - 1);
         if (hasFailedBelow(result.seed)) return;

@@ -3,9 +3,12 @@ import type { FaultKind } from './plan';
 import { RARE_PATHS, type RarePath } from './rare-paths';
 import type { RunResult } from './simulation';
 
+/** So many seeds take every rare path: one that none of them takes is a fault of the simulator. */
+export const FULL_SEEDS = 1000;
+
 export class Summary {
+  runs = 0;
   private readonly startedAtMs = performance.now();
-  private runs = 0;
   private failed = 0;
   private readonly totals: Record<string, number> = {};
   private readonly faults = new Map<FaultKind, number>();

@@ -2,11 +2,13 @@
  * A server that is killed, loses power or gets errors from its disk at any call: what it was told is durable is there, and
  * a write that was under way is there as a whole or not at all.
  */
+
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import type { DurableWrite, StoredState } from '../../src/paxos/effects';
 import { openDisk } from '../../src/storage/server-storage';
 import type { KeptFile, Storage } from '../../src/storage/storage';
 import { hardState, StorageModel, value } from '../contract/storage';
+import { seeds } from '../seeds';
 import { type CallRunner, diskOf, VirtualFiles } from '../sim/files';
 import { IDENTITY } from './identity';
 
@@ -119,7 +121,7 @@ function openOn(files: VirtualFiles, run: CallRunner): Promise<Storage> {
 }
 
 test.each(['killed', 'failed', 'power loss'] as const)('%s at any call, again and again', async (ending) => {
-  for (let seed = 0; seed < RUNS; seed += 1) {
+  for (const seed of seeds(RUNS)) {
     const random = seededRandom(seed);
     const server = new Server(random);
     try {

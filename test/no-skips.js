@@ -1,0 +1,19 @@
+/** A reporter for Jest. With CI=true, a run fails if it has skipped a test: nobody reads a green run's warnings. */
+'use strict';
+
+module.exports = class {
+  onRunComplete(_, { testResults }) {
+    if (process.env.CI !== 'true') return;
+    const skipped = testResults.flatMap((file) =>
+      file.testResults.filter(({ status }) => status !== 'passed' && status !== 'failed'),
+    );
+    if (skipped.length === 0) return;
+    const names = skipped.map(({ fullName }) => `  ${fullName}\n`).join('');
+    process.stderr.write(`With CI=true no test may be skipped. docs/TESTING.md says what these need:\n${names}`);
+    this.error = new Error('tests were skipped');
+  }
+
+  getLastError() {
+    return this.error;
+  }
+};

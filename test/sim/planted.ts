@@ -1,0 +1,38 @@
+/** Whether the simulator finds a planted bug. One that survives says that the simulator does not look where it is. */
+import { availableParallelism } from 'node:os';
+import { runSeeds } from './pool';
+
+/** So many seeds have to find each of them. */
+export const MOST_SEEDS = 300;
+
+/** A planted bug that does not even run is found, too, and shows nothing. */
+const BROKEN = /TypeError|ReferenceError|is not a function|of undefined/;
+
+export interface Hunt {
+  readonly from: number;
+  readonly count: number;
+  readonly threads?: number;
+  /** What is not found by then is not judged. */
+  readonly signal?: AbortSignal;
+}
+
+/** Plants each bug in turn, and prints a line for it. @returns those that were found, and those that were missed */
+export async function hunt(names: readonly string[], options: Hunt): Promise<{ found: string[]; missed: string[] }> {
+  const { threads = availableParallelism(), ...seeds } = options;
+  const waiting = [...names];
+  const [found, missed]: [string[], string[]] = [[], []];
+  // A thread for each bug, not all threads for one: a new thread's first seeds take several times as long.
+  const huntSome = async () => {
+    for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
+      const run = await runSeeds({ ...seeds, plan: {}, mutant, threads: 1 });
+      if (!run && seeds.signal?.aborted) return;
+      const message = run?.violation?.message ?? '';
+      const isFound = run !== undefined && !BROKEN.test(message);
+      (isFound ? found : missed).push(mutant);
+      const verdict = isFound ? `${run.seed - seeds.from + 1} seeds` : run ? 'BROKEN' : 'NOT FOUND';
+      console.log(`${mutant.padEnd(44)} ${verdict.padEnd(11)} ${message.split('\n')[0]}`);
+    }
+  };
+  await Promise.all(Array.from({ length: threads }, huntSome));
+  return { found, missed };
+}
