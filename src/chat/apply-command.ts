@@ -45,7 +45,7 @@ export function applyCommand(
   command: Exclude<GroupCommand, Lines>,
 ): Refusal | undefined {
   const person = application.state.editPerson(key);
-  const request: Request = { person, author: { session, nick: person.nick }, seq };
+  const request: Request = { person, author: { session, nick: person.nick, number: person.number }, seq };
   switch (command.type) {
     case 'direct':
       return direct(application, request, command);
@@ -442,7 +442,7 @@ export function applyLines(application: Application, session: EditableSession, l
   const { state } = application;
   const { texts, kind } = lines;
   const person = state.people.get(session.person) as Person;
-  const author = { session: session.id, nick: person.nick };
+  const author = { session: session.id, nick: person.nick, number: person.number };
   const room = roomOf(state, person, lines.room);
   const post = (from: number, to: number): LinesResult => {
     const seq = session.lastSeq + 1 + from;

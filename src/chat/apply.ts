@@ -51,6 +51,8 @@ const MAX_REFUSAL_UNITS = 300;
 export interface Author {
   readonly session: SessionId;
   readonly nick: string;
+  /** The person's number; 0 for nobody. */
+  readonly number: number;
 }
 
 /** An event without its place and time. */
@@ -110,18 +112,18 @@ export class Application implements Applied {
       room.bytes += size;
       if (isLine) room.lines += 1;
     }
-    const { session, nick } = author;
+    const { session, nick, number } = author;
     const { key, digest } = room;
-    const run = { kind, position, round, time, room: key, index, session, nick, seq, texts, digest };
+    const run = { kind, position, round, time, room: key, index, session, nick, author: number, seq, texts, digest };
     if (isLine) room.digest = digestAfter(digest, run);
     this.runs.push(run);
     this.work.addRun(run);
     this.audiences.push(isConversation(key) ? conversationOf(key) : room.members);
   }
 
-  /** Adds an event about a person, which none of their own commands caused. */
-  addEventIn(room: EditableRoom, { nick }: Person, kind: EventKind, text: string): void {
-    this.addEvent(room, { kind, author: { session: NO_SESSION, nick }, seq: 0, text });
+  /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
+  addEventIn(room: EditableRoom, { nick, number }: Person, kind: EventKind, text: string, by = number): void {
+    this.addEvent(room, { kind, author: { session: NO_SESSION, nick, number: by }, seq: 0, text });
   }
 
   /** Adds such an event to every room that the person is in, in the order of joining. */
@@ -144,7 +146,12 @@ export class Application implements Applied {
   /** Calls a person by another nick, which they must own. The people with whom they have conversations see it as well. */
   rename(person: EditablePerson, nick: string, session = NO_SESSION, seq = 0): void {
     const { state } = this;
-    const draft = { kind: 'nick', author: { session, nick: person.nick }, seq, text: nick } as const;
+    const draft = {
+      kind: 'nick',
+      author: { session, nick: person.nick, number: person.number },
+      seq,
+      text: nick,
+    } as const;
     const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
     for (const key of [...person.rooms.keys(), ...conversations]) this.addEvent(state.editRoom(key), draft);
     this.onChanged(person);

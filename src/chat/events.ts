@@ -81,6 +81,8 @@ export interface ChatEvent {
   /** The session that caused it; only zeros: none did. */
   readonly session: SessionId;
   readonly nick: string;
+  /** The number of the person who did it; 0: nobody. If an operator did it to somebody, `nick` is that other person's. */
+  readonly author: number;
   /** The sequence of the command that caused it; 0: no command did. */
   readonly seq: number;
   /** The line, topic, new nick or reason; of a `join`, `guest` if a guest joined. */
@@ -258,7 +260,7 @@ export function digestWithin(run: ChainedRun, offset: number): RoomDigest {
 
 /** Copies field by field, which is much faster than spreading. */
 function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
-  const { kind, position, round, time, room, index, session, nick, seq } = run;
+  const { kind, position, round, time, room, index, session, nick, author, seq } = run;
   return {
     kind,
     position: position + offset,
@@ -268,6 +270,7 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
     index: index + offset,
     session,
     nick,
+    author,
     seq: seq + offset,
     text,
   };

@@ -14,6 +14,8 @@ export interface Row {
   readonly name: string;
   readonly text: string;
   readonly count: number;
+  /** The number of the person that the row names. */
+  readonly person?: number | undefined;
 }
 
 /** A room as its reader finds it. */
@@ -67,7 +69,7 @@ export function listPeople(state: ChatState, mask: string): readonly Row[] {
 function personRow(state: ChatState, key: PersonKey, isOperator: boolean, isSpeaker = false): Row {
   const isGuest = state.people.get(key)?.guest ?? false;
   const what = (isOperator ? IS_OPERATOR : 0) + (isGuest ? IS_GUEST : 0) + (isSpeaker ? IS_SPEAKER : 0);
-  return fact(state.nickOf(key), presenceOf(state, key), what);
+  return { ...fact(state.nickOf(key), presenceOf(state, key), what), person: state.people.get(key)?.number };
 }
 
 /** All conversations of a person, in the order of creation, each with the number of its lines. */
@@ -108,7 +110,7 @@ export function whois(state: ChatState, asker: PersonKey, nick: string): readonl
   const rooms = [...person.rooms.keys()].filter((room) => state.canRead(asker, room));
   const runs = rooms.filter((room) => state.roomsByKey.get(room)?.operators.includes(key));
   return [
-    fact('nick', person.nick),
+    { ...fact('nick', person.nick), person: person.number },
     fact('key', key),
     fact('operator', state.permissions.isOperator(key) ? 'yes' : 'no'),
     fact('state', presenceOf(state, key) || 'here', state.sessionsOf(key).filter(({ online }) => online).length),

@@ -34,7 +34,7 @@ const RULING_WORDS: Readonly<Record<RulingKind, string>> = {
 };
 
 /** The author of audit lines about the configuration. */
-const CONFIGURATION: Author = { session: NO_SESSION, nick: 'configuration' };
+const CONFIGURATION: Author = { session: NO_SESSION, nick: 'configuration', number: 0 };
 
 /** How many keys a refusal lists, at most. */
 const MAX_NAMED = 4;
@@ -140,7 +140,7 @@ export function removeFrom(
   const person = state.editPerson(key);
   room.invited = room.invited.filter((one) => one !== key);
   if (room.rules.includes('invite-only')) room.operators = room.operators.filter((one) => one !== key);
-  application.addEventIn(room, person, isIn ? 'kick' : 'uninvited', withReason(author.nick, text));
+  application.addEventIn(room, person, isIn ? 'kick' : 'uninvited', withReason(author.nick, text), author.number);
   if (isIn) application.remove(person, room);
   const name = nameOf(personWith(state, key, who));
   return withReason(isIn ? `kicked ${name} from #${room.name}` : `uninvited ${name} from #${room.name}`, text);

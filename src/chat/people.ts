@@ -51,6 +51,8 @@ const facts = {
   isCodeReusable: flag,
   /** The key of whoever invited the person by a link (invitations.ts); '' for nobody. */
   inviter: text,
+  /** Names the person in events. Nobody else ever has it. 0 until `ChatState.addPerson` gives one. */
+  number: count,
 };
 
 /** The fields of a person that are not lists. */
@@ -101,6 +103,7 @@ export function newPerson(device: Device, nick: string, guest = false): Person {
   const lists = { devices: [device], removed: [], rooms: new Map(), past: [], drafts: [] };
   return {
     key: device.key,
+    number: 0,
     nick,
     guest,
     until: 0,
@@ -119,6 +122,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
     person;
   return {
     key,
+    number: person.number,
     nick,
     guest,
     until: person.until,

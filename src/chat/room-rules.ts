@@ -65,7 +65,7 @@ export function changeList(
   if (command.on === others.length < room[list].length) return undefined;
   if (command.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
   room[list] = command.on ? [...others, key] : others;
-  application.addEventIn(room, state.editPerson(key), kinds[command.on ? 0 : 1], author.nick);
+  application.addEventIn(room, state.editPerson(key), kinds[command.on ? 0 : 1], author.nick, author.number);
   return undefined;
 }
 

@@ -41,6 +41,7 @@ export const ChatFacts = record({
   /** The access mode that an operator set; '' for that of the rules. */
   mode: oneOf(['', ...ACCESS_MODES]),
   cluster: ClusterRecord,
+  lastNumber: count,
 });
 export type ChatFacts = Of<typeof ChatFacts>;
 

@@ -67,6 +67,8 @@ export class ChatState {
   time = 0;
   /** The log's steady clock in the last batch. */
   steady = 0;
+  /** The number of the newest person. */
+  lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
   // Change the next four only through the methods of this class, which note each change for the digest.
@@ -122,6 +124,7 @@ export class ChatState {
     this.position = image.position;
     this.time = image.time;
     this.steady = image.steady;
+    this.lastNumber = image.lastNumber;
     this.chain = image.chain;
     this.limits = image.limits;
     this.cluster = image.cluster;
@@ -146,9 +149,9 @@ export class ChatState {
   }
 
   private image(): ChatImage {
-    const { birth, position, time, steady, chain, limits, cluster } = this;
+    const { birth, position, time, steady, lastNumber, chain, limits, cluster } = this;
     return {
-      ...{ birth, position, time, steady, chain, limits, cluster },
+      ...{ birth, position, time, steady, lastNumber, chain, limits, cluster },
       ...this.permissions.image(),
       epochs: [...this.epochs],
       claims: [...this.claims],
@@ -215,12 +218,19 @@ export class ChatState {
   /** Adds a person, who must own their nick. */
   addPerson(person: Person): void {
     const added = editablePerson(person, this.edition);
+    added.number ||= this.newNumber();
     this.personTable.set(person.key, added);
     for (const key of keysOf(person)) this.deviceTable.set(key, person.key);
     if (person.code !== '') this.codeTable.set(person.code, person.key);
     this.noteLink(person, hasLink(person));
     this.permissions.onDevices(keysOf(person));
     this.edited.people.push(added);
+  }
+
+  /** Numbers follow the log's time. So a log that is restored from an old backup does not give one out again. */
+  private newNumber(): number {
+    this.lastNumber = Math.max(this.lastNumber + 1, this.time);
+    return this.lastNumber;
   }
 
   removePerson(key: PersonKey): void {

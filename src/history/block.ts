@@ -2,7 +2,7 @@
  * A block: events of one room, one after the other.
  *
  *   block: room text · digest 2 × u32 · lines before · lines · position · reach · length · run …
- *   run:   author and kind · [session id, nick] · skipped · rounds · time · sequence · count · length … · texts
+ *   run:   author and kind · [session id, nick, person] · skipped · rounds · time · sequence · count · length … · texts
  *
  * `digest` is of the room's lines before the block, and `reach` leads from its first position to its last. A run has its author in
  * full where that is new in the block, and everything else as the difference to what would come next.
@@ -51,6 +51,7 @@ interface Author {
   readonly number: number;
   readonly session: string;
   readonly nick: string;
+  readonly person: number;
   /** The sequence that comes next. */
   seq: number;
 }
@@ -128,11 +129,11 @@ export class BlockWriter {
   }
 
   /** Writes who the author is, and the kind. */
-  private authorOf({ session, nick }: ChainedRun, kind: number): Author {
+  private authorOf({ session, nick, author: person }: ChainedRun, kind: number): Author {
     const { writer, authors } = this;
     const known = authors.get(session);
-    const isKnown = known?.nick === nick;
-    const author = isKnown ? known : { number: this.known, session, nick, seq: 0 };
+    const isKnown = known?.nick === nick && known.person === person;
+    const author = isKnown ? known : { number: this.known, session, nick, person, seq: 0 };
     writer.reserve(NUMBERS_BYTES);
     writer.number(author.number * KINDS + kind);
     if (isKnown) return author;
@@ -141,6 +142,7 @@ export class BlockWriter {
     writer.reserve(NUMBERS_BYTES + UNIT_BYTES * nick.length);
     writer.id(session);
     writer.text(nick);
+    writer.number(person);
     return author;
   }
 }
@@ -192,7 +194,7 @@ export function runsOf(block: Block): readonly EventRun[] {
     const code = reader.number();
     const number = Math.floor(code / KINDS);
     if (number === authors.length) {
-      authors.push({ number, session: reader.id(), nick: reader.text(), seq: 0 });
+      authors.push({ number, session: reader.id(), nick: reader.text(), person: reader.number(), seq: 0 });
     }
     const author = authors[number];
     const kind = KIND_NAMES[code % KINDS];
@@ -204,8 +206,9 @@ export function runsOf(block: Block): readonly EventRun[] {
     const texts = readTexts(reader);
     const isLine = LINES.has(kind);
     if (seq < 0 || time < 0 || (texts.count > 1 && !isLine)) throw new HistoryError('a run that cannot be');
-    const { session, nick } = author;
-    runs.push({ kind, position, round, time, room, index: isLine ? lines + 1 : lines, session, nick, seq, texts });
+    const { session, nick, person } = author;
+    const index = isLine ? lines + 1 : lines;
+    runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts });
     author.seq = seq + texts.count;
     position += texts.count;
     if (isLine) lines += texts.count;

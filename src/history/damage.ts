@@ -14,7 +14,7 @@ import { CHUNK_BYTES, Events, hashOf, keepVolume, openVolume, type Volume, type 
 const MOST_CHUNK_BYTES = 1024 * 1024;
 /** Each read waits for the event loop. With fewer chunks in it, a busy server would prune more slowly than its log grows. */
 const CHUNKS_AT_ONCE = 64;
-const NOBODY = { session: '0'.repeat(16), nick: '*' };
+const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const TEXT = 'this line is lost, because a disk was damaged';
 
 /** Lines of a room that cannot be read. */

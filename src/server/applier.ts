@@ -104,6 +104,7 @@ export class Applier {
       time: chat.time,
       lastSeq: session.lastSeq,
       rooms: listOwnRooms(chat, session.person),
+      person: chat.people.get(session.person)?.number ?? 0,
     });
   }
 

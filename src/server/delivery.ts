@@ -43,8 +43,8 @@ export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireR
   const room = chat.nameFor(reader, run.room);
   // Most names equal their lookup key. Then the run needs no change.
   if (room === run.room) return run;
-  const { kind, position, round, time, index, session, nick, seq, texts } = run;
-  return { kind, position, round, time, room, index, session, nick, seq, texts };
+  const { kind, position, round, time, index, session, nick, author, seq, texts } = run;
+  return { kind, position, round, time, room, index, session, nick, author, seq, texts };
 }
 
 /** Handles rounds with several audiences. Clients that get the same stretches of runs form a group. */

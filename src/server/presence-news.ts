@@ -30,9 +30,10 @@ export class PresenceNews {
     const to = [...clients.all()].filter(({ live }) => live).map(address);
     const people = told.flatMap(([key, before]) => {
       const person = chat.people.get(key);
-      if (person) return [{ before, nick: person.nick, online: chat.isOnline(key), away: person.away }];
+      if (person)
+        return [{ before, nick: person.nick, person: person.number, online: chat.isOnline(key), away: person.away }];
       // They were forgotten. Somebody else may have the nick now.
-      return chat.claims.of(before) ? [] : [{ before, nick: before, online: false, away: '' }];
+      return chat.claims.of(before) ? [] : [{ before, nick: before, person: 0, online: false, away: '' }];
     });
     const message = { type: 'presence', position: chat.position, people } as const;
     if (to.length > 0 && people.length > 0) send({ type: 'toClients', to, message });

@@ -116,7 +116,8 @@ export class NewChat {
     const { state } = this;
     const { textBytes } = state.limits;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
-    const author = { session: NO_SESSION, nick: this.authorOf(nick) };
+    const number = state.people.get(this.people.get(fold(nick)) ?? '')?.number ?? 0;
+    const author = { session: NO_SESSION, nick: this.authorOf(nick), number };
     const whole = clean(text);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
       if (part.trim() !== '') application.addEvent(this.roomOf(room), { kind, author, seq: 0, text: part });
@@ -279,7 +280,7 @@ function validName(what: 'nick' | 'room', written: string, suffix: string, limit
       .replace(/ +/g, '-');
     return judge([...name].slice(0, limits.nameChars - suffix.length).join(''));
   };
-  return judge(written) ?? madeOf(NAME_CHARACTERS) ?? madeOf(/[\w.-]/) ?? `unnamed${suffix}`;
+  return judge(written) ?? madeOf(NAME_CHARACTERS) ?? madeOf(/[\w.-]/) ?? judge(`${written}-irc`) ?? `unnamed${suffix}`;
 }
 
 /** Without what no text of the chat may have. */

@@ -24,6 +24,7 @@ import {
   listOf,
   type Of,
   oneOf,
+  optional,
   record,
   text,
   textLike,
@@ -224,12 +225,15 @@ export type AckRun = Of<typeof AckRun>;
 const RoomState = record({ name: text, lines: count, read: count });
 export type RoomState = Of<typeof RoomState>;
 
-/** Whether somebody is here, and their away text; '' if they are not away. `before`: the nick that they had until now. */
-const Presence = record({ before: text, nick: text, online: flag, away: text });
+/**
+ * Whether somebody is here, and their away text; '' if they are not away. `before`: the nick that they had until now. `person`: their
+ * number; 0 if they were forgotten.
+ */
+const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
 export type Presence = Of<typeof Presence>;
 
 /** One row of an answer to a query. What `text` and `count` mean depends on the query (chat/listings.ts). */
-const QueryRow = record({ name: text, text, count });
+const QueryRow = record({ name: text, text, count, person: optional(count) });
 export type QueryRow = Of<typeof QueryRow>;
 
 /** An error code: the session has too many questions without an answer, so this one was ignored. Ask again later. */
@@ -252,6 +256,8 @@ export const ServerMessage = union(
     lastSeq: count,
     /** The rooms that the person is in, and their conversations with lines that they have not read. */
     rooms: listOf(RoomState),
+    /** The person's number. */
+    person: count,
   }),
   typed('refused', {
     /** The session that was refused or has ended. The client may have another one by the time that this arrives. */

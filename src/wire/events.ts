@@ -35,6 +35,7 @@ const WireRun = checked(
     position: runStart,
     index: runStart,
     texts: EventTexts,
+    author: count,
   }),
   ({ kind, texts }) => texts.count === 1 || LINES.has(kind),
   NOT_LINES,
@@ -57,6 +58,7 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
     position: runStart.read(row, at + 7, 'position'),
     index: runStart.read(row, at + 8, 'index'),
     texts,
+    author: count.read(row, at + 11, 'author'),
   };
 }
 
@@ -97,6 +99,7 @@ function continues(last: WireRun, next: WireRun): boolean {
     next.round === last.round &&
     next.kind === last.kind &&
     next.nick === last.nick &&
+    next.author === last.author &&
     next.time === last.time
   );
 }

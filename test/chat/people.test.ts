@@ -522,3 +522,30 @@ test('people can look up their nicks and who owns a nick, and operators all ruli
     `mute robert, bob (${keyFor(BOB)}), by alice: why`,
   ]);
 });
+
+describe('the author of an event', () => {
+  const authorsIn = (world: World) => world.history.filter(({ room }) => room !== AUDIT).map(({ author }) => author);
+
+  test('is a number that stays with the person, and is that of the operator in a kick', () => {
+    const world = World.withTwo();
+    world.does(ALICE, { type: 'nick', nick: 'alicia' }, say('lobby', 'hi'));
+    world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' });
+    expect(authorsIn(world)).toEqual([1, 2, 1, 1, 1]);
+  });
+
+  test('is not given out again: not after a guest has left, and not by an older copy of the log', () => {
+    const [world, older] = [World.withTwo(), World.withTwo()];
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+    for (const guest of [CAROL, id(0xd)]) {
+      world.open(guest, 'carol', { guest: true });
+      world.does(guest, { type: 'join', room: 'lobby' }, { type: 'depart', text: '' });
+    }
+    older.sweep(1000);
+    older.open(CAROL, 'carol');
+    older.join(CAROL, 'lobby');
+    expect([authorsIn(world), authorsIn(older)]).toEqual([
+      [1, 2, 3, 3, 4, 4],
+      [1, 2, 1000],
+    ]);
+  });
+});

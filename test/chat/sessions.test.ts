@@ -100,7 +100,7 @@ describe('opening a session', () => {
     const { events, changed } = world.open(ALICE, 'whatever', { resume: true, attachment: 'other' });
     expect([events, [...changed.keys()]]).toEqual([[], [keyFor(ALICE)]]);
     expect(world.state.sessions.get(ALICE)).toMatchObject({ attachment: 'other', lastSeq: 2, online: true });
-    expect(listMembers(world.state, 'lobby')[0]).toEqual({ name: 'alice', text: '', count: 1 });
+    expect(listMembers(world.state, 'lobby')[0]).toEqual({ name: 'alice', text: '', count: 1, person: 1 });
   });
 
   test('forgets rooms that the person left before the position that all their clients have seen', () => {

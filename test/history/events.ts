@@ -55,7 +55,9 @@ export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent
       seq: offset + 1,
       text,
     };
-    return isConversation ? { ...common, session: BOB, nick: 'bob' } : { ...common, session: ALICE, nick: 'alice' };
+    return isConversation
+      ? { ...common, session: BOB, nick: 'bob', author: 2 }
+      : { ...common, session: ALICE, nick: 'alice', author: 1_790_000_000_000 };
   });
   chainUp(events);
   return events;

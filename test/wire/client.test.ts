@@ -34,6 +34,7 @@ function line(at: number, more: Partial<WireEvent> = {}): WireEvent {
     index: 400 + at,
     session: '0123456789abcdef',
     nick: 'alice',
+    author: 7,
     seq: 30 + at,
     text: `line ${at}`,
     ...more,
@@ -41,7 +42,7 @@ function line(at: number, more: Partial<WireEvent> = {}): WireEvent {
 }
 
 /** Values that a run takes. */
-const RUN_VALUES = 11;
+const RUN_VALUES = 12;
 
 /** Delivered one by one. */
 function delivered(events: readonly WireEvent[]): Buffer {

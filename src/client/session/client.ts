@@ -70,6 +70,16 @@ export class Client {
     return this.session.nick;
   }
 
+  /** The number of the person; 0 before the first welcome. */
+  get person(): number {
+    return this.session.person;
+  }
+
+  /** The log's time, as far as this client has read it. */
+  get time(): number {
+    return this.session.time;
+  }
+
   /** The server that serves this client; 0 for none. */
   get server(): number {
     return this.session.server;

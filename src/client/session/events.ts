@@ -42,6 +42,8 @@ export interface MessageEvent {
   readonly index: number;
   readonly round: number;
   readonly nick: string;
+  /** The number of the person, which stays when the nick changes. Missing if the line was imported without a person. */
+  readonly author?: number | undefined;
   readonly text: string;
   readonly time: number;
   readonly session: string;
@@ -140,6 +142,8 @@ export interface PresenceEvent {
   readonly position: number;
   readonly room: string;
   readonly nick: string;
+  /** The number of the person who did it: for a kick, that of the operator. Missing if it is not known. */
+  readonly author?: number | undefined;
   readonly event: Exclude<EventKind, LineKind | 'audit' | 'lost' | 'invitation'> | Attendance;
   /** The new nick, the topic, or a reason. */
   readonly text: string;

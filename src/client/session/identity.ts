@@ -34,6 +34,8 @@ export interface IdentityOptions {
 }
 
 export class Identity {
+  /** The number of the person; 0 before the first welcome. */
+  person = 0;
   private saltBytes: Uint8Array;
   private sessionId: SessionId;
   private birthId: string;

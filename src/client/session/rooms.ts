@@ -252,7 +252,20 @@ function keyOf(room: string): string {
 /** An event of the log as an event of the client. */
 export function eventOf(event: WireEvent): MessageEvent | PresenceEvent {
   const { kind, position, room, index, round, nick, text, time, session, seq } = event;
-  const message: MessageEvent = { type: 'message', position, room, index, round, nick, text, time, session, seq };
+  const author = event.author || undefined;
+  const message: MessageEvent = {
+    type: 'message',
+    position,
+    room,
+    index,
+    round,
+    nick,
+    author,
+    text,
+    time,
+    session,
+    seq,
+  };
   switch (kind) {
     case 'message':
       return message;
@@ -264,7 +277,7 @@ export function eventOf(event: WireEvent): MessageEvent | PresenceEvent {
     case 'invitation':
       return { ...message, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
     default:
-      return { type: 'presence', position, room, nick, event: kind, text, time, session, index };
+      return { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
   }
 }
 

@@ -145,6 +145,16 @@ export class ClientSession {
     return this.identity.nick;
   }
 
+  /** The number of the person; 0 before the first welcome. */
+  get person(): number {
+    return this.identity.person;
+  }
+
+  /** The log's time, as far as this client has read it. */
+  get time(): number {
+    return this.rooms.time;
+  }
+
   /** The server that serves this client; 0 for none. */
   get server(): number {
     return this.link.server;
@@ -390,6 +400,7 @@ export class ClientSession {
       return this.replaceSession(SESSION_SHARED, 'this session was used by another client as well');
     }
     const readsOn = this.identity.onWelcome(welcome);
+    this.identity.person = welcome.person;
     if (!readsOn) this.reader.restart(position);
     const { nick } = this.identity;
     this.link.onMajority(true, '');
@@ -577,12 +588,21 @@ export class ClientSession {
 
   /** Somebody came, went, or marked themselves away. */
   private onPresence({ position, people }: MessageOf<'presence'>): void {
-    for (const { before, nick, online, away: text } of people) {
+    for (const { before, nick, person, online, away: text } of people) {
       // Whoever is in no room learns only here that their nick has changed.
       if (before === this.identity.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';
       const renamed = before !== nick && { before };
-      this.out.emit({ type: 'presence', position, nick, event, text, ...this.nowhere, ...renamed });
+      this.out.emit({
+        type: 'presence',
+        position,
+        nick,
+        author: person || undefined,
+        event,
+        text,
+        ...this.nowhere,
+        ...renamed,
+      });
     }
   }
 
@@ -594,8 +614,9 @@ export class ClientSession {
 
   /** The person has another nick, and no event of a room told it. */
   private emitNick(before: string, position: number): void {
-    const { nick } = this.identity;
-    this.out.emit({ type: 'presence', position, nick: before, event: 'nick', text: nick, ...this.nowhere });
+    const { nick, person } = this.identity;
+    const author = person || undefined;
+    this.out.emit({ type: 'presence', position, nick: before, author, event: 'nick', text: nick, ...this.nowhere });
   }
 
   /** The fields of an event that is in no room. */

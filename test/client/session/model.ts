@@ -290,7 +290,18 @@ export class ModelCluster {
     line.person = person;
     const nick = chat.nickOf(person);
     const rooms = listOwnRooms(chat, person);
-    this.answer(line, { type: 'welcome', session: id, server: 1, nick, position, birth, time, lastSeq, rooms });
+    this.answer(line, {
+      type: 'welcome',
+      session: id,
+      server: 1,
+      nick,
+      position,
+      birth,
+      time,
+      lastSeq,
+      rooms,
+      person: 0,
+    });
   }
 
   private answer(line: Line, message: ServerMessage): void {

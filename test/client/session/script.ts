@@ -128,7 +128,7 @@ export class Script {
   welcome(fields: Partial<Extract<ServerMessage, { type: 'welcome' }>> = {}): this {
     const session = sessionId(1, this.salts);
     const welcome = { session, server: 1, nick: 'alice', position: 0, birth: BIRTH, time: 0, lastSeq: 0, rooms: [] };
-    return this.says({ type: 'welcome', ...welcome, ...fields });
+    return this.says({ type: 'welcome', person: 0, ...welcome, ...fields });
   }
 
   page({ events = [], ...fields }: PageFields): this {
@@ -280,6 +280,7 @@ export function line(position: number, index: number, fields: Partial<WireEvent>
     index,
     session: 'cccccccccccccccc',
     nick: 'bob',
+    author: 0,
     seq: index,
     text: `line ${index}`,
     ...fields,
