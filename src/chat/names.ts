@@ -37,6 +37,16 @@ export function isConversation(room: string): boolean {
   return room.startsWith('@');
 }
 
+/** The services of IRC networks. Programs send them passwords without asking, so nobody may be called like one. */
+const SERVICES = /* @__PURE__ */ 'Nick Chan Auth Sasl User Oper Memo Host Bot Help Hist Info Stat Group'
+  .split(' ')
+  .map((name) => `${name}Serv`);
+
+/** Whether IRC programs mean a service by this name. They also write `Q@services.example.org`. */
+export function isService(name: string): boolean {
+  return name.indexOf('@') > 0 || (/serv$/i.test(name) && SERVICES.some((service) => fold(service) === fold(name)));
+}
+
 /** The name of a room as shown: normalized, without its leading `#`; undefined: not valid. */
 export function roomName(text: string, limits: ChatLimits): string | undefined {
   return nameOf(judgeRoom(text, limits));
@@ -125,7 +135,13 @@ function judgeNick(text: string, limits: ChatLimits): Verdict {
     return { problem: 'uses one script, or Latin with Chinese, Japanese or Korean; this one mixes scripts' };
   }
   if (countDigitKinds(verdict.name) > 1) return { problem: 'uses digits of one kind; this one mixes several' };
-  return verdict;
+  const service = serviceLike(verdict.name);
+  return service ? { problem: `must not look like ${service}, to which IRC programs send passwords` } : verdict;
+}
+
+function serviceLike(nick: string): string | undefined {
+  const skeletons = skeletonsOf(nick.replace(/[_.-]/g, ''));
+  return SERVICES.find((service) => skeletons.includes(skeletonOf(service)));
 }
 
 function judge(text: string, limits: ChatLimits): Verdict {

@@ -143,6 +143,14 @@ describe('a nick', () => {
       expect(room(text)).toBe(text);
     },
   );
+
+  test.each(['NickServ', 'chanserv', 'N1ckServ', 'Nick-Serv_', 'ＯｐｅｒＳｅｒｖ', 'MernoServ'])(
+    'cannot look like a service of IRC: %s; the name of a room can',
+    (text) => {
+      expect(why(text)).toContain('to which IRC programs send passwords');
+      expect([nick(text), room(text) !== undefined, nick('observ')]).toEqual([undefined, true, 'observ']);
+    },
+  );
 });
 
 test('the name of a room can be written with or without #', () => {

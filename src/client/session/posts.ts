@@ -7,6 +7,7 @@
  */
 import type { Command, CommandOf, SessionId } from '../../chat/commands';
 import { isPostedLine } from '../../chat/events';
+import { isService } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
@@ -444,6 +445,8 @@ export function refusalOf(
     const code = 'room' in command ? 'bad-room' : 'bad-nick';
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
+  // It may have a password, and the servers keep even those commands in their log that they refuse.
+  if (command.type === 'direct' && isService(command.nick)) return NO_SERVICES;
   const text = 'text' in command ? command.text : '';
   if (isLongerThan(text, textBytes)) {
     return {
@@ -453,6 +456,11 @@ export function refusalOf(
   }
   return text.isWellFormed() ? undefined : { code: 'bad-text', message: 'the text is not valid Unicode' };
 }
+
+const NO_SERVICES = {
+  code: 'no-such-nick',
+  message: 'Synod has no services such as NickServ; the line was sent nowhere',
+};
 
 function bytesOf(command: Command): number {
   const text = 'text' in command ? utf8Length(command.text) : 0;

@@ -139,7 +139,9 @@ describe('posting', () => {
     ['bad-room', { type: 'join', room: 'r'.repeat(257) }],
     ['bad-room', { type: 'say', room: '\udc00', text: 'x', kind: 'message' }],
     ['bad-nick', { type: 'direct', nick: 'n'.repeat(257), text: 'x', kind: 'message' }],
-  ] as const)('what cannot be put on the wire is refused here: %s', (code, command) => {
+    ['no-such-nick', { type: 'direct', nick: 'nickserv', text: 'IDENTIFY sesame', kind: 'message' }],
+    ['no-such-nick', { type: 'direct', nick: 'Q@services.example.org', text: 'AUTH bob sesame', kind: 'message' }],
+  ] as const)('what cannot or must not be put on the wire is refused here: %s', (code, command) => {
     const script = new Script().online();
     script.look();
     expect(eventsIn(script.command(command, 'bad').post('good').look(), 'error')).toMatchObject([{ code, id: 'bad' }]);
