@@ -76,6 +76,16 @@ export class ChatSession {
     return this.client.nick;
   }
 
+  /** The number of the person; 0 until the session is open. */
+  get person(): number {
+    return this.client.person;
+  }
+
+  /** The log's time, as far as the session has read it. */
+  get time(): number {
+    return this.client.time;
+  }
+
   get snapshot(): SavedSession {
     return this.client.snapshot();
   }

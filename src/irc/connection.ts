@@ -6,7 +6,7 @@
  */
 import type { CommandOf } from '../chat/commands';
 import type { ChatLimits } from '../chat/limits';
-import { fold, isConversation } from '../chat/names';
+import { badNick, fold, isConversation } from '../chat/names';
 import type {
   AckEvent,
   ClientEvent,
@@ -22,16 +22,18 @@ import { type Machine, settledWithin } from '../lib/machine';
 import type { Guesses } from './accounts';
 import { type Connect, DoorSession } from './chat-session';
 import { showWelcome } from './commands/door';
+import { missedAnswers } from './commands/history';
+import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
 import { learnMembers, showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
 import type { Credentials, Doorkeeper } from './doorkeeper';
-import { type Here, userName } from './here';
-import { readMissed } from './history';
+import { type Here, userName, type Who } from './here';
+import { isTagMessage, readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
 import { ERR, RPL } from './numerics';
 import type { Output } from './output';
 import { Receipts } from './receipts';
-import { linesOfMessage, linesOfPresence, type Reader, Sequence, targetOf } from './relay';
+import { linesOfMessage, linesOfPresence, type Reader, Sequence, targetOf, timeText } from './relay';
 import { Reply } from './reply';
 import { type OpenBatch, readState, writeState } from './saved-connection';
 import { joinWithin } from './text';
@@ -73,6 +75,9 @@ const GOODBYE_MS = 2000;
 /** How long a client may read nothing at all, and how long its last lines may wait after it has closed. */
 const STUCK_MS = 120_000;
 
+/** The lines with which a login begins. */
+const LOGIN_LINE = /^(?:@\S* +)?(?:PASS|CAP +(?:LS|REQ))\b/i;
+
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const LENIENT = new TextDecoder('utf-8', { ignoreBOM: true });
 
@@ -88,16 +93,22 @@ export class Connection implements Reader {
   readonly rooms = new Map<string, string>();
   /** Those whose topic and people it has not been told yet. */
   readonly unshown = new Set<string>();
+  /** The folded names of those that it was put into, and has not asked for yet. Programs wait for an answer to their own JOIN. */
+  readonly unasked = new Set<string>();
   /** The nicks whose coming and going the client wants to know, by folded nick. */
   readonly monitored = new Map<string, string>();
   /** Those of them whom it knows to be here. */
   readonly online = new Set<string>();
   /** What the client calls itself before it is in. */
   wantedNick = '';
+  /** What it calls itself instead, if that is no valid nick. It is told so only if it does not log in. */
+  invalidNick = '';
   user = '';
   realName = '';
   /** Whether it has sent the password of the door. */
   hasPassword = false;
+  /** What it has sent with PASS to log in, until that is tried. */
+  password = '';
   /** Whether the client is still choosing capabilities. */
   isNegotiating = false;
   /** The name with which the person has logged in; '' for none. */
@@ -121,8 +132,13 @@ export class Connection implements Reader {
   /** What is to be done for the client, one thing after the other. */
   private work: Promise<void> = Promise.resolve();
   private jobs = 0;
+  /** How many of the lines that wait begin a login. */
+  private loginsAhead = 0;
+  /** The number of the person as the last worker knew it. */
+  private person = 0;
   /** The reply to the line that is carried out, until that line counts as done. */
   private current: Reply | undefined;
+  /** When the client has closed, or its last line since then was done. */
   private closedMs: number | undefined;
   /** The person is called by the nick that their client wanted. */
   private onCalled: () => void = () => {};
@@ -133,7 +149,8 @@ export class Connection implements Reader {
   private readonly posts = new Map<Reply, Promise<void>>();
   private readonly sequence = new Sequence();
   private batches = 0;
-  private readonly sinceMs: number;
+  /** From when on the time to say who it is counts. */
+  private sinceMs: number;
   private heardMs: number;
   private pingedMs: number | undefined;
   private fullSinceMs: number | undefined;
@@ -165,6 +182,15 @@ export class Connection implements Reader {
 
   get nick(): string {
     return this.isIn ? (this.chat?.nick ?? '') : this.wantedNick;
+  }
+
+  get me(): Who {
+    return { nick: this.nick, author: this.chat?.person || this.person };
+  }
+
+  /** How lines name the person of this client. */
+  get source(): string {
+    return this.here.sourceOf(this.me);
   }
 
   /** The session of somebody who is in. */
@@ -223,7 +249,10 @@ export class Connection implements Reader {
   /** @param line a character for each byte; '': it was too long */
   onLine(line: string): void {
     this.heardMs = this.door.machine.clock.monotonicMs();
+    const logins = !this.isIn && LOGIN_LINE.test(line) ? 1 : 0;
+    this.loginsAhead += logins;
     this.enqueue(async () => {
+      this.loginsAhead -= logins;
       // Whoever does not read gets no more answers.
       if (this.output.isFull) await this.output.drained();
       await this.handle(Buffer.from(line, 'latin1'));
@@ -247,6 +276,7 @@ export class Connection implements Reader {
   /** From now on, the next worker would not carry out the present line again. */
   private onLineDone(): void {
     if (this.current) this.output.onLineDone();
+    if (this.closedMs !== undefined) this.closedMs = this.door.machine.clock.monotonicMs();
     this.current = undefined;
   }
 
@@ -261,15 +291,16 @@ export class Connection implements Reader {
     else if (isBroken)
       reply.send(this.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored'));
     else if (!message) return;
-    else if (text === undefined) {
+    // Old programs send the real name in the encoding of their machine. That must not keep them out.
+    else if (text === undefined && message.command !== 'USER') {
       const why = 'The line is not valid UTF-8, and was ignored';
       reply.send({ source: this.server, command: 'FAIL', params: [message.command, 'INVALID_UTF8', why] });
     } else {
       const { command, params, tags } = message;
-      // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
-      if (!this.isIn && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
-        return this.end('this is no web server');
       const entry = findCommand(command);
+      // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
+      if (!this.isIn && !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
+        return this.end('this is no web server');
       if (!entry) reply.send(this.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command'));
       else if (!this.isIn && !entry.early)
         reply.send(this.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER'));
@@ -331,12 +362,17 @@ export class Connection implements Reader {
 
   /** Lets the client in once it has said everything that is needed. */
   async enterIfReady(): Promise<void> {
-    const { door, wantedNick, user } = this;
-    if (this.stage !== 'new' || this.isNegotiating || wantedNick === '' || user === '') return;
+    const { door, wantedNick, invalidNick, user } = this;
+    if (this.stage !== 'new' || this.isNegotiating || (wantedNick || invalidNick) === '' || user === '') return;
     if (door.password !== '' && !this.hasPassword) {
+      if (this.loginsAhead > 0) return;
       this.write(this.numeric(ERR.PASSWDMISMATCH, 'The password is wrong or missing: send it with PASS'));
       return this.end('wrong password');
     }
+    if (this.account === '' && this.password !== '') await logInByPass(this);
+    if (this.isGone) return;
+    this.password = '';
+    if (this.account === '' && invalidNick !== '') return this.onRefused(badNick(invalidNick, door.names));
     this.stage = 'entering';
     this.chat ??= this.openSession(door.keeper.credentialsFor(wantedNick, this.address));
     const opened = await this.opening(this.chat);
@@ -357,7 +393,7 @@ export class Connection implements Reader {
     for (const room of [...this.session.snapshot.rooms, ...opened.rooms.filter(isConversation)]) {
       if (this.rooms.has(fold(room))) continue;
       this.held.set(room, []);
-      if (!isConversation(room)) this.enterRoom(room);
+      if (!isConversation(room)) this.enterRoom(room, this.session.time, false);
     }
     if (this.capabilities.has('draft/chathistory')) this.held.clear();
     await this.showRooms([...this.unshown]);
@@ -367,11 +403,15 @@ export class Connection implements Reader {
   private async showRooms(rooms: readonly string[]): Promise<void> {
     for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
     for (const [room, events] of this.held) {
-      const { lines, more } = await readMissed(this.session, room);
+      const { lines, more } = await readMissed(this.session, room, this.here.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
       // Later lines are among the events, or will come as events.
       const end = events[0]?.position ?? this.session.snapshot.position + 1;
-      for (const line of lines) if (line.type === 'message' && line.position < end) this.tell(line, true);
+      const missed = lines.filter(({ position }) => position < end);
+      for (const answer of missedAnswers(this, room, missed)) this.write(answer);
+      for (const line of missed) if (line.type === 'message') this.onSent(line);
+      const tags = missed.findLast(isTagMessage);
+      if (tags) this.onTagsSent(tags);
       this.held.delete(room);
       for (const event of events) this.onEvent(event);
     }
@@ -408,6 +448,8 @@ export class Connection implements Reader {
     this.wantedNick = this.nick;
     this.chat = session;
     this.account = account;
+    // A login that was slowed down may have taken most of that time.
+    this.sinceMs = this.door.machine.clock.monotonicMs();
     if (!before || !isIn) {
       void before?.close();
       return confirm();
@@ -427,7 +469,7 @@ export class Connection implements Reader {
       const outcome = await session.post({ type: 'join', room });
       if (outcome.type === 'ack') continue;
       this.rooms.delete(fold(room));
-      this.write({ source: this.here.sourceOf(this.nick), command: 'PART', params: [`#${room}`, outcome.message] });
+      this.write({ source: this.source, command: 'PART', params: [`#${room}`, outcome.message] });
     }
     await shown;
     this.canResume = true;
@@ -435,7 +477,7 @@ export class Connection implements Reader {
 
   private setProfile(): void {
     const { account, realName, nick, user } = this;
-    this.here.setProfile(nick, {
+    this.here.setProfile(this.me, {
       user: userName(user),
       realName,
       account: account || (this.session.credentials.guest ? '' : nick),
@@ -451,7 +493,7 @@ export class Connection implements Reader {
   /** Somebody who has logged in is called by the nick that the client wants, unless another device of theirs is here. */
   private async takeNick(): Promise<void> {
     const { account, wantedNick, session } = this;
-    if (account === '' || fold(wantedNick) === fold(session.nick)) return;
+    if (account === '' || wantedNick === '' || fold(wantedNick) === fold(session.nick)) return;
     const self = await session.ask({ type: 'query', what: 'whois', name: session.nick });
     const devices = self.type === 'answer' ? self.rows.find(({ name }) => name === 'state')?.count : undefined;
     if (devices !== 1) return;
@@ -462,24 +504,34 @@ export class Connection implements Reader {
     if (outcome.type === 'ack') await settledWithin(GOODBYE_MS, called, this.door.machine);
   }
 
-  private onRefused({ code, message }: ErrorEvent): void {
+  private onRefused({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): void {
     this.chat = undefined;
     this.stage = 'new';
-    const nick = this.wantedNick;
-    this.wantedNick = '';
-    if (code === 'nick-in-use') return this.write(this.numeric(ERR.NICKNAMEINUSE, nick, message));
+    // The client is about to log in, and is judged after that.
+    if (this.loginsAhead > 0) return;
+    const nick = this.wantedNick || this.invalidNick;
+    this.wantedNick = this.invalidNick = '';
+    const advised = this.door.keeper.login && this.account === '' ? `${message}; ${HOW_TO_LOG_IN}` : message;
+    if (code === 'nick-in-use') return this.write(this.numeric(ERR.NICKNAMEINUSE, nick, advised));
     if (code === 'bad-nick') return this.write(this.numeric(ERR.ERRONEUSNICKNAME, nick, message));
-    this.write(this.numeric(ERR.YOUREBANNEDCREEP, message));
+    this.write(this.numeric(ERR.YOUREBANNEDCREEP, advised));
     this.end(message);
   }
 
-  /** Tells the client that it is in a room. */
-  enterRoom(room: string): void {
+  /**
+   * Tells the client that it is in a room.
+   * @param time by the log's clock: bots ignore lines from before it
+   * @param isAsked whether the client has asked for it
+   */
+  enterRoom(room: string, time: number, isAsked: boolean): void {
     this.rooms.set(fold(room), room);
+    if (isAsked) this.unasked.delete(fold(room));
+    else this.unasked.add(fold(room));
     this.unshown.add(room);
-    const { account, realName } = this.here.profileOf(this.nick);
+    const { account, realName } = this.here.profileOf(this.me);
     const more = this.capabilities.has('extended-join') ? [account || '*', realName] : [];
-    const answer = { source: this.here.sourceOf(this.nick), command: 'JOIN', params: [`#${room}`, ...more] };
+    const tags = new Map([['time', timeText(time)]]);
+    const answer = { tags, source: this.source, command: 'JOIN', params: [`#${room}`, ...more] };
     const asked = this.joining.get(fold(room));
     if (asked) {
       asked.reply.begin();
@@ -521,10 +573,10 @@ export class Connection implements Reader {
     }
   }
 
-  /** Sends a line of the chat. @param late whether it is from before the client came */
-  tell(line: MessageEvent, late = false): void {
+  /** Sends a line of the chat. */
+  private tell(line: MessageEvent): void {
     const tags = this.sequence.tagsFor(line);
-    for (const answer of linesOfMessage(line, this, tags, late)) this.write(answer);
+    for (const answer of linesOfMessage(line, this, tags)) this.write(answer);
     this.onSent(line);
   }
 
@@ -547,6 +599,12 @@ export class Connection implements Reader {
     this.output.afterWritten(() => this.receipts.onWritten(room, index));
   }
 
+  /** Read markers count lines only. So the door notes which reactions after the last line a person has got. */
+  private onTagsSent({ room, position }: PresenceEvent): void {
+    const { here, me, capabilities } = this;
+    if (capabilities.has('message-tags')) this.output.afterWritten(() => here.onTagsGot(me, room, position));
+  }
+
   private onPresence(event: PresenceEvent): void {
     const { event: what, nick, room } = event;
     const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
@@ -560,7 +618,7 @@ export class Connection implements Reader {
     if (what === 'join' && isOwn) {
       // What was said before is not missed.
       if (!this.marksItself && event.index > 0) this.session.markRead(room, event.index);
-      if (!this.rooms.has(fold(room))) this.onOwnJoin(room);
+      if (!this.rooms.has(fold(room))) this.onOwnJoin(event);
       return;
     }
     const expected = this.takeExpected(event);
@@ -572,42 +630,56 @@ export class Connection implements Reader {
     }
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
-    if (what === 'nick') this.onMonitored(nick, event.text);
+    if (what === 'tags') this.onTagsSent(event);
+    if (what === 'join' && this.here.awayOf(nick) !== '') this.tellAway(event, this.here.awayOf(nick));
+    if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
-    if (what === 'shut' || (isOwn && (what === 'leave' || what === 'kick'))) this.rooms.delete(fold(room));
+    if (what === 'shut' || (isOwn && (what === 'leave' || what === 'kick'))) {
+      this.rooms.delete(fold(room));
+      this.unasked.delete(fold(room));
+    }
   }
 
   /** The client joins a room, or another device of the person does. */
-  private onOwnJoin(room: string): void {
-    const isAsked = this.joining.has(fold(room));
-    this.enterRoom(room);
-    if (!isAsked) void showRoom(this, room, (answer) => this.write(answer));
+  private onOwnJoin({ room, time, session }: PresenceEvent): void {
+    const isAwaited = this.joining.has(fold(room));
+    // The last worker may have posted it.
+    this.enterRoom(room, time, isAwaited || session === this.session.id);
+    if (!isAwaited) void showRoom(this, room, (answer) => this.write(answer));
   }
 
   /** Somebody came, went, or marked themselves away. */
-  private onAttendance({ event, nick, text, before }: PresenceEvent): void {
-    if (before !== undefined) return this.onMonitored(before, nick);
+  private onAttendance({ event, nick, author, text, before }: PresenceEvent): void {
+    const who = { nick, author };
+    if (before !== undefined) return this.onMonitored(before, who);
     const isMonitored = this.monitored.has(fold(nick));
     const isNear = this.here.isInOneOf(nick, this.rooms.keys());
     if (event === 'offline') this.tellGone(nick);
-    else if (isMonitored && !this.online.has(fold(nick))) return this.tellHere(nick);
-    if (nick === this.nick || !this.capabilities.has('away-notify')) return;
+    else if (isMonitored && !this.online.has(fold(nick))) return this.tellHere(who);
+    if (nick === this.nick || author === undefined) return;
     if (!isNear && !(isMonitored && this.capabilities.has('extended-monitor'))) return;
     // People stay in their rooms when they go, and IRC has no other word for that.
     const away = { online: '', offline: 'offline', away: text }[event as 'online' | 'offline' | 'away'];
-    this.write({ source: this.here.sourceOf(nick), command: 'AWAY', params: away === '' ? [] : [away] });
+    this.tellAway(who, away);
+  }
+
+  /** @param text '': they are back */
+  private tellAway(who: Who, text: string): void {
+    if (!this.capabilities.has('away-notify')) return;
+    this.write({ source: this.here.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
   }
 
   /** Somebody whom the client may monitor has another nick. */
-  private onMonitored(before: string, after: string): void {
-    if (fold(before) === fold(after)) return;
+  private onMonitored(before: string, who: Who): void {
+    const after = fold(who.nick);
+    if (fold(before) === after) return;
     this.tellGone(before);
-    if (this.monitored.has(fold(after)) && !this.online.has(fold(after))) this.tellHere(after);
+    if (this.monitored.has(after) && !this.online.has(after)) this.tellHere(who);
   }
 
-  tellHere(nick: string): void {
-    this.online.add(fold(nick));
-    this.write(this.numeric(RPL.MONONLINE, this.here.sourceOf(nick)));
+  private tellHere(who: Who): void {
+    this.online.add(fold(who.nick));
+    this.write(this.numeric(RPL.MONONLINE, this.here.sourceOf(who)));
   }
 
   private tellGone(nick: string): void {
@@ -625,11 +697,14 @@ export class Connection implements Reader {
   save(): string {
     if (this.isLeaving || !this.canResume) return writeState(undefined);
     const { chat, current, wantedNick, user, realName, hasPassword, isNegotiating, account } = this;
-    const { saslParts, openBatch, batches, hasMajority } = this;
+    const { invalidNick, password, saslParts, openBatch, batches, hasMajority } = this;
     const replies = [...this.posts.keys(), ...(current?.batch ? [current] : [])];
     return writeState({
       plain: {
         wantedNick,
+        invalidNick,
+        password,
+        person: this.me.author ?? 0,
         user,
         realName,
         hasPassword,
@@ -642,10 +717,11 @@ export class Connection implements Reader {
       },
       chat: chat && { credentials: chat.credentials, session: chat.snapshot },
       powers: this.powers?.credentials,
-      profile: this.isIn ? this.here.profileOf(this.nick) : undefined,
+      profile: this.isIn ? this.here.profileOf(this.me) : undefined,
       capabilities: [...this.capabilities],
       rooms: [...this.rooms.values()],
       unshown: [...this.unshown],
+      unasked: [...this.unasked],
       held: [...this.held.keys()],
       monitored: [...this.monitored.values()],
       online: [...this.online],
@@ -663,6 +739,7 @@ export class Connection implements Reader {
     for (const name of saved.capabilities) this.capabilities.add(name);
     for (const room of saved.rooms) this.rooms.set(fold(room), room);
     for (const room of saved.unshown) this.unshown.add(room);
+    for (const room of saved.unasked) this.unasked.add(room);
     for (const room of saved.held) this.held.set(room, []);
     for (const nick of saved.monitored) this.monitored.set(fold(nick), nick);
     for (const nick of saved.online) this.online.add(nick);
@@ -670,7 +747,7 @@ export class Connection implements Reader {
     this.powers = powers && this.openSession(powers);
     if (!profile) return;
     this.stage = 'in';
-    this.here.setProfile(this.nick, profile);
+    this.here.setProfile(this.me, profile);
     // When this is written, the lines of the last worker are too.
     if (saved.unconfirmed.length > 0) this.ping(this.server);
     for (const line of saved.unconfirmed) this.onSent(line);

@@ -31,6 +31,8 @@ export interface ClientSocket {
 export interface SocketHandlers {
   /** @param line without its end; undefined: it was too long and is not kept */
   onLine(line: Uint8Array | undefined): void;
+  /** Nothing reaches the client any more. Lines that it has sent before may still follow. */
+  onDeaf(): void;
   /** @param isClean whether the client closed the connection, after reading all that was sent */
   onClose(isClean: boolean): void;
 }
@@ -42,6 +44,8 @@ export type FrontEvent = { readonly id: number } & (
   | { readonly type: 'line'; readonly line: string }
   /** The system has taken the lines of one more step. */
   | { readonly type: 'written' }
+  /** It will take no more. */
+  | { readonly type: 'deaf' }
   | { readonly type: 'close'; readonly isClean: boolean }
 );
 
@@ -71,6 +75,7 @@ interface Held {
   readonly lines: string[];
   state: string;
   isPaused: boolean;
+  isDeaf: boolean;
   lostWorkers: number;
   closed: FrontEvent | undefined;
 }
@@ -92,7 +97,15 @@ export class Front {
   onClient(socket: ClientSocket): SocketHandlers {
     this.lastId += 1;
     const id = this.lastId;
-    const held: Held = { socket, lines: [], state: '', isPaused: false, lostWorkers: 0, closed: undefined };
+    const held: Held = {
+      socket,
+      lines: [],
+      state: '',
+      isPaused: false,
+      isDeaf: false,
+      lostWorkers: 0,
+      closed: undefined,
+    };
     if (this.held.size < MAX_CONNECTIONS) this.held.set(id, held);
     else dismiss(socket, 'this door is full');
     this.tell({ type: 'open', id, address: socket.address, isPage: socket.isPage === true, state: '' });
@@ -104,6 +117,10 @@ export class Front {
         held.isPaused = true;
         socket.pause();
       },
+      onDeaf: () => {
+        held.isDeaf = true;
+        this.tell({ type: 'deaf', id });
+      },
       onClose: (isClean) => {
         held.closed = { type: 'close', id, isClean };
         this.tell(held.closed);
@@ -114,8 +131,9 @@ export class Front {
   /** A worker is ready. The one before it must be gone. */
   onWorker(worker: ToWorker): void {
     this.worker = worker;
-    for (const [id, { socket, state, lines, closed }] of this.held) {
+    for (const [id, { socket, state, lines, isDeaf, closed }] of this.held) {
       this.tell({ type: 'open', id, address: socket.address, isPage: socket.isPage === true, state });
+      if (isDeaf) this.tell({ type: 'deaf', id });
       for (const line of lines) this.tell({ type: 'line', id, line });
       if (closed) this.tell(closed);
     }

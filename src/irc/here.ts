@@ -6,6 +6,7 @@ import { fold } from '../chat/names';
 import type { PresenceEvent } from '../client/session/events';
 import { sha256 } from '../lib/crypto';
 import { flag, type Of, record, text } from '../lib/schema';
+import type { QueryRow } from '../wire/client';
 
 /** What a client says about its person. */
 export const Profile = record({
@@ -40,11 +41,31 @@ const MAX_REMEMBERED = 100_000;
 const MAX_READERS = 2000;
 const MAX_READ_TIMES = 32;
 
+/** Somebody as a line names them. A nick may have had other owners, so the number says who it is. */
+export interface Who {
+  readonly nick: string;
+  /** The person's number; missing: the line was imported without a person. */
+  readonly author?: number | undefined;
+}
+
+/** Whom a row of an answer names. */
+export function whoOf({ name, person }: QueryRow): Who {
+  return { nick: name, author: person };
+}
+
+/**
+ * Bots take a host for a person, so each person has their own. It has one dot only: bots ban the whole domain of a longer one.
+ * Where somebody connects from stays between them and their door.
+ */
+export function hostOf({ nick, author }: Who): string {
+  return author ? `${author.toString(36)}.synod` : `old-${shortKey(nick).slice(0, 12)}.synod`;
+}
+
 export class Here {
-  /** By folded nick. */
-  private readonly profiles = new Map<string, Profile>();
-  /** By folded nick. Only somebody who is known not to be a guest has an account. */
-  private readonly isGuest = new Map<string, boolean>();
+  /** By the person's number. */
+  private readonly profiles = new Map<number, Profile>();
+  /** By the person's number. Only somebody who is known not to be a guest has an account. */
+  private readonly isGuest = new Map<number, boolean>();
   private most = 0;
   private readonly awayTexts = new Map<string, string>();
   private readonly topicChanges = new Map<string, TopicChange>();
@@ -52,31 +73,27 @@ export class Here {
   private readonly members = new Map<string, Set<string>>();
   /** The times that clients named when they marked something as read, by folded nick and room. */
   private readonly readTimes = new Map<string, Map<string, ReadTime>>();
+  /** The position of the last reaction that somebody has got in a room, by their number and the room. */
+  private readonly lastTags = new Map<string, number>();
 
-  profileOf(nick: string): Profile {
-    const known = this.profiles.get(fold(nick));
+  profileOf({ nick, author = 0 }: Who): Profile {
+    const known = this.profiles.get(author);
     if (known) return known;
-    const account = this.isGuest.get(fold(nick)) === false ? nick : '';
+    const account = this.isGuest.get(author) === false ? nick : '';
     return { user: userName(nick), realName: nick, account, isInvisible: false, isOperator: false };
   }
 
-  setGuest(nick: string, isGuest: boolean): void {
-    remember(this.isGuest, fold(nick), isGuest);
+  setGuest({ author }: Who, isGuest: boolean): void {
+    if (author) remember(this.isGuest, author, isGuest);
   }
 
-  /** How lines name their author: `nick!user@synod`. Where somebody connects from stays between them and their door. */
-  sourceOf(nick: string): string {
-    return `${nick}!${this.profileOf(nick).user}@synod`;
+  /** How lines name their author: `nick!user@host`. */
+  sourceOf(who: Who): string {
+    return `${who.nick}!${this.profileOf(who).user}@${hostOf(who)}`;
   }
 
-  setProfile(nick: string, change: Partial<Profile>): void {
-    remember(this.profiles, fold(nick), { ...this.profileOf(nick), ...change });
-  }
-
-  /** Replaces what is left of whoever had the new nick: no event tells when a guest without rooms goes. */
-  moveProfile(profile: Profile, before: string, after: string): void {
-    if (this.profiles.get(fold(before)) === profile) this.profiles.delete(fold(before));
-    this.setProfile(after, profile);
+  setProfile(who: Who, change: Partial<Profile>): void {
+    if (who.author) remember(this.profiles, who.author, { ...this.profileOf(who), ...change });
   }
 
   /** The away text of somebody, as far as is known; '' if they are here. */
@@ -124,12 +141,21 @@ export class Here {
     remember(times, shortKey(room), read, MAX_READ_TIMES);
   }
 
+  /** The position of the last reaction in a room that somebody has got at this door; 0 if none is known. */
+  tagsGot({ author }: Who, room: string): number {
+    return this.lastTags.get(`${author} ${room}`) ?? 0;
+  }
+
+  onTagsGot(who: Who, room: string, position: number): void {
+    remember(this.lastTags, `${who.author} ${room}`, Math.max(position, this.tagsGot(who, room)));
+  }
+
   /** Several connections may report the same event. That does no harm. */
-  onPresence({ event, room, nick, text, time, before }: PresenceEvent): void {
+  onPresence({ event, room, nick, author = 0, text, time, before }: PresenceEvent): void {
     switch (event) {
       case 'join':
         this.members.get(fold(room))?.add(fold(nick));
-        this.setGuest(nick, text === 'guest');
+        this.setGuest({ nick, author }, text === 'guest');
         return;
       case 'leave':
       case 'kick':
@@ -137,8 +163,8 @@ export class Here {
         return;
       case 'quit':
         this.members.get(fold(room))?.delete(fold(nick));
-        this.profiles.delete(fold(nick));
-        this.isGuest.delete(fold(nick));
+        this.profiles.delete(author);
+        this.isGuest.delete(author);
         this.awayTexts.delete(fold(nick));
         this.readTimes.delete(fold(nick));
         return;
@@ -163,16 +189,14 @@ export class Here {
     const [old, now] = [fold(before), fold(after)];
     if (old === now) return;
     if (this.members.get(fold(room))?.delete(old)) this.members.get(fold(room))?.add(now);
-    move(this.profiles, old, now);
-    move(this.isGuest, old, now);
     move(this.awayTexts, old, now);
     move(this.readTimes, old, now);
   }
 }
 
 /** A client may name any text as a room. */
-function shortKey(room: string): string {
-  return sha256(Buffer.from(fold(room)));
+function shortKey(name: string): string {
+  return sha256(Buffer.from(fold(name)));
 }
 
 /** Another connection may have moved it already, and somebody else may have the old nick since. */
@@ -184,11 +208,11 @@ function move<Value>(map: Map<string, Value>, from: string, to: string): void {
 }
 
 /** Sets a value, and forgets the oldest one if there are too many. */
-export function remember<Value>(map: Map<string, Value>, key: string, value: Value, most = MAX_REMEMBERED): void {
+export function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, most = MAX_REMEMBERED): void {
   map.delete(key);
   map.set(key, value);
   const [oldest] = map.keys();
-  if (map.size > most) map.delete(oldest as string);
+  if (map.size > most) map.delete(oldest as Key);
 }
 
 /** The longest user name. */

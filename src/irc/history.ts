@@ -47,10 +47,24 @@ function countOf(lines: readonly Line[]): number {
 /** How many missed lines a client gets from a room. */
 const MAX_MISSED = 2000;
 
-/** What a person has not read in a room, for clients that cannot ask for it. */
-export async function readMissed(session: ChatSession, room: string): ReturnType<typeof readLines> {
+/**
+ * What a person has not read in a room, for clients that cannot ask for it: lines, their tags, and reactions.
+ * @param tagsGot the position of the last reaction that they are known to have got
+ */
+export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readLines> {
   const known = await session.ask({ type: 'query', what: 'markers', name: '' });
   // Whoever joins a room has read what was there. So without a marker, all of it is new.
-  const read = known.type === 'markers' ? known.markers.find((marker) => marker.room === room)?.index : undefined;
-  return readLines(session, room, { after: read ?? 0, limit: MAX_MISSED });
+  const read = (known.type === 'markers' && known.markers.find((marker) => marker.room === room)?.index) || 0;
+  // What follows the last line that was read has the index of that line.
+  const found = await readLines(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
+  const isMissed = (line: Line) => {
+    if (line.type === 'message') return line.index > read;
+    return line.event === 'tags-next' || (line.event === 'tags' && (line.index > read || line.position > tagsGot));
+  };
+  return { ...found, lines: found.lines.filter(isMissed) };
+}
+
+/** Whether it is tags without a line, such as a reaction. */
+export function isTagMessage(line: Line): line is PresenceEvent {
+  return line.type === 'presence' && line.event === 'tags';
 }

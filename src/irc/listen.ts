@@ -266,25 +266,47 @@ export class LineReader {
   }
 }
 
+/** A sender may write its lines and close without reading. All that has arrived is handed on, and only then that it has closed. */
 function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers): void {
-  let isClean = false;
+  let [isPaused, isDeaf, isClean] = [false, false, false];
+  let stage: 'open' | 'closed' | 'done' = 'open';
+  /** What was read from the socket, and comes after a pause. */
+  let rest: Uint8Array | null = null;
+  const reader = new LineReader((line) => handlers.onLine(line));
+  const readOn = () => {
+    while (!isPaused && stage !== 'done') {
+      const chunk: Uint8Array | null = rest ?? socket.read();
+      if (chunk === null) break;
+      const read = reader.push(chunk, () => isPaused);
+      rest = read < chunk.length ? chunk.subarray(read) : null;
+    }
+    if (stage !== 'closed' || rest !== null || socket.readableLength > 0) return;
+    stage = 'done';
+    handlers.onClose(isClean && !isDeaf);
+  };
+  const onDeaf = () => {
+    if (!isDeaf) handlers.onDeaf();
+    isDeaf = true;
+  };
+  readOnAfterFailedWrites(socket, onDeaf);
   const handlers = onClient({
     address: originOf(socket),
     send: (lines, onWritten) => {
       // A socket that is destroyed reports no error for what it did not write.
-      if (socket.writable)
-        socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || onWritten?.());
+      if (socket.writable && !isDeaf)
+        socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || isDeaf || onWritten?.());
     },
     admit: newcomers.remover(socket),
-    pause: () => void socket.pause(),
-    resume: () => void socket.resume(),
+    pause: () => {
+      isPaused = true;
+    },
+    resume: () => {
+      isPaused = false;
+      readOn();
+    },
     close: () => closeSoon(socket),
   });
-  const reader = new LineReader((line) => handlers.onLine(line));
-  socket.on('data', (chunk) => {
-    const read = reader.push(chunk, () => socket.isPaused());
-    if (read < chunk.length) socket.unshift(chunk.subarray(read));
-  });
+  socket.on('readable', readOn);
   // Whoever closes without having read everything causes an error instead.
   socket.on('end', () => {
     isClean = socket.writableLength === 0;
@@ -292,7 +314,22 @@ function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers): void {
   socket.on('error', () => {
     isClean = false;
   });
-  socket.on('close', () => handlers.onClose(isClean));
+  socket.on('close', () => {
+    stage = 'closed';
+    readOn();
+    if (stage === 'closed') onDeaf();
+  });
+}
+
+/** Node destroys a socket when a write fails, and with it what the system has received and nobody has read yet. */
+function readOnAfterFailedWrites(socket: Socket, onFailed: () => void): void {
+  const { _write: write, _writev: writeAll } = socket;
+  const forgiving = (done: () => void) => (error?: Error | null) => {
+    if (error) onFailed();
+    done();
+  };
+  socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, forgiving(done));
+  socket._writev = (chunks, done) => writeAll?.call(socket, chunks, forgiving(done));
 }
 
 // ---- WebSockets: a line each --------------------------------------------------------------------------------------

@@ -3,13 +3,14 @@ import { fold, isConversation } from '../chat/names';
 import type { MessageEvent, PresenceEvent } from '../client/session/events';
 import { clockOf, dateOf } from '../client/text/dates';
 import { presenceText } from '../client/text/events';
-import type { Here } from './here';
+import type { Here, Who } from './here';
 import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
 export interface Reader {
   readonly nick: string;
+  readonly me: Who;
   readonly capabilities: ReadonlySet<string>;
   /** The name of the server, which stands for the door. */
   readonly server: string;
@@ -45,18 +46,23 @@ export function targetOf(room: string): string {
   return isConversation(room) ? room.slice(1) : `#${room}`;
 }
 
+/** To whom a line goes: the room, the reader, or the one to whom the reader has written. */
+function recipientOf({ room, author }: MessageEvent | PresenceEvent, { me }: Reader): string {
+  return isConversation(room) && author !== me.author ? me.nick : targetOf(room);
+}
+
 /**
  * A line of the chat. If it is long or has several lines, it becomes several: in a batch for clients that put them together again.
  * @param marks tags that the author's client added @param late whether it is from before: without a time tag, the text has the time
  */
 export function linesOfMessage(line: MessageEvent, reader: Reader, marks = NO_TAGS, late = false): readonly Answer[] {
-  const { room, nick, text, action, notice, time, invitation } = line;
+  const { text, action, notice, time, invitation } = line;
   const tags = new Map([...marks].filter(([name]) => name !== JOINTS));
   const { here, capabilities } = reader;
-  const source = here.sourceOf(nick);
-  const isOwn = nick === reader.nick;
-  const target = isConversation(room) && !isOwn ? reader.nick : targetOf(room);
-  const { account } = here.profileOf(nick);
+  const source = here.sourceOf(line);
+  const isOwn = line.author === reader.me.author;
+  const target = recipientOf(line, reader);
+  const { account } = here.profileOf(line);
   const shared: Tags = new Map([['time', timeText(time)], ...(account === '' ? [] : [['account', account] as const])]);
   const first: Tags = new Map([['msgid', idOfLine(line)], ...shared, ...tags]);
   if (invitation !== undefined) {
@@ -129,7 +135,7 @@ function batchOf(
 export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly Answer[] {
   const { event: what, room, nick, text, time } = event;
   const { here, capabilities, server } = reader;
-  const source = here.sourceOf(nick);
+  const source = here.sourceOf(event);
   const tags: Tags = new Map([
     ['msgid', idOfLine(event)],
     ['time', timeText(time)],
@@ -140,17 +146,15 @@ export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly 
   const [, by = '', reason = ''] = /^([^:]*)(?:: (.*))?$/s.exec(text) ?? [];
   const byOperator = (command: string, ...params: string[]): Answer => ({
     tags,
-    source: here.sourceOf(by),
+    source: here.sourceOf({ nick: by, author: event.author }),
     command,
     params,
   });
   switch (what) {
     case 'join': {
-      const { account, realName } = here.profileOf(nick);
+      const { account, realName } = here.profileOf(event);
       const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
-      const away = here.awayOf(nick);
-      const isAway = away !== '' && capabilities.has('away-notify');
-      return [line('JOIN', target, ...more), ...(isAway ? [line('AWAY', away)] : [])];
+      return [line('JOIN', target, ...more)];
     }
     case 'leave':
       return [line('PART', target, ...(text === '' ? [] : [text]))];
@@ -174,9 +178,7 @@ export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly 
     case 'no-rule':
       return [line('MODE', target, modeOf(text, what === 'rule'))];
     case 'tags':
-      return [
-        { ...line('TAGMSG', isConversation(room) && nick !== reader.nick ? reader.nick : target), tags: tagsOf(event) },
-      ];
+      return [{ ...line('TAGMSG', recipientOf(event, reader)), tags: tagsOf(event) }];
     case 'shut':
       return [line('KICK', target, reader.nick, presenceText(event))];
     case 'tags-next':

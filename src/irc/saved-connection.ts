@@ -17,7 +17,7 @@ import { Credentials } from './doorkeeper';
 import { Profile } from './here';
 
 /** Raise it with each change below. Clients with another version have to connect again. */
-const VERSION = 1;
+const VERSION = 2;
 
 /** A text of several lines that the client is still sending. */
 const OpenBatch = record({
@@ -38,6 +38,9 @@ export type OpenBatch = Of<typeof OpenBatch>;
 const SavedConnection = record({
   plain: record({
     wantedNick: text,
+    invalidNick: text,
+    password: text,
+    person: count,
     user: text,
     realName: text,
     hasPassword: flag,
@@ -55,6 +58,7 @@ const SavedConnection = record({
   capabilities: listOf(text),
   rooms: listOf(text),
   unshown: listOf(text),
+  unasked: listOf(text),
   held: listOf(text),
   monitored: listOf(text),
   online: listOf(text),

@@ -3,21 +3,24 @@ import type { LineKind } from '../chat/commands';
 import { shorten } from './message';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
-const ACTION = /^\u0001ACTION ?([^\u0001]*)\u0001?$/;
+const ACTION = /^\u0001ACTION(?![^ \u0001]) ?(.*)$/s;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const CTCP = /^\u0001/;
 /** Colours: up to two numbers of up to two digits, or up to two of six hexadecimal digits. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const COLOURS = /\u0003(?:\d{1,2}(?:,\d{1,2})?)?|\u0004(?:[\da-fA-F]{6}(?:,[\da-fA-F]{6})?)?/g;
-/** Bold, monospaced, and everything that the chat does not have. */
-const MARKS: readonly (readonly [RegExp, string])[] = [
+/** What programs print for terminals: colours and moves of the cursor, links and titles, and the choice of a character set. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
+const ESCAPES = /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|\u001b[()][0-~]/g;
+/** Bold and monospaced text: each ends with its own mark, or with the one that ends all styles. */
+const STYLES: readonly (readonly [RegExp, string])[] = [
   // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
-  [/\u0002([^\u0002\u000f]+)[\u0002\u000f]/g, '*$1*'],
+  [/\u0002([^\u0002\u000f]*)[\u0002\u000f]/g, '*'],
   // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
-  [/\u0011([^\u0011\u000f]+)[\u0011\u000f]/g, '`$1`'],
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
-  [/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, ''],
+  [/\u0011([^\u0011\u000f]*)[\u0011\u000f]/g, '`'],
 ];
+// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
+const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
 
 /** What a client posts. `ctcp`: it asks the other client something, which is no line of a chat. */
 export function readText(
@@ -25,13 +28,18 @@ export function readText(
   kind: Exclude<LineKind, 'action'>,
 ): { readonly text: string; readonly kind: LineKind } | 'ctcp' {
   const [, done] = ACTION.exec(text) ?? [];
-  if (done !== undefined && kind === 'message') return { text: plain(done), kind: 'action' };
+  if (done !== undefined) return { text: plain(done), kind: kind === 'message' ? 'action' : kind };
   return CTCP.test(text) ? 'ctcp' : { text: plain(text), kind };
 }
 
 /** Without the marks for colours and styles. */
 export function plain(text: string): string {
-  return MARKS.reduce((left, [mark, instead]) => left.replace(mark, instead), text.replace(COLOURS, ''));
+  const styled = STYLES.reduce(
+    (left, [style, sign]) =>
+      left.replace(style, (_, inner: string) => (inner.replace(CONTROLS, '').trim() ? sign + inner + sign : inner)),
+    text.replace(ESCAPES, '').replace(COLOURS, ''),
+  );
+  return styled.replace(CONTROLS, '');
 }
 
 /**

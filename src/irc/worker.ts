@@ -47,6 +47,7 @@ export class Worker {
       if (event.type === 'open') this.open(event);
       else if (event.type === 'line') connection?.onLine(event.line);
       else if (event.type === 'written') connection?.output.onWritten();
+      else if (event.type === 'deaf') connection?.output.close();
       else connection?.onClose(event.isClean);
     }
   }

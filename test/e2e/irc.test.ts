@@ -127,13 +127,14 @@ test('a new nick is told once, in however many rooms somebody is', async () => {
   await hugo.until(/ NICK /);
   for (const lines of [told, await gina.does(), hugo.lines]) {
     const changes = lines.filter((line) => / NICK /.test(line));
-    if (lines.length > 0 && changes.length > 0) expect(changes).toEqual([':gina!gina@synod NICK gigi']);
+    if (lines.length > 0 && changes.length > 0)
+      expect(changes).toEqual([expect.stringMatching(/^:gina!gina@\w+\.synod NICK gigi$/)]);
   }
   // The key of this device is found under the new nick, too.
   gina.send('QUIT');
   await gina.until(/^\*closed/);
   const again = await client('gigi').enter(port);
-  expect(await again.until(/ JOIN /)).toMatch(/^:gigi!gigi@synod JOIN /);
+  expect(await again.until(/ JOIN /)).toMatch(/^:gigi!gigi@\w+\.synod JOIN /);
 }, 120_000);
 
 test('a web page cannot talk as the owner of the door', async () => {
@@ -169,7 +170,7 @@ test('at a shared door people log in with a password, and guests leave nothing b
   const impostor = await client('emil').enter(port);
   expect(impostor.lines.at(-1)).toContain(' 433 ');
   guest.send('QUIT :so long');
-  expect(await dora.until(/ QUIT /)).toMatch(/^:emil!emil@synod QUIT :so long$/);
+  expect(await dora.until(/ QUIT /)).toMatch(/^:emil!emil@\w+\.synod QUIT :so long$/);
   expect((await client('emil').enter(port)).lines.at(-1)).toContain(' 376 ');
 
   const jo = await client('jo').enter(port);
@@ -183,7 +184,7 @@ test('at a shared door people log in with a password, and guests leave nothing b
   await dora.until(/^\*closed/);
   const from = dora.lines.length;
   await dora.enter(port);
-  expect(await dora.until(/ JOIN /, from)).toBe(':dora!dora@synod JOIN #yard');
+  expect(await dora.until(/ JOIN /, from)).toMatch(/^:dora!dora@\w+\.synod JOIN #yard$/);
 
   // Also when they move to another door.
   const watcher = cluster.client('watcher', '--room', 'yard');

@@ -1,17 +1,22 @@
 /** What a door remembers about people. */
-import { Here } from '../../src/irc/here';
+import { Here, hostOf } from '../../src/irc/here';
 import { presence } from '../client/window/window-model';
 
 test('somebody from elsewhere has an account only while they are known not to be a guest', () => {
   const here = new Here();
-  const accounts = (...nicks: string[]) => nicks.map((nick) => here.profileOf(nick).account);
-  here.onPresence(presence({ event: 'join', nick: 'ann', text: '' }));
-  here.onPresence(presence({ event: 'join', nick: 'gus', text: 'guest' }));
-  expect(accounts('ann', 'gus', 'stranger')).toEqual(['ann', '', '']);
-  here.onPresence(presence({ event: 'nick', nick: 'ann', text: 'anna' }));
-  expect(accounts('ann', 'anna')).toEqual(['', 'anna']);
-  here.onPresence(presence({ event: 'quit', nick: 'anna' }));
-  expect(accounts('anna')).toEqual(['']);
+  const accountOf = (nick: string, author: number) => here.profileOf({ nick, author }).account;
+  here.onPresence(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
+  here.onPresence(presence({ event: 'join', nick: 'gus', author: 2, text: 'guest' }));
+  expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
+  // An old line of a guest who had her nick.
+  expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
+  here.onPresence(presence({ event: 'quit', nick: 'anna', author: 1 }));
+  expect(accountOf('anna', 1)).toBe('');
+});
+
+test('imported authors without a person have hosts of their own', () => {
+  const [ann, same, bob] = ['ann', 'ANN', 'bob'].map((nick) => hostOf({ nick }));
+  expect([ann === same, ann === bob]).toEqual([true, false]);
 });
 
 test('only the latest times of read markers are kept', () => {

@@ -4,12 +4,13 @@ import { connect } from 'node:net';
 import { devNull } from 'node:os';
 import WebSocket from 'ws';
 import { irc } from '../../src/cli/irc';
+import type { ClientSocket } from '../../src/irc/front';
 import { type Listener, listenForLines, listenForWebSockets, originOf } from '../../src/irc/listen';
 import { EXIT } from '../../src/lib/exit';
 import { until } from '../transport/until';
 
 const PLACE = { host: '127.0.0.1', port: 0 };
-const SILENT = { onLine: () => {}, onClose: () => {} };
+const SILENT = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
 const warn = (text: string) => {
   throw new Error(text);
 };
@@ -89,11 +90,41 @@ test('a pause holds from the next line on, and loses none', async () => {
     warn,
   );
   const client = connect(listener.port, PLACE.host).end('one\r\ntwo\r\nthree\r\nhalf');
+  const closed = once(client, 'close');
   await until('a line', () => lines.length > 0);
   expect(lines).toEqual(['one']);
   resume();
-  await once(client, 'close');
+  await closed;
   expect(lines).toEqual(['one', 'two', 'three']);
+});
+
+test('a sender that closes without reading loses no line, though writes to it fail', async () => {
+  const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
+  const [lines, ends] = [[] as string[], [] as string[]];
+  let door: ClientSocket | undefined;
+  listener = await listenForLines(
+    PLACE,
+    (socket) => {
+      door = socket;
+      return {
+        onLine: (line) => lines.push(String(line)) === 1 && socket.pause(),
+        onDeaf: () => ends.push('deaf'),
+        onClose: (isClean) => ends.push(`${lines.length} lines, clean: ${isClean}`),
+      };
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host);
+  client.write(`${sent.join('\r\n')}\r\n`, () => client.destroy());
+  await until('a line', () => lines.length > 0 && client.closed);
+  await until('a write fails', () => {
+    door?.send(['unread']);
+    return ends.length > 0;
+  });
+  door?.resume();
+  await until('it is closed', () => ends.at(-1) !== 'deaf');
+  expect(ends).toEqual(['deaf', '800 lines, clean: false']);
+  expect(lines).toEqual(sent);
 });
 
 test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is named: %#', async (cert) => {

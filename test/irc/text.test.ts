@@ -6,6 +6,13 @@ test.each([
   ['hi', { text: 'hi', kind: 'message' }],
   ['\u0001ACTION waves\u0001', { text: 'waves', kind: 'action' }],
   ['\u0001ACTION waves', { text: 'waves', kind: 'action' }],
+  ['\u0001ACTION one\u0001 two\u0001', { text: 'one two', kind: 'action' }],
+  ['\u0001ACTIONS\u0001', 'ctcp'],
+  [
+    '\u001b[1;32mpassed\u001b(B\u001b[m \u001b]8;;http://ci\u0007log\u001b]8;;\u0007',
+    { text: 'passed log', kind: 'message' },
+  ],
+  ['a\u0002\u0002nn \u0002\u000304\u0002b\u0002 \u0002ob\u0011\u0011', { text: 'ann b ob', kind: 'message' }],
   ['\u0001VERSION\u0001', 'ctcp'],
   ['\u0002bold\u0002 and \u000304,12red\u000f, \u0011code\u0011', { text: '*bold* and red, `code`', kind: 'message' }],
 ])('%j', (text, read) => expect(readText(text, 'message')).toEqual(read));

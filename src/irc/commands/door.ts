@@ -2,6 +2,7 @@
 import { IS_OPERATOR } from '../../chat/events';
 import { matches } from '../../chat/names';
 import type { Connection } from '../connection';
+import { whoOf } from '../here';
 import { ERR, RPL } from '../numerics';
 import type { Call, Commands } from './entry';
 import { MAX_LINES } from './history';
@@ -57,9 +58,9 @@ export const DOOR_COMMANDS: Commands = {
 
 /** What a client gets once it is in. */
 export function showWelcome(connection: Connection): void {
-  const { door, here, nick, server } = connection;
+  const { door, source, server } = connection;
   const say = (code: string, ...params: string[]) => connection.write(connection.numeric(code, ...params));
-  say(RPL.WELCOME, `Welcome to ${door.network}, ${here.sourceOf(nick)}`);
+  say(RPL.WELCOME, `Welcome to ${door.network}, ${source}`);
   say(RPL.YOURHOST, `Your host is ${server}, a door to the Synod cluster ${door.network}`);
   say(RPL.CREATED, `This door was opened ${new Date(door.since).toUTCString()}`);
   say(RPL.MYINFO, server, 'synod', 'i', 'imnotv', 'ov');
@@ -113,13 +114,13 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   const rows = people.type === 'answer' ? people.rows : [];
   const total = rows.length;
   const most = here.mostPeople(total);
-  const hidden = rows.filter(({ name }) => here.profileOf(name).isInvisible).length;
+  const hidden = rows.filter((row) => here.profileOf(whoOf(row)).isInvisible).length;
   const newcomers = [...door.connections].filter(({ isIn }) => !isIn).length;
   const say = (code: string, ...params: string[]) => reply.send(connection.numeric(code, ...params));
   say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
   say(
     RPL.LUSEROP,
-    String(rows.filter(({ name, count }) => count & IS_OPERATOR || here.profileOf(name).isOperator).length),
+    String(rows.filter((row) => row.count & IS_OPERATOR || here.profileOf(whoOf(row)).isOperator).length),
     'operators online',
   );
   say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');

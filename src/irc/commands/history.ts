@@ -47,7 +47,15 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
   const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
   const answers = entries.flatMap((entry) => entry.answers);
-  sendBatch(connection, reply, 'chathistory', [target], answers);
+  reply.only(batchOf(connection, 'chathistory', [target], answers));
+}
+
+/** What a client has missed in a room. In a batch, if it knows them: so bots can tell old commands from new ones. */
+export function missedAnswers(connection: Connection, room: string, lines: readonly Line[]): readonly Answer[] {
+  const { capabilities } = connection;
+  const answers = entriesOf(connection, lines, capabilities.has('message-tags')).flatMap((entry) => entry.answers);
+  if (answers.length === 0 || !capabilities.has('batch')) return answers;
+  return batchOf(connection, 'chathistory', [targetOf(room)], answers);
 }
 
 /** A line of the past, or something else that the client wants to see. */
@@ -57,7 +65,7 @@ interface Entry {
   readonly answers: readonly Answer[];
 }
 
-/** The entries that a client asks for. Reads some lines more than that: what is between two lines has the index of the first one. */
+/** The entries that a client asks for. Reads some lines more than that: the tags of a line have the index of the line before. */
 async function select(
   connection: Connection,
   room: string,
@@ -65,14 +73,16 @@ async function select(
   [one, other]: readonly (Place | undefined)[],
   limit: number,
 ): Promise<readonly Entry[]> {
-  const read = async (range: Range) => entriesOf(connection, (await readLines(connection.session, room, range)).lines);
-  if (!one) return last(await read({ after: -1, limit }), limit);
+  const isWithEvents = connection.capabilities.has('draft/event-playback');
+  const read = async (range: Range) =>
+    entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
+  if (!one) return last(await read({ after: -1, limit: limit + 1 }), limit);
   const near = await indexNear(connection, room, one);
   switch (verb) {
     case 'LATEST':
-      return last((await read({ after: near - 2, limit })).filter(isAfter(one)), limit);
+      return last((await read({ after: near - 2, limit: limit + 1 })).filter(isAfter(one)), limit);
     case 'BEFORE':
-      return last((await read({ after: -1, before: near + 1, limit: limit + 1 })).filter(isBefore(one)), limit);
+      return last((await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore(one)), limit);
     case 'AFTER':
       return first((await read(upFrom(near, limit))).filter(isAfter(one)), limit);
     case 'AROUND': {
@@ -142,9 +152,8 @@ function last(entries: readonly Entry[], limit: number): readonly Entry[] {
   return entries.slice(-limit);
 }
 
-function entriesOf(connection: Connection, lines: readonly Line[]): readonly Entry[] {
+function entriesOf(connection: Connection, lines: readonly Line[], isWithEvents: boolean): readonly Entry[] {
   const sequence = new Sequence();
-  const isWithEvents = connection.capabilities.has('draft/event-playback');
   return lines.flatMap((line) => {
     const { position, time } = line;
     if (line.type === 'message') {
@@ -155,22 +164,21 @@ function entriesOf(connection: Connection, lines: readonly Line[]): readonly Ent
   });
 }
 
-function sendBatch(
+function batchOf(
   connection: Connection,
-  reply: Reply,
   kind: string,
   about: readonly string[],
   answers: readonly Answer[],
-): void {
+): readonly Answer[] {
   const batch = connection.newBatch();
   const source = connection.server;
   // A text of several lines is a batch within this one.
   const inBatch = (answer: Answer): Tags => new Map([['batch', batch], ...(answer.tags ?? [])]);
-  reply.only([
+  return [
     { source, command: 'BATCH', params: [`+${batch}`, kind, ...about] },
     ...answers.map((answer) => ({ ...answer, tags: inBatch(answer) })),
     { source, command: 'BATCH', params: [`-${batch}`] },
-  ]);
+  ];
 }
 
 async function listTargets(
@@ -204,7 +212,7 @@ async function listTargets(
   const answers = listed.map(({ target, time }) => {
     return { source: connection.server, command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] };
   });
-  sendBatch(connection, reply, 'draft/chathistory-targets', [], answers);
+  reply.only(batchOf(connection, 'draft/chathistory-targets', [], answers));
 }
 
 // ---- How far the person has read ----------------------------------------------------------------------------------

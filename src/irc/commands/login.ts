@@ -5,8 +5,8 @@ import { capabilitiesOf } from '../capabilities';
 import type { DoorSession } from '../chat-session';
 import type { Connection } from '../connection';
 import type { Doorkeeper } from '../doorkeeper';
-import { userName } from '../here';
-import { shorten } from '../message';
+import { hostOf, userName } from '../here';
+import { type Answer, shorten } from '../message';
 import { ERR, RPL } from '../numerics';
 import { plain } from '../text';
 import { type Call, type Commands, refused } from './entry';
@@ -17,11 +17,17 @@ const SASL_PART = 400;
 const MAX_PARTS = 8;
 const WRONG = 'The name or the password is wrong';
 const TOO_MANY = 'Too many tries from your address; try again in a minute';
+export const HOW_TO_LOG_IN = 'if you have a password, log in with SASL or with PASS name:password';
 
 export const LOGIN_COMMANDS: Commands = {
   CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, least: 1, run: capabilities },
   AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, least: 1, run: authenticate },
-  PASS: { help: 'PASS password: the password of this door, if it has one', early: true, least: 1, run: pass },
+  PASS: {
+    help: 'PASS [name:]password: log in; if the door has a password, put that and a colon first',
+    early: true,
+    least: 1,
+    run: pass,
+  },
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
   OPER: { help: 'OPER name password: use the powers of an operator of the cluster', least: 2, run: operator },
@@ -72,32 +78,21 @@ async function capabilities(connection: Connection, { params: [verb = '', list =
   }
 }
 
-async function pass(connection: Connection, { params: [password = ''], reply }: Call): Promise<void> {
-  const { door, address } = connection;
-  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
-  if (door.password === '') return;
-  const verdict = await door.guesses.attempt('', address, async () => (password === door.password ? 'right' : 'wrong'));
-  connection.hasPassword = verdict === 'right';
-  if (verdict !== 'too-many') return;
-  connection.write(connection.numeric(ERR.PASSWDMISMATCH, TOO_MANY));
-  connection.end('too many tries');
-}
-
 async function nick(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
   if (wanted === '') return reply.send(connection.numeric(ERR.NONICKNAMEGIVEN, 'No nick given'));
-  const { names: limits } = connection.door;
+  const { names: limits, keeper } = connection.door;
   const name = nickName(wanted, limits);
-  if (name === undefined) return reply.send(refused(connection, badNick(wanted, limits), wanted.replaceAll(' ', '_')));
-  if (!connection.isIn) {
-    connection.wantedNick = name;
+  const word = wanted.replace(/^:| /g, '_');
+  // Whoever logs in has a nick anyway, and some programs give up at a refusal before their login.
+  if (!connection.isIn && (name !== undefined || keeper.login)) {
+    connection.wantedNick = name ?? '';
+    connection.invalidNick = name === undefined ? word : '';
     return connection.enterIfReady();
   }
+  if (name === undefined) return reply.send(refused(connection, badNick(wanted, limits), word));
   if (name === connection.nick) return;
-  const { here, nick: before } = connection;
-  const profile = here.profileOf(before);
   const outcome = await connection.postExpecting({ type: 'nick', nick: name }, reply);
   if (outcome.type === 'error') reply.send(refused(connection, outcome, name));
-  else here.moveProfile(profile, before, name);
 }
 
 async function user(connection: Connection, { params, reply }: Call): Promise<void> {
@@ -125,6 +120,55 @@ async function devices(connection: Connection, { params: [verb = '', ...name] }:
   const found = await session.ask({ type: 'query', what: 'devices', name: '' });
   const lines = found.type === 'answer' ? answerLines(found) : found.type === 'error' ? [found.message] : [];
   for (const line of lines) connection.notice(line);
+}
+
+// ---- PASS ---------------------------------------------------------------------------------------------------------
+
+/** The password of the door comes first. That of a person follows it after a colon, or in another PASS. */
+async function pass(connection: Connection, { params, reply }: Call): Promise<void> {
+  const { door, address } = connection;
+  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
+  const { login } = door.keeper;
+  let rest = params.join(' ');
+  if (door.password !== '' && !(login && connection.hasPassword && rest !== door.password)) {
+    const isRight = rest === door.password || rest.startsWith(`${door.password}:`);
+    const verdict = await door.guesses.attempt('', address, async () => (isRight ? 'right' : 'wrong'));
+    if (verdict === 'too-many') return refuseLogin(connection, TOO_MANY);
+    connection.hasPassword = isRight;
+    rest = isRight ? rest.slice(door.password.length + 1) : '';
+  }
+  if (login) connection.password = rest;
+  return connection.enterIfReady();
+}
+
+/** Logs in with `name:password`, or with the password of the nick. Ends the connection if that fails: nobody wants to be a guest then. */
+export async function logInByPass(connection: Connection): Promise<void> {
+  const { password, wantedNick, user, door } = connection;
+  const { login } = door.keeper;
+  if (!login) return;
+  const own = wantedNick || user;
+  const [, named, rest = ''] = /^([^:]+):(.+)$/s.exec(password) ?? [];
+  let name = named ?? own;
+  let session = await openAccount(connection, login, name, named === undefined ? password : rest);
+  // The colon may be part of the password.
+  if (session === WRONG && fold(name) !== fold(own)) {
+    name = own;
+    session = await openAccount(connection, login, name, password);
+  }
+  if (typeof session === 'string') return refuseLogin(connection, session);
+  if (connection.isGone) return void session.close();
+  await connection.logIn(session, name, () => connection.write(loggedIn(connection)));
+}
+
+function refuseLogin(connection: Connection, why: string): void {
+  connection.write(connection.numeric(ERR.PASSWDMISMATCH, why));
+  connection.end(why === TOO_MANY ? 'too many tries' : 'wrong password');
+}
+
+function loggedIn(connection: Connection): Answer {
+  const { nick, user, me, account } = connection;
+  const source = `${nick || '*'}!${user || '*'}@${hostOf(me)}`;
+  return connection.numeric(RPL.LOGGEDIN, source, account, `You are now logged in as ${account}`);
 }
 
 // ---- SASL ---------------------------------------------------------------------------------------------------------
@@ -161,13 +205,12 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   connection.saslParts = undefined;
   if (typeof session === 'string') return answer(ERR.SASLFAIL, session);
   if (connection.isGone) return void session.close();
-  const { nick: before, isIn, here } = connection;
+  const { nick: before, source, isIn } = connection;
   await connection.logIn(session, name, () => {
-    const source = `${connection.nick || '*'}!${connection.user || '*'}@synod`;
-    reply.send(connection.numeric(RPL.LOGGEDIN, source, name, `You are now logged in as ${name}`));
+    reply.send(loggedIn(connection));
     reply.send(connection.numeric(RPL.SASLSUCCESS, 'Login successful'));
     const { nick: called } = connection;
-    if (isIn && called !== before) reply.send({ source: here.sourceOf(before), command: 'NICK', params: [called] });
+    if (isIn && called !== before) reply.send({ source, command: 'NICK', params: [called] });
   });
 }
 
@@ -193,7 +236,7 @@ async function openAccount(
 
 /** Whoever knows the password of an operator of the cluster has their powers in this client. */
 async function operator(connection: Connection, { params: [name = '', password = ''], reply }: Call): Promise<void> {
-  const { here, nick, door } = connection;
+  const { here, me, door } = connection;
   const { login } = door.keeper;
   const session = login ? await openAccount(connection, login, name, password) : WRONG;
   if (typeof session === 'string') return reply.send(connection.numeric(ERR.PASSWDMISMATCH, session));
@@ -206,7 +249,7 @@ async function operator(connection: Connection, { params: [name = '', password =
   }
   void connection.powers?.close();
   connection.powers = session;
-  here.setProfile(nick, { isOperator: true });
+  here.setProfile(me, { isOperator: true });
   reply.send(connection.numeric(RPL.YOUREOPER, 'You may remove people from any room now'));
 }
 

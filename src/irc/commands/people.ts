@@ -3,6 +3,7 @@ import { IS_GUEST, IS_OPERATOR } from '../../chat/events';
 import { fold, isConversation } from '../../chat/names';
 import type { QueryRow } from '../../wire/client';
 import type { Connection } from '../connection';
+import { hostOf, type Who, whoOf } from '../here';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
 import { plain } from '../text';
@@ -44,7 +45,7 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   const rows = found.type === 'answer' ? found.rows : [];
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
   for (const row of rows) {
-    connection.here.setGuest(row.name, (row.count & IS_GUEST) > 0);
+    connection.here.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
     const person = describe(connection, row, room);
     reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
   }
@@ -55,14 +56,15 @@ type Described = Readonly<
   Record<'room' | 'user' | 'host' | 'server' | 'nick' | 'flags' | 'account' | 'realName', string>
 >;
 
-function describe(connection: Connection, { name, text, count }: QueryRow, room: string | undefined): Described {
+function describe(connection: Connection, row: QueryRow, room: string | undefined): Described {
+  const { name, text, count } = row;
   const { here, server, capabilities } = connection;
-  const { user, account, realName, isOperator } = here.profileOf(name);
+  const { user, account, realName, isOperator } = here.profileOf(whoOf(row));
   const isOfCluster = isOperator || (room === undefined && (count & IS_OPERATOR) > 0);
   const prefix = room !== undefined ? prefixOf(count, capabilities.has('multi-prefix')) : '';
   const flags = `${text === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
   const shown = room === undefined ? '*' : `#${connection.rooms.get(fold(room)) ?? room}`;
-  return { room: shown, user, host: 'synod', server, nick: name, flags, account, realName };
+  return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
 }
 
 function whoReply(connection: Connection, { room, user, host, server, nick, flags, realName }: Described): Answer {
@@ -104,19 +106,26 @@ async function whois(connection: Connection, { params, reply }: Call): Promise<v
   }
 }
 
+/** Whom the answer to `whois` is about. */
+function whoIn(rows: readonly QueryRow[]): Who {
+  const row = rows.find(({ name }) => name === 'nick');
+  return { nick: row?.text ?? '', author: row?.person };
+}
+
 function describeFully(connection: Connection, rows: readonly QueryRow[]): readonly Answer[] {
   const factOf = (name: string) => rows.find((row) => row.name === name)?.text ?? '';
-  const nick = factOf('nick');
+  const who = whoIn(rows);
+  const { nick } = who;
   const isGuest = factOf('guest') === 'yes';
-  connection.here.setGuest(nick, isGuest);
-  const { user, account, realName, isInvisible, isOperator } = connection.here.profileOf(nick);
+  connection.here.setGuest(who, isGuest);
+  const { user, account, realName, isInvisible, isOperator } = connection.here.profileOf(who);
   const runs = new Set(factOf('operator of').split(' '));
   const rooms = factOf('rooms')
     .split(' ')
     .filter((room) => room !== '' && (!isInvisible || connection.rooms.has(fold(room))))
     .map((room) => `${runs.has(room) ? '@' : ''}#${room}`);
   const state = factOf('state');
-  const answers = [connection.numeric(RPL.WHOISUSER, nick, user, 'synod', '*', realName)];
+  const answers = [connection.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName)];
   answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
   answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
   if (isOperator || factOf('operator') === 'yes')
@@ -138,7 +147,7 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
 
 /** Real names are known to the clients of this door only. */
 function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
-  const { door, here, nick } = connection;
+  const { door, here, nick, me, source } = connection;
   if (name.trim() === '') {
     return reply.send({
       source: door.name,
@@ -146,8 +155,7 @@ function setName(connection: Connection, { params: [name = ''], reply }: Call): 
       params: ['SETNAME', 'INVALID_REALNAME', 'The name is empty'],
     });
   }
-  const source = here.sourceOf(nick);
-  here.setProfile(nick, { realName: name });
+  here.setProfile(me, { realName: name });
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);
   for (const other of door.connections) {
@@ -197,36 +205,38 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
 async function tellPresence(connection: Connection, nicks: readonly string[], reply: Call['reply']): Promise<void> {
   const { online, here } = connection;
   for (const nick of nicks) {
-    const isHere = (await stateOf(connection, nick)) !== undefined;
-    if (isHere) online.add(fold(nick));
+    const found = await stateOf(connection, nick);
+    if (found) online.add(fold(nick));
     reply.send(
-      isHere ? connection.numeric(RPL.MONONLINE, here.sourceOf(nick)) : connection.numeric(RPL.MONOFFLINE, nick),
+      found ? connection.numeric(RPL.MONONLINE, here.sourceOf(found)) : connection.numeric(RPL.MONOFFLINE, nick),
     );
   }
 }
 
-/** The away text of somebody, '' if they are here; undefined: they are not. */
-async function stateOf(connection: Connection, nick: string): Promise<string | undefined> {
+/** Who has a nick, and whether they are away; undefined: they are not here. */
+async function stateOf(
+  connection: Connection,
+  nick: string,
+): Promise<(Who & { readonly isAway: boolean }) | undefined> {
   if (isConversation(nick)) return undefined;
   const found = await connection.session.ask({ type: 'query', what: 'whois', name: nick });
-  const state = found.type === 'answer' ? found.rows.find(({ name }) => name === 'state')?.text : OFFLINE;
-  if (state === OFFLINE) return undefined;
-  return state === 'here' ? '' : state;
+  if (found.type !== 'answer') return undefined;
+  const state = found.rows.find(({ name }) => name === 'state')?.text;
+  return state === OFFLINE ? undefined : { ...whoIn(found.rows), nick, isAway: state !== 'here' };
 }
 
 async function userHost(connection: Connection, { params, reply }: Call): Promise<void> {
   const found: string[] = [];
   for (const nick of params.slice(0, MAX_NICKS)) {
     const state = await stateOf(connection, nick);
-    const [, host = ''] = connection.here.sourceOf(nick).split('!');
-    if (state !== undefined) found.push(`${nick}=${state === '' ? '+' : '-'}${host}`);
+    if (state) found.push(connection.here.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
   }
   reply.send(connection.numeric(RPL.USERHOST, found.join(' ')));
 }
 
 async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
   const nicks = params.flatMap((text) => text.split(' '));
-  const states: (string | undefined)[] = [];
+  const states: (Who | undefined)[] = [];
   for (const nick of nicks) states.push(await stateOf(connection, nick));
   reply.send(connection.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' ')));
 }

@@ -4,6 +4,7 @@ import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from '../../chat/events';
 import { badRoom, fold, matches, roomName } from '../../chat/names';
 import type { QueryRow } from '../../wire/client';
 import type { Connection } from '../connection';
+import { whoOf } from '../here';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
 import { MODES } from '../relay';
@@ -56,9 +57,9 @@ export async function learnMembers({ session, here }: Connection, room: string):
     room,
     rows.map(({ name }) => name),
   );
-  for (const { name, text: state, count } of rows) {
-    here.setGuest(name, (count & IS_GUEST) > 0);
-    if (state !== 'offline') here.setAway(name, state);
+  for (const row of rows) {
+    here.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
+    if (row.text !== 'offline') here.setAway(row.name, row.text);
   }
   return rows;
 }
@@ -76,9 +77,9 @@ function sendNames(
   send: (answer: Answer) => void,
 ): void {
   const { capabilities, here } = connection;
-  const entries = rows.map(({ name, count }) => {
-    const called = capabilities.has('userhost-in-names') ? here.sourceOf(name) : name;
-    return prefixOf(count, capabilities.has('multi-prefix')) + called;
+  const entries = rows.map((row) => {
+    const called = capabilities.has('userhost-in-names') ? here.sourceOf(whoOf(row)) : row.name;
+    return prefixOf(row.count, capabilities.has('multi-prefix')) + called;
   });
   for (const answer of connection.numerics(RPL.NAMREPLY, ['=', target], entries)) send(answer);
 }
@@ -99,7 +100,7 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
       continue;
     }
     const key = fold(room);
-    if (connection.rooms.has(key)) continue;
+    if (connection.rooms.has(key) && !connection.unasked.has(key)) continue;
     let onJoined = () => {};
     const joined = new Promise<string>((resolve) => {
       onJoined = () => resolve(connection.rooms.get(key) ?? room);
@@ -107,7 +108,12 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
     connection.joining.set(key, { reply, onJoined });
     const outcome = await connection.session.post({ type: 'join', room });
     if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
-    else await showRoom(connection, await joined, (answer) => reply.send(answer));
+    else {
+      // The person was in the room already, so no event will come.
+      if (connection.unasked.has(key))
+        connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
+      await showRoom(connection, await joined, (answer) => reply.send(answer));
+    }
     connection.joining.delete(key);
   }
 }
@@ -234,6 +240,10 @@ async function mode(connection: Connection, { params, reply }: Call): Promise<vo
       else reply.send(connection.numeric(ERR.UNKNOWNMODE, letter, 'Use KICK, and make the room invite-only'));
       continue;
     }
+    if (letter === 'n') {
+      if (!on) reply.send(connection.numeric(ERR.UNKNOWNMODE, letter, 'Only people in a room can post there'));
+      continue;
+    }
     const who = 'ov'.includes(letter) ? people.shift() : '';
     const command = who === undefined ? undefined : commandOf(letter, on, room, who);
     if (!command) {
@@ -289,20 +299,25 @@ async function showInvited(connection: Connection, target: string, reply: Call['
 
 /** `i`: WHOIS does not tell strangers in which rooms they are. `-o`: lay down the powers that OPER gave. */
 function userMode(connection: Connection, target: string, changes: string | undefined, reply: Call['reply']): void {
-  const { here, nick } = connection;
+  const { here, nick, me, source } = connection;
   if (fold(target) !== fold(nick)) {
     return reply.send(connection.numeric(ERR.USERSDONTMATCH, 'You can only see and change your own modes'));
   }
   if (changes === undefined) {
-    const { isInvisible, isOperator } = here.profileOf(nick);
+    const { isInvisible, isOperator } = here.profileOf(me);
     return reply.send(connection.numeric(RPL.UMODEIS, `+${isInvisible ? 'i' : ''}${isOperator ? 'o' : ''}`));
   }
-  if (changes === '-o') {
-    here.setProfile(nick, { isOperator: false });
+  const asked = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
+    [...letters].map((letter) => (sign || '+') + letter),
+  );
+  const known = asked.filter((change) => ['+i', '-i', '-o'].includes(change));
+  for (const change of known)
+    here.setProfile(me, change === '-o' ? { isOperator: false } : { isInvisible: change === '+i' });
+  if (known.includes('-o')) {
     void connection.powers?.close();
     connection.powers = undefined;
-  } else if (/^[+-]i$/.test(changes)) here.setProfile(nick, { isInvisible: changes === '+i' });
-  else
-    return reply.send(connection.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i and -i, and lay down powers with -o'));
-  reply.send({ source: here.sourceOf(nick), command: 'MODE', params: [nick, changes] });
+  }
+  if (known.length > 0) reply.send({ source, command: 'MODE', params: [nick, known.join('')] });
+  if (known.length < asked.length)
+    reply.send(connection.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i and -i, and lay down powers with -o'));
 }

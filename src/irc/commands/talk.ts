@@ -1,14 +1,15 @@
 /** Saying something: to rooms, to people, over several lines, and tags by themselves. */
 import type { Command, LineKind } from '../../chat/commands';
-import { fold } from '../../chat/names';
-import type { AckEvent, ErrorEvent } from '../../client/session/events';
+import { fold, isService } from '../../chat/names';
+import type { ErrorEvent } from '../../client/session/events';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
-import { formatTags, LINE_BYTES, parseTags, type Tags } from '../message';
+import { type Answer, formatTags, parseTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { clientTags, JOINTS } from '../relay';
 import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
+import { HOW_TO_LOG_IN } from './login';
 
 /** How many people and rooms one line can go to. */
 export const MAX_TARGETS = 8;
@@ -36,32 +37,19 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   const [targets = '', text = ''] = params;
   const inBatch = tags.get('batch');
   if (inBatch !== undefined) return addToBatch(connection, call, kind, inBatch);
-  const isNotice = kind === 'notice';
-  const fail = (code: string, ...more: string[]) => {
-    // Nothing answers a notice.
-    if (!isNotice) reply.send(connection.numeric(code, ...more));
+  // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
+  const fail = (code: string, why: string) => {
+    reply.send(connection.numeric(code, why));
     reply.end();
   };
-  const all = listOf(targets);
-  if (all.length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
+  if (listOf(targets).length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
   if (text === '') return fail(ERR.NOTEXTTOSEND, 'There is no text');
-  const source = connection.here.sourceOf(connection.nick);
-  const tooLong = all.some((target) => {
-    const line = `:${source} ${isNotice ? 'NOTICE' : 'PRIVMSG'} ${target} :${text}`;
-    return Buffer.byteLength(line) > LINE_BYTES - 2;
-  });
-  if (tooLong) return fail(ERR.INPUTTOOLONG, 'The line is too long for others to get it whole');
   const read = readText(text, kind);
   if (read === 'ctcp') {
-    if (!isNotice) connection.notice('questions from client to client (CTCP) are not passed on');
+    connection.notice('questions from client to client (CTCP) are not passed on');
     return reply.end();
   }
-  post(
-    connection,
-    call,
-    isNotice ? all.slice(0, MAX_TARGETS) : targetsIn(connection, reply, targets, MAX_TARGETS),
-    read,
-  );
+  post(connection, call, targetsIn(connection, reply, targets, MAX_TARGETS), read);
 }
 
 /** Posts a text, and ends the reply when each has its outcome. */
@@ -77,26 +65,24 @@ function post(
     const room = roomIn(target);
     const command: Command =
       room === undefined ? { type: 'direct', nick: target, text, kind } : { type: 'say', room, text, kind };
-    if (marks.size > 0) {
-      void connection.session.post({ type: 'tags', room: room ?? `@${target}`, text: formatTags(marks), next: true });
-    }
+    const tagging =
+      marks.size > 0 &&
+      connection.session.post({ type: 'tags', room: room ?? `@${target}`, text: formatTags(marks), next: true });
     const outcome = await connection.session.say(command, (line, { resends }) => connection.echo(line, reply, resends));
-    if (kind !== 'notice') onOutcome(connection, reply, target, outcome);
+    if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
+    const tagged = await tagging;
+    if (tagged && tagged.type === 'error')
+      reply.send(refused(connection, { ...tagged, message: `posted without its tags: ${tagged.message}` }, target));
+    const away = room === undefined && kind !== 'notice' ? connection.here.awayOf(target) : '';
+    if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
   });
   connection.onPosted(reply, outcomes);
 }
 
-function onOutcome(connection: Connection, reply: Call['reply'], target: string, outcome: AckEvent | ErrorEvent): void {
-  if (outcome.type === 'error') {
-    const isOutside = outcome.code === 'not-in-room';
-    return reply.send(
-      isOutside
-        ? connection.numeric(ERR.CANNOTSENDTOCHAN, target, outcome.message)
-        : refused(connection, outcome, target),
-    );
-  }
-  const away = roomIn(target) === undefined ? connection.here.awayOf(target) : '';
-  if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
+function refusedLine(connection: Connection, target: string, error: ErrorEvent): Answer {
+  if (error.code === 'not-in-room') return connection.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
+  const mayLogIn = isService(target) && connection.door.keeper.login && connection.account === '';
+  return refused(connection, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
 }
 
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
@@ -137,7 +123,9 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   const label = connection.newReply(openBatch.label);
   if (text.trim() === '') return failBatch(connection, label, 'MULTILINE_INVALID', 'There is no text');
   const own = parseTags(openBatch.tags);
-  const marks: Tags = joints.length === 0 ? own : new Map([...own, [JOINTS, joints.join('.')]]);
+  const joined: Tags = new Map([...own, [JOINTS, joints.join('.')]]);
+  // The tags of the client matter more than where it has split its lines.
+  const marks = joints.length > 0 && Buffer.byteLength(formatTags(joined)) <= connection.door.textBytes ? joined : own;
   post(connection, { tags: marks, reply: label }, [to], { text, kind });
 }
 
