@@ -201,8 +201,8 @@ describe('people can look up', () => {
     const world = World.withTwo();
     world.detach(ALICE);
     expect(listMembers(world.state, 'lobby')).toEqual([
-      { name: 'alice', text: 'offline', count: 1 },
-      { name: 'bob', text: '', count: 0 },
+      { name: 'alice', text: 'offline', count: 1, person: 1 },
+      { name: 'bob', text: '', count: 0, person: 2 },
     ]);
     expect(listMembers(world.state, 'nowhere')).toEqual([]);
   });

@@ -178,7 +178,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a nick twice', field([4, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
     ['a nick that is none', field([3, 2, 1], 7), 'nick: not a text'],
     ['the nick of another', field([4, 2, 1], 'carol'), 'carol does not belong to whoever is called so'],
-    ['a device twice', field([4, 2, 10], [keyFor(ALICE)]), 'the snapshot has a device twice'],
+    ['a device twice', field([4, 2, 11], [keyFor(ALICE)]), 'the snapshot has a device twice'],
     [
       'a code twice',
       (chunks) => {
@@ -186,9 +186,9 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       },
       'the snapshot has a code for a device twice',
     ],
-    ['half a membership', field([3, 2, 11], ['lobby']), 'rooms: not a list of at most 262144'],
-    ['a membership of a wrong kind', field([3, 2, 11], [1, 2]), 'room: not a text'],
-    ['a room that is nowhere', field([3, 2, 11], ['attic', 1]), 'alice is in attic, which does not exist'],
+    ['half a membership', field([3, 2, 12], ['lobby']), 'rooms: not a list of at most 262144'],
+    ['a membership of a wrong kind', field([3, 2, 12], [1, 2]), 'room: not a text'],
+    ['a room that is nowhere', field([3, 2, 12], ['attic', 1]), 'alice is in attic, which does not exist'],
     ['a session twice', field([6, 2, 0], ALICE), 'the snapshot has a session twice'],
     ['a session of nobody', field([5, 2, 1], keyFor(id(7))), `session ${ALICE} belongs to nobody`],
     ['a session of the future', field([5, 2, 3], 99_999), `session ${ALICE} is ahead of the snapshot`],

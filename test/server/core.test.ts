@@ -217,7 +217,7 @@ test('a client that disappears goes offline after a while, unless it comes back 
   server.attach(9);
   server.open(9, 2, 'bob', { position: 2, resume: true });
   server.pass(10_000);
-  const gone = { before: 'bob', nick: 'bob', online: false, away: '' };
+  const gone = { before: 'bob', nick: 'bob', person: expect.any(Number), online: false, away: '' };
   const told = () => server.toldTo(7, 'presence').flatMap(({ people }) => people);
   expect(told()).not.toContainEqual(gone);
   server.gone(9);
