@@ -2,14 +2,15 @@
  * What a greedy member sends: the largest and the most of every valid command. The commands come from their descriptions in
  * chat/commands.ts, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
  */
-import { type Command, GroupCommand } from '../../src/chat/commands';
+import { type Command, GroupCommand, type PersonKey } from '../../src/chat/commands';
 import type { ChatLimits } from '../../src/chat/limits';
+import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
 
 export interface GreedOptions {
   readonly random: Random;
-  readonly limits: Pick<ChatLimits, 'textBytes' | 'topicBytes' | 'nameChars'>;
+  readonly limits: Pick<ChatLimits, 'textBytes' | 'topicBytes' | 'nameChars' | 'roomsPerPerson'>;
   /** The longest text that it can send at all, bytes. */
   readonly mostBytes: number;
   /** The nicks and keys of those whom it may bother. */
@@ -24,14 +25,16 @@ const ROOM_FIELD = /room/i;
 const PERSON_FIELD = /nick|who|^to$|device/i;
 /** A letter of three bytes. */
 const WIDE = '語';
-/** How many of its latest names it uses again. */
-const REMEMBERED = 300;
+
+/** The rooms that it is in, and the nicks that it owns or whose people it has invited. */
+export interface Holdings {
+  readonly rooms: readonly string[];
+  readonly nicks: readonly string[];
+}
 
 export class Greed {
-  /** The rooms that it has tried to join, and the nicks that it has tried to take; the latest last. */
-  private rooms: readonly string[] = [];
-  private nicks: readonly string[] = [];
   private made = 0;
+  private holdings: Holdings = { rooms: [], nicks: [] };
 
   /** @param name makes its names and texts differ from those of everybody else */
   constructor(
@@ -46,25 +49,18 @@ export class Greed {
   }
 
   /** So many commands: of one kind, or of a few kinds in turns. */
-  burst(count: number): readonly Command[] {
-    const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(GroupCommand.members));
-    // Most commands need a room, and its rooms are what makes others expensive.
-    if (this.options.random.next() < 0.2) kinds[0] = GroupCommand.members.find(({ type }) => type === 'join') as never;
+  burst(count: number, holdings: Holdings): readonly Command[] {
+    const { random, limits } = this.options;
+    this.holdings = holdings;
     const fresh = Array.from({ length: count }, () => this.newName());
+    // Most commands need a room, and many rooms make others expensive.
+    const isRoomy = 2 * holdings.rooms.length >= limits.roomsPerPerson;
+    if (!isRoomy && random.next() < 0.3) return fresh.map((room) => ({ type: 'join', room }));
+    const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(GroupCommand.members));
     const makers = kinds.map((kind) => this.makerOf(kind, '', fresh));
-    const commands = Array.from({ length: count }, (_, at) => {
+    return Array.from({ length: count }, (_, at) => {
       return singleOf((makers[at % makers.length] as Maker)(Math.floor(at / makers.length)) as GroupCommand);
     });
-    const joined = commands.flatMap((one) => (one.type === 'join' ? [one.room] : []));
-    const named = commands.flatMap((one) => ('nick' in one ? [one.nick] : []));
-    this.rooms = this.remember(this.rooms, joined);
-    this.nicks = this.remember(this.nicks, named);
-    return commands;
-  }
-
-  private remember(known: readonly string[], names: readonly string[]): readonly string[] {
-    const valid = names.filter((name) => name.endsWith(WIDE));
-    return [...new Set([...known, ...valid])].slice(-REMEMBERED);
   }
 
   /** @param fresh names that all kinds of a burst share, so that one command can undo what another did */
@@ -101,18 +97,19 @@ export class Greed {
 
   private textMaker(field: string, most: number, fresh: readonly string[]): Maker {
     const { limits, others } = this.options;
-    const people = [...others(), ...this.nicks.slice(-4)];
+    const { rooms, nicks } = this.holdings;
+    const people = [...others(), ...nicks.slice(-4)];
     const long = () => {
-      const bytes = Math.min(most, this.pick([0, 64, limits.topicBytes, limits.textBytes, limits.textBytes, most]));
+      const bytes = Math.min(most, this.pick([0, 64, limits.topicBytes, limits.topicBytes, limits.textBytes, most]));
       return () => (bytes === 0 ? '' : this.unique().padEnd(bytes, '.'));
     };
     const isNew = () => (nth: number) => fresh[nth];
-    const ownRoom = () => this.inTurns(this.rooms);
+    const ownRoom = () => this.inTurns(rooms);
     const conversation = () => this.inTurns(people.map((nick) => `@${nick}`));
     const somebody = () => this.inTurns(people);
-    const ownNick = () => this.inTurns(this.nicks);
-    if (ROOM_FIELD.test(field)) return this.pick([isNew, isNew, ownRoom, ownRoom, ownRoom, conversation, long])();
-    if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, ownNick, long])();
+    const ownNick = () => this.inTurns(nicks);
+    if (ROOM_FIELD.test(field)) return this.pick([isNew, ownRoom, ownRoom, ownRoom, ownRoom, conversation, long])();
+    if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, ownNick, ownNick, long])();
     return this.pick([long, long, long, long, isNew])();
   }
 
@@ -138,4 +135,10 @@ export class Greed {
 function singleOf(command: GroupCommand): Command {
   if (command.type !== 'lines') return command;
   return { type: 'say', room: command.room, text: command.texts as unknown as string, kind: command.kind };
+}
+
+/** What a person holds, by the state. */
+export function holdingsOf(state: ChatState, key: PersonKey): Holdings {
+  const own = [...state.claims].filter((claim) => claim.key === key || state.people.get(claim.key)?.inviter === key);
+  return { rooms: [...(state.people.get(key)?.rooms.keys() ?? [])], nicks: own.map(({ nick }) => nick) };
 }

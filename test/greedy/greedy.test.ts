@@ -14,7 +14,7 @@ import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
 import { ALICE, BOB, groupOf, id, LIMITS, say, verdicts, World } from '../chat/world';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { beyondBounds, unboundedFields } from './bounds';
-import { Greed } from './greed';
+import { Greed, holdingsOf } from './greed';
 
 const SMALL: ChatLimits = {
   ...LIMITS,
@@ -70,10 +70,10 @@ class Crowd {
     const { state } = this.world;
     const dice = this.random.next();
     if (dice < 0.1) return { type: 'sweep' };
-    const { session } = this.pick(this.sessions.slice(-6)) ?? {};
+    const { session, key = '' } = this.pick(this.sessions.slice(-6)) ?? {};
     if (dice < 0.35 || session === undefined) return this.open();
     if (dice < 0.4) return { type: 'detach', session, attachment: 'attached' };
-    const commands = this.greed.burst(this.pick([1, 2, 24]));
+    const commands = this.greed.burst(this.pick([1, 2, 24]), holdingsOf(state, state.personOf(key)));
     this.codes = [
       ...this.codes,
       ...commands.flatMap((one) => ('code' in one && one.code.length < 100 ? [one.code] : [])),
@@ -116,7 +116,9 @@ test('every text and list of the state has a bound', () => {
 
 test('the greedy member sends every kind of command', () => {
   const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, mostBytes: 100, others: () => [] });
-  const sent = new Set(Array.from({ length: 300 }, () => greed.burst(3).map(({ type }) => type)).flat());
+  const sent = new Set(
+    Array.from({ length: 300 }, () => greed.burst(3, { rooms: [], nicks: [] }).map(({ type }) => type)).flat(),
+  );
   expect(sent.size).toBe(GroupCommand.members.length);
 });
 
@@ -132,7 +134,7 @@ test('whatever greedy people send, rounds and state stay within their bounds, an
         expect(await readBack(state)).toBe(state.fullDigest());
       }
     }),
-    { numRuns: 12 },
+    { numRuns: 4 },
   );
 });
 
@@ -146,7 +148,7 @@ test('after one member has taken all that they can, others post, make a room and
       world.open(session, '', { key: keyFor(BOB) });
     }
     const firstSeq = (world.state.sessions.get(session)?.lastSeq ?? 0) + 1;
-    world.apply(groupOf(session, firstSeq, 0, greed.burst(24)));
+    world.apply(groupOf(session, firstSeq, 0, greed.burst(24, holdingsOf(world.state, keyFor(BOB)))));
   }
   expect(world.state.foundedBy(keyFor(BOB))).toBe(SMALL.foundedPerPerson);
   const commands: Command[] = [

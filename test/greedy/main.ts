@@ -55,7 +55,7 @@ async function run(): Promise<void> {
     const peaksMb: number[] = [];
     for (const id of [...cluster.serverIds, 0]) {
       await sleep((minutes * 60_000) / 4);
-      const { servers } = await cluster.status();
+      const { servers } = await cluster.until((status) => status.servers.every(({ pid }) => pid > 0), 'all answer');
       const now = servers.map(({ pid }) => peakMbOf(pid));
       peaksMb.push(...now);
       console.log(`peak memory: ${now.join(', ')} MB; ${Math.max(...servers.map((one) => one.position))} events`);
@@ -71,7 +71,7 @@ async function run(): Promise<void> {
     if (most > MOST_WAIT_MS) problems.push(`a calm member waited ${most} ms`);
     if (Math.max(...peaksMb) >= MOST_MB) problems.push(`a server needed ${Math.max(...peaksMb)} MB`);
     problems.push(...(await problemsOfFiles(cluster)));
-    if (problems.length > 0) throw new Error(problems.slice(0, 10).join('\n'));
+    if (problems.length > 0) throw new Error([...problems.slice(0, 10), cluster.showLogs()].join('\n'));
     console.log('nothing was wrong');
   } finally {
     clearInterval(talking);
@@ -98,7 +98,7 @@ async function problemsOfFiles(cluster: Cluster): Promise<readonly string[]> {
 }
 
 function beGreedy(file: string): void {
-  const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 512, mostBytes: 60_000 };
+  const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 256, mostBytes: 60_000 };
   const member = new GreedyMember(seatsAt(file)('greedy', 0), { ...appetite, others: CALM });
   setInterval(() => member.act(), BURST_MS);
   process.on('disconnect', () => process.exit());

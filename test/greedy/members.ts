@@ -34,8 +34,9 @@ export class GreedyMember {
   readonly outcomes = { applied: 0, refused: 0 };
   private readonly clients: Client[];
   private readonly greed: Greed;
-  /** The room that it last heard of. */
-  private room = 'lobby';
+  /** As far as it has heard. */
+  private readonly rooms = new Set<string>();
+  private readonly nicks = new Set<string>();
 
   constructor(
     private readonly seat: Seat,
@@ -51,11 +52,15 @@ export class GreedyMember {
     const { random, burst } = this.appetite;
     for (const client of this.clients) {
       if (client.unconfirmed > 0) continue;
+      const holdings = {
+        rooms: [...this.rooms],
+        nicks: [...this.nicks].slice(-this.seat.config.limits.chat.nicksPerPerson),
+      };
       if (client.unanswered === 0) {
-        client.ask({ type: 'history', room: this.room, before: 0, limit: 500 });
+        client.ask({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.ask({ type: 'query', what: 'rooms', name: '' });
       }
-      for (const command of this.greed.burst(randomInt(random, 1, burst + 1))) client.post(command, 'greedy');
+      for (const command of this.greed.burst(randomInt(random, 1, burst + 1), holdings)) client.post(command, 'greedy');
     }
   }
 
@@ -63,12 +68,18 @@ export class GreedyMember {
     for (const client of this.clients) client.dispose();
   }
 
+  private onPresence({ event, room, text }: Extract<ClientEvent, { readonly type: 'presence' }>): void {
+    if (event === 'join') this.rooms.add(room);
+    else if (event === 'leave' || event === 'kick') this.rooms.delete(room);
+    else if (event === 'nick') this.nicks.add(text);
+  }
+
   /** A session that ends, for instance by its own command, is replaced. */
   private connect(at: number): Client {
     const client = clientOf(this.seat, this.appetite.mostBytes, (event) => {
       if (event.type === 'ack') this.outcomes.applied += 1;
       else if (event.type === 'error') this.outcomes.refused += 1;
-      else if (event.type === 'message') this.room = event.room;
+      else if (event.type === 'presence' && at === 0) this.onPresence(event);
       else if (event.type === 'ended') {
         client.dispose();
         this.clients[at] = this.connect(at);

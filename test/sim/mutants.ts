@@ -23,6 +23,16 @@ export const mutants: readonly Mutant[] = [
     from: "if (this.standing !== 'serves' || this.isSilent) this.look();",
     to: "if (this.standing === 'unheard' || this.isSilent) this.look();",
   }),
+  mutant('deferred-commands-are-skipped', {
+    path: 'src/chat/apply.ts',
+    from: '        deferred.add(id);\n        break;',
+    to: '        session.lastSeq = firstSeq + count - 1;\n        break;',
+  }),
+  mutant('rooms-without-a-share', {
+    path: 'src/chat/apply-command.ts',
+    from: 'state.foundedBy(founder.key) >= limits.foundedPerPerson',
+    to: 'false',
+  }),
   mutant('accepted-not-durable', {
     path: 'src/paxos/acceptor.ts',
     from: "this.parts.outbox.afterDurable({ type: 'broadcast', message });",
