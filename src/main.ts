@@ -186,6 +186,7 @@ function commandLine(onEnd: (status: number) => void): Command {
     .addOption(storage())
     .option('--cluster <name>', 'the name of the cluster')
     .option('--operator <key>', 'the public key of its operator (default: yours, as synod identity prints it)')
+    .option('--identity <file>', IDENTITY)
     .action(async (flags) => say(await (await import('./cli/init')).init(flags)));
   program
     .command('members')

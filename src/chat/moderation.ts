@@ -136,7 +136,7 @@ export function removeFrom(
   const key = keyOf(state, who);
   const isIn = key !== undefined && room.members.includes(key);
   if (key === undefined || !(isIn || invitedTo(state, room).includes(key)))
-    return { code: 'no-such-person', message: `${excerpt(who)} is not in ${room.name}` };
+    return { code: 'no-such-person', message: `${excerpt(who)} is not in ${room.name}; /names lists who is` };
   const person = state.editPerson(key);
   room.invited = room.invited.filter((one) => one !== key);
   if (room.rules.includes('invite-only')) room.operators = room.operators.filter((one) => one !== key);
@@ -154,7 +154,10 @@ function rule(
   const { state, time } = application;
   const { permissions, limits } = state;
   const person = ruledPerson(state, who);
-  if (!person) return noSuchPerson(who);
+  if (!person) {
+    const message = `nobody has the nick ${excerpt(who)}; see /people, or use a key: the 43 characters that synod identity prints`;
+    return { code: 'no-such-person', message };
+  }
   if ('code' in person) return person;
   const { key, nicks } = person;
   if (NEVER_FOR_OPERATORS.has(ruling) && permissions.isOperator(key)) {
@@ -283,7 +286,7 @@ function roomOf(state: ChatState, name: string): EditableRoom | undefined {
 }
 
 function noSuchRoom(name: string): Refusal {
-  return { code: 'bad-room', message: `there is no room ${excerpt(name)}` };
+  return { code: 'bad-room', message: `there is no room ${excerpt(name)}; /rooms lists them` };
 }
 
 /** Names a person in the audit room, always with the key: a nick may belong to somebody else later. */

@@ -225,7 +225,7 @@ function notYours(nick: string): Refusal {
 }
 
 export function noSuchPerson(who: string): Refusal {
-  return { code: 'no-such-person', message: `nobody has the nick ${excerpt(who)}` };
+  return { code: 'no-such-person', message: `nobody has the nick ${excerpt(who)}; /people lists who is here` };
 }
 
 /** The first of `nick_2`, `nick_3`, … that belongs to nobody. */

@@ -1,4 +1,5 @@
 /** `synod demo`: starts a private cluster of three on this host and a chat window on it. Both end with the window. */
+
 import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -8,6 +9,7 @@ import { defaultLimits } from '../config/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { isAlive } from '../lib/processes';
 import { keyText } from '../lib/signer';
+import { fileProblem } from '../lib/system-errors';
 import { type ChatFlags, chat, settingsOf } from './chat';
 import { signerFor } from './identity';
 import { init } from './init';
@@ -104,7 +106,10 @@ const PID_FILE = 'demo.pid';
 
 /** @param parent the folder for temporary files */
 export async function makeDemoFolder(parent: string): Promise<string> {
-  const folder = await mkdtemp(path.join(parent, PREFIX));
+  const folder = await mkdtemp(path.join(parent, PREFIX)).catch((cause) => {
+    const problem = fileProblem(parent, 'cannot take temporary files', cause);
+    throw new ExitError(EXIT.system, `${problem}, or name another folder with TMPDIR`, { cause });
+  });
   await writeFile(path.join(folder, PID_FILE), String(process.pid));
   return folder;
 }

@@ -2,6 +2,7 @@
 import { ConfigError } from '../config/problems';
 import { HistoryError } from '../history/bytes';
 import { EXIT, ExitError } from '../lib/exit';
+import { fileProblem, isOfDisk, systemTrouble } from '../lib/system-errors';
 import { StorageError, type StorageErrorCode } from '../storage/storage';
 import { TransportError } from '../transport/transport';
 
@@ -28,6 +29,16 @@ export function toExitError(error: unknown): ExitError | undefined {
   if (error instanceof ConfigError) return new ExitError(EXIT.config, error.message, { cause: error });
   if (error instanceof StorageError) return new ExitError(STORAGE_STATUS[error.code], error.message, { cause: error });
   if (error instanceof HistoryError) return new ExitError(EXIT.data, error.message, { cause: error });
-  if (!(error instanceof TransportError)) return undefined;
+  if (!(error instanceof TransportError)) return ofSystem(error);
   return new ExitError(EXIT.system, `${error.address}: ${TRANSPORT_WORDS[error.code]}`, { cause: error });
+}
+
+/** For a failed call of the system that no command has put into its own words. */
+function ofSystem(cause: unknown): ExitError | undefined {
+  const { syscall, path, dest = path } = (cause ?? {}) as NodeJS.ErrnoException & { dest?: string };
+  if (syscall === undefined || systemTrouble(cause, '.') === undefined) return undefined;
+  const place = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
+  return new ExitError(isOfDisk(cause) ? EXIT.disk : EXIT.system, fileProblem(place, 'cannot be used', cause), {
+    cause,
+  });
 }

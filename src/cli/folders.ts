@@ -1,5 +1,5 @@
 /** The data folders of the servers: checks whose they are, and opens them for commands that read them. */
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
@@ -44,10 +44,26 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
   return undefined;
 }
 
+/** For a folder that no repair may touch, because it may hold anything. */
+export function withoutOwner(dataDir: string, cause: unknown): ExitError {
+  const what = 'has files, but no owner.json that says whose data they are';
+  const empty = 'An empty folder gets its data from the other servers, or from synod restore';
+  return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
+}
+
+/** False if it cannot be examined: opening it will give the better error. */
+export function isMissing(folder: string): boolean {
+  try {
+    return statSync(folder, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
+}
+
 /** Opens the data folder of a server. Does not create one. @throws ExitError, StorageError */
 export async function openFolderOf(config: ClusterConfig, server: ServerConfig): Promise<Storage> {
   const { id, dataDir } = server;
-  if (!existsSync(dataDir)) {
+  if (isMissing(dataDir)) {
     throw new ExitError(
       EXIT.data,
       `${dataDir}: server ${id} has no data there; has it ever been started with this configuration?`,

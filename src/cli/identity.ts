@@ -1,11 +1,11 @@
 /** Who the user is: the keys of this device, and the nicks to ask for. `synod identity` prints the public key. */
 import { existsSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import type { ChatLimits } from '../chat/limits';
 import { fold, nickName } from '../chat/names';
 import type { IdentityOptions } from '../client/session/identity';
 import { identityFile, makeSigner, readOrMakeIdentity, shareIdentity } from '../keys/identity';
 import { keyText, type Signer } from '../lib/signer';
+import { userName } from '../lib/system-errors';
 import { tell } from './context';
 
 export interface IdentityFlags {
@@ -71,13 +71,4 @@ export function defaultNicks(
 /** Six characters from a key that are easy to read aloud. Two keys rarely have the same ones. */
 function lettersOf(key: string): string {
   return Buffer.from(key, 'base64url').toString('hex').slice(0, 6);
-}
-
-/** The user's name in the system; '' if there is none. */
-function userName(): string {
-  try {
-    return userInfo().username;
-  } catch {
-    return '';
-  }
 }

@@ -13,9 +13,9 @@ import { BY_UMASK, makeFolder } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
 import { keyText } from '../lib/signer';
-import { signerFor } from './identity';
+import { type IdentityFlags, signerFor } from './identity';
 
-export interface InitFlags {
+export interface InitFlags extends IdentityFlags {
   /** The number of servers: 1, 3, 5 or 7. */
   readonly servers?: number;
   /**
@@ -57,7 +57,7 @@ export async function init(flags: InitFlags): Promise<string> {
   const hosts = hostsOf(flags);
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
-  const config = configurationOf(flags, hosts, balancers, flags.operator ?? keyText(signerFor({}).key));
+  const config = configurationOf(flags, hosts, balancers, flags.operator ?? keyText(signerFor(flags).key));
   const file = path.join(flags.out, FILE);
   const isHere = flags.hosts === undefined;
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);

@@ -19,13 +19,14 @@ import { OWNER_ONLY, refuseOthers, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { logOf } from '../lib/log';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
+import { fileProblem } from '../lib/system-errors';
 import { PULSE_MS, type Pulse } from '../monitor/metrics';
 import { sharingConnections } from '../transport/channels';
 import type { ClientTransport, LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
 import { configOf, namesTo, tell } from './context';
-import { signersFor } from './identity';
+import { signerFor, signersFor } from './identity';
 import type { IrcFlags } from './irc';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
@@ -47,6 +48,8 @@ export async function work(flags: IrcFlags): Promise<number> {
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
   const { endpoints, cluster, limits } = target;
+  // A wrong file should not wait for the first client.
+  if (flags.identity !== undefined && !flags.shared) signerFor(flags);
   const transport = transportTo(target);
   const { frameBytes } = limits.clientIntake;
   const pages = {
@@ -131,7 +134,8 @@ export async function register(flags: IrcFlags, wanted: string): Promise<number>
     throw new ExitError(EXIT.usage, `--register ${wanted}: ${badNick(wanted, limits.chat).message}`);
   const secret = secretOf(flags);
   const password = await readPassword(nick);
-  if (password === '') throw new ExitError(EXIT.usage, '--register: the password is empty');
+  if (password === '')
+    throw new ExitError(EXIT.usage, '--register: the password is empty; type it, or pass it on standard input');
   const credentials = { nick, key: await keyOfPassword(secret, nick, password), guest: false };
   const session = new DoorSession(connectingTo(target, flags, transportTo(target)), credentials, {
     code: flags.join ?? '',
@@ -167,12 +171,14 @@ function secretOf(flags: IrcFlags): Uint8Array {
       tell(`made ${file}: other doors of this cluster need the same file`);
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
-      if (code !== 'EEXIST') throw new ConfigError([`${file}: cannot be written (${code})`], { cause });
+      if (code !== 'EEXIST') throw new ConfigError([fileProblem(file, 'cannot be written', cause)], { cause });
     }
   }
+  const remedy = 'copy it from another door or a backup: the passwords depend on it';
+  const secret = firstLine(textOf(file, remedy));
+  if (!/^[0-9a-f]{64}$/.test(secret))
+    throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits; ${remedy}`]);
   refuseOthers(file);
-  const secret = firstLine(textOf(file, 'copy it from another door'));
-  if (!/^[0-9a-f]{64}$/.test(secret)) throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits`]);
   return Buffer.from(secret, 'hex');
 }
 

@@ -193,8 +193,11 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
       return await open(place);
     } catch (cause) {
       if (cause instanceof ExitError) throw cause;
-      const { code, message } = cause as NodeJS.ErrnoException;
-      if (code !== 'EADDRINUSE') throw new ExitError(EXIT.system, `${where}: ${message}`, { cause });
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code !== 'EADDRINUSE') {
+        const advice = code === 'EACCES' ? 'choose a port above 1023' : 'name an address of this host with --host';
+        throw new ExitError(EXIT.system, `${where}: cannot listen there (${code}); ${advice}`, { cause });
+      }
       if (tries === 0) log.warn(`${where} is in use; waits until it is free, or choose another port`);
       await sleep(RETRY_MS);
     }

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { ClusterConfig } from '../config/schema';
 import { keyFileOf, partsOf, roleOf } from '../keys/holders';
 import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../keys/make';
-import { publicKeysFile, readPublicKeys } from '../keys/public-keys';
+import { keygenCommand, publicKeysFile, readPublicKeys } from '../keys/public-keys';
 import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
 import { type ConfigFlags, configOf } from './context';
@@ -28,20 +28,9 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
   if (flags.for !== undefined && flags.remove !== undefined) {
     throw new ExitError(EXIT.usage, '--for and --remove: use only one of them');
   }
-  try {
-    const told = await change(config, flags);
-    if (flags.for || flags.remove || flags.addresses) await updateHostFolders(config);
-    return told;
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    if (typeof code !== 'string' || cause instanceof ExitError) throw cause;
-    const status = code === 'EACCES' || code === 'EPERM' || code === 'EROFS' ? EXIT.system : EXIT.failure;
-    throw new ExitError(
-      status,
-      `${config.keys}: cannot write keys there (${code}); check the folder and its permissions`,
-      { cause },
-    );
-  }
+  const told = await change(config, flags);
+  if (flags.for || flags.remove || flags.addresses) await updateHostFolders(config);
+  return told;
 }
 
 async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
@@ -55,6 +44,7 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   }
   if (holder === undefined) {
     if (await makeKeys(config)) return `created the keys of ${config.cluster} in ${config.keys}`;
+    readPublicKeys(config, []);
     return `${config.cluster} already has its keys, in ${config.keys}`;
   }
   await makeKeyFor(config, holder);
@@ -64,9 +54,7 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   return [
     `created ${keyFileOf(config, holder)}`,
     ...(problem === undefined ? nextSteps(config, holder) : [`It does not work yet: ${problem}`]),
-    ...without.map(
-      (part) => `${part} has no key yet: npx synod keygen --config ${shellWord(config.file)} --for ${part}`,
-    ),
+    ...without.map((part) => `${part} has no key yet: ${keygenCommand(config)} --for ${part}`),
   ].join('\n');
 }
 

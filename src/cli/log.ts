@@ -6,6 +6,7 @@ import type { AcceptedValue } from '../paxos/messages';
 import { decodeBatch } from '../wire/batch';
 import { type ConfigFlags, configOf, tell } from './context';
 import { openFolderOf, refuseOtherMembers } from './folders';
+import { idsOf } from './follow-servers';
 
 export interface LogFlags extends ConfigFlags {
   readonly id: number;
@@ -31,7 +32,15 @@ export async function log(flags: LogFlags): Promise<number> {
   const config = configOf(flags);
   await refuseOtherMembers(config);
   const server = config.servers.find(({ id }) => id === flags.id);
-  if (!server) throw new ExitError(EXIT.config, `${config.file}: servers: no server has id ${flags.id}`);
+  if (!server) {
+    throw new ExitError(
+      EXIT.config,
+      `${config.file}: servers: no server has id ${flags.id}, allowed: ${idsOf(config)}`,
+    );
+  }
+  if ((flags.from ?? 0) > (flags.to ?? Number.MAX_SAFE_INTEGER)) {
+    throw new ExitError(EXIT.usage, `--from ${flags.from}: must not be above --to ${flags.to}`);
+  }
   const storage = await openFolderOf(config, server);
   try {
     const stored = await storage.load();

@@ -195,7 +195,7 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flag
   // Keys first: no server starts with a configuration that has a server without a key.
   const next = checkConfig(before.file, edited(before, edit));
   for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
-    if (!readPublicKeys(next, []).has(holder)) await writing(next, () => makeKeyFor(next, holder));
+    if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
   }
   const config = await rewrite(before, edit);
   if (newcomers.length === 0) return config;
@@ -204,7 +204,7 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flag
     const start = (file: string) => `synod server --config ${shellWord(file)} --id ${server.id}`;
     if (isThisHost(host)) say(`Start: ${start(config.file)}`);
     else {
-      const folder = await writing(config, () => fillHostFolder(config, folderOf(host), [serverHolder(server.id)]));
+      const folder = await fillHostFolder(config, folderOf(host), [serverHolder(server.id)]);
       say(`Copy ${folder} to ${host}, and start there: ${start(folderOf(host))}`);
     }
   }
@@ -233,22 +233,7 @@ async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Prom
   const { file } = config;
   const content = edited(config, edit, agreed);
   const next = checkConfig(file, content);
-  await writing(config, async () => {
-    await writeWhole(realpathSync(file), content, statSync(file).mode);
-    await updateHostFolders(next);
-  });
+  await writeWhole(realpathSync(file), content, statSync(file).mode);
+  await updateHostFolders(next);
   return next;
-}
-
-/** Turns the system's errors into advice. */
-async function writing<Result>({ file }: ClusterConfig, write: () => Promise<Result>): Promise<Result> {
-  try {
-    return await write();
-  } catch (cause) {
-    const { code, path: where = file } = cause as NodeJS.ErrnoException;
-    if (code === undefined) throw cause;
-    throw new ExitError(EXIT.system, `${where}: cannot be written (${code}); run this as the owner of ${file}`, {
-      cause,
-    });
-  }
 }

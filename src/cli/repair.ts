@@ -4,12 +4,13 @@ import { clockOf, dateOf } from '../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import type { LostLines } from '../server/examine';
 import { planRepair } from '../server/repair';
+import { ownerOf } from '../storage/folder';
 import { FolderDisk } from '../storage/folder-disk';
 import { JOURNAL } from '../storage/journal';
 import { restoreOwner } from '../storage/server-storage';
 import { moveAside } from '../storage/set-aside';
 import { StorageError } from '../storage/storage';
-import { identityOf, openFolderOf } from './folders';
+import { identityOf, openFolderOf, withoutOwner } from './folders';
 
 /** @returns what it did, a line each; none: nothing is damaged @throws ExitError, StorageError if it cannot be repaired */
 export async function repair(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {
@@ -18,7 +19,9 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
   const done: string[] = [];
   const storage = await openFolderOf(config, server).catch(async (error) => {
     const isDamaged = error instanceof StorageError && error.code === 'corrupt';
-    if (!isDamaged || !(await restoreOwner(dataDir, identityOf(config, server)))) throw error;
+    if (!isDamaged) throw error;
+    if (!(await restoreOwner(dataDir, identityOf(config, server))))
+      throw (await ownerOf(disk)) ? error : withoutOwner(dataDir, error);
     done.push(`${dataDir}/owner.json was damaged, and is written again; nothing is lost with it`);
     return openFolderOf(config, server);
   });

@@ -26,7 +26,7 @@ import type { Storage, StorageIdentity } from '../storage/storage';
 import { StorageError } from '../storage/storage';
 import type { Transport } from '../transport/transport';
 import { type ConfigFlags, configOf, transportOf } from './context';
-import { identityOf, refuseOtherMembers } from './folders';
+import { identityOf, refuseOtherMembers, withoutOwner } from './folders';
 import { followServers } from './follow-servers';
 import { keygen } from './keygen';
 import { type Running, untilSignal } from './lifetime';
@@ -170,7 +170,8 @@ async function repair(
     return log.warn(`${dataDir}/owner.json was damaged; wrote it again, as the journal says whose data it is`);
   // Leave the folder alone if it does not say that it belongs to this server.
   const owner = await ownerOf(disk);
-  if (owner?.cluster !== config.cluster || owner.server !== id) throw damage;
+  if (!owner) throw withoutOwner(dataDir, damage);
+  if (owner.cluster !== config.cluster || owner.server !== id) throw damage;
   if (config.servers.length === 1) throw new ExitError(EXIT.data, damage.message, { cause: damage });
   const report = await look(config, transport, { servers: true, balancer: false });
   const healthy = votersOf(report).filter((voter) => voter !== id).length;

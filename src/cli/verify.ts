@@ -1,13 +1,13 @@
 /** `synod verify`: checks whether the data folders of stopped servers are intact and agree with each other. */
-import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { EXIT } from '../lib/exit';
 import { comparedThrough, disagreements, type ExaminedServer } from '../server/compare';
 import { examine, NOTHING_EXAMINED } from '../server/examine';
-import { StorageError } from '../storage/storage';
+import { StorageError, type StorageErrorCode } from '../storage/storage';
 import { type ConfigFlags, configOf } from './context';
-import { openFolderOf, refuseOtherMembers } from './folders';
+import { toExitError } from './errors';
+import { isMissing, openFolderOf, refuseOtherMembers } from './folders';
 import { lostInWords, repair } from './repair';
 
 export interface VerifyFlags extends ConfigFlags {
@@ -16,10 +16,15 @@ export interface VerifyFlags extends ConfigFlags {
   readonly repair?: boolean;
 }
 
+/** A repair does not help with these. Their messages say what does. */
+const NO_DAMAGE: readonly StorageErrorCode[] = ['locked', 'not-permitted', 'foreign'];
+
 /** What was found in one data folder. */
 interface CheckedFolder extends ExaminedServer {
   /** `locked`: a running process uses it. `elsewhere`: it belongs on another host. */
   readonly found: 'data' | 'nothing' | 'locked' | 'unreadable' | 'elsewhere';
+  /** The exit status, if the folder has a problem that is no damage. */
+  readonly status?: number;
 }
 
 /** @returns the exit status: 0 if all folders on this host are intact and agree */
@@ -48,12 +53,13 @@ export async function verify(flags: VerifyFlags): Promise<number> {
     for (const line of end) process.stdout.write(`${line}\n`);
   }
   if (problems.length === 0) return EXIT.ok;
-  return problems.length === checked.filter(({ found }) => found === 'locked').length ? EXIT.locked : EXIT.data;
+  const statuses = checked.flatMap(({ status }) => status ?? []);
+  return problems.length === statuses.length ? Math.min(...statuses) : EXIT.data;
 }
 
 /** What to do about damaged data. */
 function adviceOn(checked: readonly CheckedFolder[]): readonly string[] {
-  const damaged = checked.filter(({ found, problems }) => found !== 'locked' && problems.length > 0);
+  const damaged = checked.filter(({ status, problems }) => status === undefined && problems.length > 0);
   if (damaged.length === 0) return [];
   if (checked.length > 1)
     return ['start the servers: they get what is damaged from each other, so there is nothing to repair'];
@@ -81,7 +87,7 @@ function named(servers: readonly CheckedFolder[]): string {
 
 async function check(config: ClusterConfig, server: ServerConfig): Promise<CheckedFolder> {
   const { id, dataDir } = server;
-  if (!existsSync(dataDir) && !isOnThisHost(server)) {
+  if (isMissing(dataDir) && !isOnThisHost(server)) {
     return { ...NOTHING_EXAMINED, id, found: 'elsewhere', summary: `on another host: there is no ${dataDir}` };
   }
   try {
@@ -96,7 +102,9 @@ async function check(config: ClusterConfig, server: ServerConfig): Promise<Check
   } catch (error) {
     const problems = [error instanceof Error ? error.message : String(error)];
     const found = error instanceof StorageError && error.code === 'locked' ? 'locked' : 'unreadable';
-    return { ...NOTHING_EXAMINED, id, found, summary: 'cannot be read', problems };
+    const isNoDamage = isMissing(dataDir) || (error instanceof StorageError && NO_DAMAGE.includes(error.code));
+    const status = isNoDamage && toExitError(error)?.status;
+    return { ...NOTHING_EXAMINED, id, found, summary: 'cannot be read', problems, ...(status && { status }) };
   }
 }
 

@@ -1,7 +1,9 @@
 /** Loads a configuration: reads the file, applies the environment and flags, and checks everything. */
+
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { z } from 'zod';
+import { fileProblem } from '../lib/system-errors';
 import { type Override, overridesOf } from './environment';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
@@ -111,10 +113,8 @@ function readText(file: string): string {
     bytes = readFileSync(file);
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
-    const why = code === 'ENOENT' ? 'not found' : `cannot be read (${code})`;
-    throw new ConfigError([`${file}: ${why}; name a configuration with --config, or create one with synod init`], {
-      cause,
-    });
+    const missing = `${file}: not found; name a configuration with --config, or create one with synod init`;
+    throw new ConfigError([code === 'ENOENT' ? missing : fileProblem(file, 'cannot be read', cause)], { cause });
   }
   if (bytes.length > MAX_FILE_BYTES) throw new ConfigError([`${file}: larger than 1 MiB; is this a configuration?`]);
   try {

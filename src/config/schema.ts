@@ -1,4 +1,5 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
+import { isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
 import type { AccessRules } from '../chat/commands';
 import { isKeyText } from '../lib/signer';
@@ -35,14 +36,20 @@ const A_FOLDER = { error: 'a folder, relative to this file or absolute' };
 
 /** Whether a text has the form of an address to which others can connect. */
 export function isAddress(text: string): boolean {
-  return Number(ADDRESS.exec(text)?.[1]) <= MAX_PORT && !ALL_INTERFACES.test(text);
+  return Number(ADDRESS.exec(text)?.[1]) <= MAX_PORT && !ALL_INTERFACES.test(text) && !hasMistypedIp(text);
+}
+
+/** Such as 10.0.0.256, 10.0.1 or [fe80:1], which would otherwise pass for names. */
+function hasMistypedIp(address: string): boolean {
+  const [, v6, v4] = /^tcp:\/\/(?:\[(.*)\]|([\d.]+)):/.exec(address) ?? [];
+  return (v6 !== undefined && !isIPv6(v6)) || (v4 !== undefined && !isIPv4(v4));
 }
 
 const address = z.string(AN_ADDRESS).refine(isAddress, TO_CONNECT);
 
 const listening = z
   .string(TO_LISTEN)
-  .refine((text) => Number(LISTEN_ADDRESS.exec(text)?.[1]) <= MAX_PORT, TO_LISTEN)
+  .refine((text) => Number(LISTEN_ADDRESS.exec(text)?.[1]) <= MAX_PORT && !hasMistypedIp(text), TO_LISTEN)
   .optional();
 
 const wholeNumber = (least: number, most: number, unit = '') => {

@@ -10,6 +10,7 @@ import path from 'node:path';
 import { createSecureContext, createServer as createTlsServer, type Server as TlsServer } from 'node:tls';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { EXIT, ExitError } from '../lib/exit';
+import { fileProblem } from '../lib/system-errors';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './front';
 import { LINE_BYTES, TAG_BYTES } from './message';
 
@@ -199,7 +200,8 @@ function readPem(file: string, what: string, check: (pem: Buffer) => unknown): B
     check(pem);
     return pem;
   } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
+    const { code, syscall } = cause as NodeJS.ErrnoException;
+    if (syscall) throw new ExitError(EXIT.config, fileProblem(file, 'cannot be used', cause), { cause });
     throw new ExitError(EXIT.config, `${file}: cannot be used (${code}); it must be ${what}, in PEM format`, { cause });
   }
 }

@@ -30,10 +30,10 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
 export function readOrMakeIdentity(file: string): Signer {
   if (!existsSync(file)) makeIdentity(file);
   const text = textOf(file, 'it was deleted just now; start again');
-  refuseOthers(file);
   const secret = parse(text);
   if (secret?.asymmetricKeyType !== 'ed25519')
     throw new ConfigError([`${file}: not an Ed25519 private key in PEM; ${REMEDY}`]);
+  refuseOthers(file);
   return signerOf(secret, createPublicKey(secret));
 }
 

@@ -1,4 +1,5 @@
 /** Key files. Each contains the secret key of one holder, and only its owner may read it. */
+import path from 'node:path';
 import { z } from 'zod';
 import { ConfigError } from '../config/problems';
 import { isAddress, MAX_BALANCERS } from '../config/schema';
@@ -25,9 +26,12 @@ export type KeyFile = z.output<typeof schema>;
 
 /** @throws ConfigError if the file is missing, is not a key file, or others may read it */
 export function readKeyFile(file: string): KeyFile {
-  const text = textOf(file, 'create one with synod keygen, or copy it from the host where it was created');
+  const named = path.basename(file, '.key');
+  const holder = roleOf(named) === undefined ? 'client-NAME' : named;
+  const remedy = `copy it from the host where it was created, or create a new one with synod keygen --for ${holder}`;
+  const content = parsed(file, textOf(file, remedy), schema, 'not a key file written by synod keygen', remedy);
   refuseOthers(file);
-  return parsed(file, text, schema, 'not a key file written by synod keygen');
+  return content;
 }
 
 /** Replaces the file if it exists. */
@@ -53,7 +57,9 @@ export function targetOfKey(file: string): KeyTarget {
   const key = readClientKey(file);
   const { balancer, cluster } = key;
   if (!balancer)
-    throw new ConfigError([`${file}: does not say where the balancer is; create a new one with synod keygen`]);
+    throw new ConfigError([
+      `${file}: does not say where the balancer is; create a new one with synod keygen --for ${key.holder}`,
+    ]);
   const security: Security = {
     binding: () => {
       throw new InvariantError('a client does not listen on a port');
@@ -69,6 +75,6 @@ export function targetOfKey(file: string): KeyTarget {
 export function readClientKey(file: string): KeyFile {
   const key = readKeyFile(file);
   if (roleOf(key.holder) !== 'client')
-    throw new ConfigError([`${file}: found the key of ${key.holder}; a client's key is needed`]);
+    throw new ConfigError([`${file}: found the key of ${key.holder}; a client's key is needed, such as client.key`]);
   return key;
 }

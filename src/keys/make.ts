@@ -1,6 +1,6 @@
 /** Creates and removes keys: all keys of a new cluster, or that of one holder. */
-import { existsSync } from 'node:fs';
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync, statSync } from 'node:fs';
+import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
@@ -8,7 +8,14 @@ import { BY_UMASK, makeFolder, syncDirectory } from '../lib/directories';
 import { newKeyPair } from '../transport/security';
 import { BALANCER, HOLDERS, holdersOf, keyFileOf, partsOf, roleOf } from './holders';
 import { type KeyFile, readKeyFile, writeKeyFile } from './key-file';
-import { changeLock, type PublicKeys, publicKeysFile, readPublicKeys, writePublicKeys } from './public-keys';
+import {
+  changeLock,
+  type PublicKeys,
+  publicKeysFile,
+  readPublicKeys,
+  withoutList,
+  writePublicKeys,
+} from './public-keys';
 
 /**
  * Creates the keys of a new cluster. The folder appears complete or not at all, so that several processes which start
@@ -16,10 +23,9 @@ import { changeLock, type PublicKeys, publicKeysFile, readPublicKeys, writePubli
  * @returns false: the cluster already has its keys
  */
 export async function makeKeys(config: ClusterConfig): Promise<boolean> {
+  const held = statSync(config.keys, { throwIfNoEntry: false }) ? await readdir(config.keys) : [];
   if (existsSync(publicKeysFile(config))) return false;
-  if (existsSync(config.keys)) {
-    throw new ConfigError([`${config.keys}: has no public.json; copy it from another host of the cluster`]);
-  }
+  if (held.length > 0) throw new ConfigError([`${config.keys}: has no public.json; ${withoutList(config)}`]);
   const parent = path.dirname(config.keys);
   makeFolder(parent, BY_UMASK);
   const unfinished = await mkdtemp(`${config.keys}.`);

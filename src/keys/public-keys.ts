@@ -7,6 +7,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
+import { shellWord } from '../lib/format';
 import { isZ85Key } from '../lib/z85';
 import { HOLDERS, partsOf, roleOf } from './holders';
 import { parsed, refuseWriters, textOf, writeWhole } from './text-file';
@@ -43,19 +44,30 @@ export function keysAreChanging(config: ClusterConfig): boolean {
  */
 export function readPublicKeys(config: ClusterConfig, needed: readonly string[] = partsOf(config)): PublicKeys {
   const file = publicKeysFile(config);
+  const text = textOf(file, `create the keys with: ${keygenCommand(config)}`);
   // Whoever can change or replace the list can let anybody in.
   refuseWriters(file);
-  const text = textOf(file, `create the keys with: npx synod keygen --config ${config.file}`);
-  const { cluster, keys } = parsed(file, text, schema, 'not a list of public keys written by synod keygen');
+  const wrong = 'not a list of public keys written by synod keygen';
+  const { cluster, keys } = parsed(file, text, schema, wrong, withoutList(config));
   if (cluster !== config.cluster) {
     throw new ConfigError([
-      `${file}: these are the keys of cluster ${cluster}, but ${config.file} is for ${config.cluster}`,
+      `${file}: these are the keys of cluster ${cluster}, but ${config.file} is for ${config.cluster}; correct "cluster" or "keys" there`,
     ]);
   }
   const known = new Map(Object.entries(keys));
   const problems = problemsOf(config, known, needed);
   if (problems.length > 0) throw new ConfigError(problems.map((problem) => `${file}: ${problem}`));
   return known;
+}
+
+/** What to do if there are keys, but their list is lost. */
+export function withoutList(config: ClusterConfig): string {
+  const anew = `move ${shellWord(config.keys)} away and give everybody new keys with: ${keygenCommand(config)}`;
+  return `copy it from another host of the cluster, or ${anew}`;
+}
+
+export function keygenCommand({ file }: ClusterConfig): string {
+  return `npx synod keygen --config ${shellWord(file)}`;
 }
 
 export function writePublicKeys(config: ClusterConfig, keys: PublicKeys): Promise<void> {
@@ -69,12 +81,11 @@ function problemsOf(config: ClusterConfig, known: PublicKeys, needed: readonly s
   const holders = [...known];
   const shared = holders.filter(([, key], index) => holders.findIndex(([, other]) => other === key) < index);
   return [
-    ...missing.map(
-      (holder) => `${holder} has no key; create one with: npx synod keygen --config ${config.file} --for ${holder}`,
-    ),
-    ...unknown.map((holder) => `found ${holder}, allowed: ${HOLDERS}`),
+    ...missing.map((holder) => `${holder} has no key; create one with: ${keygenCommand(config)} --for ${holder}`),
+    ...unknown.map((holder) => `found ${holder}, allowed: ${HOLDERS}; delete that line`),
     ...shared.map(
-      ([holder]) => `${holder} has the same key as another holder; create a new one with synod keygen --for`,
+      ([holder]) =>
+        `${holder} has the same key as another holder; delete its line, then run: ${keygenCommand(config)} --for ${holder}`,
     ),
   ];
 }

@@ -1,4 +1,5 @@
 /** Reads and writes the text files that contain keys, and checks who may read or change them. */
+
 import { randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
@@ -7,6 +8,7 @@ import type { z } from 'zod';
 import { ConfigError } from '../config/problems';
 import { syncDirectory } from '../lib/directories';
 import { shellWord } from '../lib/format';
+import { fileProblem } from '../lib/system-errors';
 
 /** The mode of a file that only its owner may read. */
 export const OWNER_ONLY = 0o600;
@@ -19,8 +21,8 @@ export function textOf(file: string, remedy: string): string {
     return readFileSync(file, 'utf8');
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
-    const why = code === 'ENOENT' ? `not found; ${remedy}` : `cannot be read (${code})`;
-    throw new ConfigError([`${file}: ${why}`], { cause });
+    const problem = code === 'ENOENT' ? `${file}: not found; ${remedy}` : fileProblem(file, 'cannot be read', cause);
+    throw new ConfigError([problem], { cause });
   }
 }
 
@@ -66,23 +68,25 @@ export function refuseWriters(file: string): void {
   }
 }
 
-/** Parses JSON. @throws ConfigError with the text `wrong`. It does not quote the file, which may be secret */
+/** Parses JSON. @throws ConfigError with the texts `wrong` and `remedy`. It does not quote the file, which may be secret */
 export function parsed<Schema extends z.ZodType>(
   file: string,
   text: string,
   schema: Schema,
   wrong: string,
+  remedy: string,
 ): z.output<Schema> {
   let content: unknown;
   try {
     content = JSON.parse(text);
   } catch {
-    throw new ConfigError([`${file}: ${wrong}`]);
+    throw new ConfigError([`${file}: ${wrong}; ${remedy}`]);
   }
   const checked = schema.safeParse(content);
   if (checked.success) return checked.data;
   const [issue] = checked.error.issues;
-  throw new ConfigError([`${file}: ${wrong}${issue && issue.path.length > 0 ? `: see ${issue.path.join('.')}` : ''}`]);
+  const where = issue && issue.path.length > 0 ? `: see ${issue.path.join('.')}` : '';
+  throw new ConfigError([`${file}: ${wrong}${where}; ${remedy}`]);
 }
 
 /** Writes JSON. Readers see the old or the new content, never a part of it, even after a power failure. */

@@ -1,12 +1,16 @@
 /** What the system says when a data folder cannot be used, in the words of `StorageError`. */
+
 import { InvariantError } from '../lib/assert';
 import { errorCode } from '../lib/files';
+import { systemTrouble } from '../lib/system-errors';
 import { StorageError, type StorageErrorCode } from './storage';
 
 const CODES: Readonly<Record<string, StorageErrorCode>> = {
   EACCES: 'not-permitted',
   EPERM: 'not-permitted',
   EROFS: 'not-permitted',
+  EISDIR: 'not-permitted',
+  ELOOP: 'not-permitted',
   EEXIST: 'not-permitted',
   ENOTDIR: 'not-permitted',
   ENAMETOOLONG: 'not-permitted',
@@ -33,7 +37,10 @@ const ADVICE: Readonly<Record<StorageErrorCode, string>> = {
 export function systemFailure(path: string, what: string, cause: unknown, code?: StorageErrorCode): Error {
   if (cause instanceof StorageError || cause instanceof InvariantError) return cause;
   const system = errorCode(cause);
-  return failure(code ?? CODES[system] ?? 'failed', path, `${what} (${system})`, cause);
+  const kind = code ?? CODES[system] ?? 'failed';
+  const trouble = kind === 'not-permitted' ? systemTrouble(cause, path) : undefined;
+  if (trouble !== undefined) return new StorageError(kind, `${path}: ${what} (${system}): ${trouble}`, { cause });
+  return failure(kind, path, `${what} (${system})`, cause);
 }
 
 /** An error in the form that all have: where, what, and what to do. */

@@ -201,7 +201,7 @@ test('owner.json that is damaged or missing is written again, but not in the fol
   damaged('owner.json', rmSync);
   const own = readFileSync(config);
   writeFileSync(config, JSON.stringify(other));
-  await expect(run(true)).rejects.toMatchObject({ code: 'corrupt' });
+  await expect(run(true)).rejects.toMatchObject({ status: 65, cause: { code: 'corrupt' } });
   writeFileSync(config, own);
   expect(existsSync(path.join(folder, 'owner.json'))).toBe(false);
 });

@@ -179,12 +179,16 @@ describe('a key file is refused', () => {
   });
 
   it.each([
-    ['that is missing', () => rmSync(file()), /not found; create one with synod keygen/],
-    ['that is empty', () => writeFileSync(file(), ''), /not a key file written by synod keygen$/],
+    ['that is missing', () => rmSync(file()), /not found; .* synod keygen --for server-1$/],
+    ['that is empty', () => writeFileSync(file(), ''), /not a key file written by synod keygen; /],
     ['that is a folder', () => folderInPlaceOf(file()), /cannot be read \(EISDIR\)/],
-    ['with half a key in it', () => change(file(), /("secretKey": ").{10}/, '$1'), /not a key file .*: see secretKey$/],
+    [
+      'with half a key in it',
+      () => change(file(), /("secretKey": ").{10}/, '$1'),
+      /not a key file .*: see secretKey; /,
+    ],
     ['with an unknown field', () => change(file(), '{', '{ "more": 1,'), /not a key file/],
-    ['of an unknown holder', () => change(file(), 'server-1', 'mallory'), /not a key file .*: see holder$/],
+    ['of an unknown holder', () => change(file(), 'server-1', 'mallory'), /not a key file .*: see holder; /],
   ])('%s', (_, damage, words) => {
     damage();
     let message = '';

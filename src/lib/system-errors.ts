@@ -1,0 +1,67 @@
+/** The errors of the file system that an operator can foresee, in words and with what to do. */
+import { statSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import path from 'node:path';
+import { errorCode } from './files';
+
+const DISK_FULL = 'the disk is full; free some space';
+const TOO_MANY_FILES = 'too many files are open; raise the limit with ulimit -n';
+
+const WORDS: Readonly<Record<string, string>> = {
+  ENOENT: 'it or its folder does not exist; check the path',
+  EISDIR: 'it is a folder; a file is needed there',
+  EEXIST: 'something else is there already; move it away',
+  EROFS: 'the file system is read-only; choose a place that can be written to',
+  ELOOP: 'its symbolic links form a loop; correct them',
+  ENAMETOOLONG: 'the name is too long; choose a shorter one',
+  ENOSPC: DISK_FULL,
+  EDQUOT: DISK_FULL,
+  EIO: 'the disk fails; see what dmesg says',
+  EMFILE: TOO_MANY_FILES,
+  ENFILE: TOO_MANY_FILES,
+};
+
+/** Whether a call failed because of the disk, and not because of a path or a permission. */
+export function isOfDisk(error: unknown): boolean {
+  return ['ENOSPC', 'EDQUOT', 'EIO'].includes(errorCode(error));
+}
+
+/**
+ * Why a call failed, and what to do. Looks at the disk to name the part of the path that is in the way.
+ * @param file used if the error has no path
+ * @returns undefined if the error is not one to foresee
+ */
+export function systemTrouble(error: unknown, file: string): string | undefined {
+  const { code = '', path: failed = file } = error as NodeJS.ErrnoException;
+  if (code !== 'EACCES' && code !== 'EPERM' && code !== 'ENOTDIR') return WORDS[code];
+  const { place, uid, mode } = nearest(failed);
+  if (code === 'ENOTDIR') return `${place} is a file; a folder is needed there`;
+  const owner = uid === process.getuid?.() ? 'this user' : uid === 0 ? 'root' : `user ${uid}`;
+  const found = `${place} belongs to ${owner} and has mode 0${(mode & 0o777).toString(8)}`;
+  return `${userName() || 'this user'} has no permission, as ${found}; check its owner and mode, or run this as another user`;
+}
+
+/** A whole line. @param what such as `cannot be read` */
+export function fileProblem(file: string, what: string, error: unknown): string {
+  return `${file}: ${what} (${errorCode(error)}): ${systemTrouble(error, file) ?? 'check the path'}`;
+}
+
+/** The longest part of a path that can be examined. */
+function nearest(file: string): { place: string; uid: number; mode: number } {
+  try {
+    const { uid, mode } = statSync(file);
+    return { place: file, uid, mode };
+  } catch {
+    const parent = path.dirname(file);
+    return parent === file ? { place: file, uid: 0, mode: 0 } : nearest(parent);
+  }
+}
+
+/** The user's name in the system; '' if there is none. */
+export function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return '';
+  }
+}
