@@ -9,7 +9,6 @@ const TOO_MANY_FILES = 'too many files are open; raise the limit with ulimit -n'
 
 const WORDS: Readonly<Record<string, string>> = {
   ENOENT: 'it or its folder does not exist; check the path',
-  EISDIR: 'it is a folder; a file is needed there',
   EEXIST: 'something else is there already; move it away',
   EROFS: 'the file system is read-only; choose a place that can be written to',
   ELOOP: 'its symbolic links form a loop; correct them',
@@ -32,13 +31,14 @@ export function isOfDisk(error: unknown): boolean {
  * @returns undefined if the error is not one to foresee
  */
 export function systemTrouble(error: unknown, file: string): string | undefined {
-  const { code = '', path: failed = file } = error as NodeJS.ErrnoException;
+  const { code = '', path: failed = file, dest } = error as NodeJS.ErrnoException & { dest?: string };
+  if (code === 'EISDIR') return `${dest ?? failed} is a folder; name a file instead, or move it away`;
   if (code !== 'EACCES' && code !== 'EPERM' && code !== 'ENOTDIR') return WORDS[code];
   const { place, uid, mode } = nearest(failed);
-  if (code === 'ENOTDIR') return `${place} is a file; a folder is needed there`;
+  if (code === 'ENOTDIR') return `${place} is a file; name a folder instead, or move it away`;
   const owner = uid === process.getuid?.() ? 'this user' : uid === 0 ? 'root' : `user ${uid}`;
   const found = `${place} belongs to ${owner} and has mode 0${(mode & 0o777).toString(8)}`;
-  return `${userName() || 'this user'} has no permission, as ${found}; check its owner and mode, or run this as another user`;
+  return `the user ${userName() || process.getuid?.()} has no permission, as ${found}; check its owner and mode, or run this as another user`;
 }
 
 /** A whole line. @param what such as `cannot be read` */

@@ -58,8 +58,8 @@ async function failureOf(command: () => unknown) {
 }
 
 const NO_PERMISSION = (name: string) => new RegExp(`no permission, as \\S+/${name} belongs to .*; check its owner`);
-const IS_FILE = /is a file; a folder is needed/;
-const IS_FOLDER = /is a folder; a file is needed/;
+const IS_FILE = /is a file; name a folder/;
+const IS_FOLDER = /is a folder; name a file/;
 
 test.each([
   ['a closed folder of keys', mode('keys', 0), useKeys, 78, NO_PERMISSION('keys')],

@@ -477,7 +477,7 @@ describe('a file that cannot be parsed', () => {
     expect(() => loadConfig(missing)).toThrow(
       `${missing}: not found; name a configuration with --config, or create one with synod init`,
     );
-    expect(() => loadConfig(folder)).toThrow(/cannot be read \(EISDIR\): it is a folder; a file is needed/);
+    expect(() => loadConfig(folder)).toThrow(/cannot be read \(EISDIR\): .* is a folder; name a file/);
   });
 });
 

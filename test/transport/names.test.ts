@@ -6,9 +6,11 @@ import { rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import path from 'node:path';
-import { namesTo } from '../../src/cli/context';
+import { DEFAULT_CONFIG, namesTo } from '../../src/cli/context';
+import { loadConfig } from '../../src/config/load';
 import { createLogger } from '../../src/lib/log';
 import { seededRandom } from '../../src/lib/prng';
+import { checkHost } from '../../src/monitor/checkup';
 import { type Answer, answered, type Lookup, lookUp } from '../../src/transport/lookup';
 import { addressOf, Name } from '../../src/transport/names';
 import { INSECURE } from '../../src/transport/security';
@@ -178,7 +180,7 @@ test('each change of a name is logged once', async () => {
   ]);
 });
 
-onLinux('lookups that hang hold up neither another name nor the disk', async () => {
+onLinux('lookups that hang hold up neither another name nor the disk, and the doctor names them', async () => {
   // The C library reads this file before it asks DNS for a name without dots. Nobody writes to the pipe, so it waits.
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-names-'));
   const pipe = path.join(folder, 'aliases');
@@ -188,6 +190,9 @@ onLinux('lookups that hang hold up neither another name nor the disk', async () 
   delete process.env.HOSTALIASES;
   await Promise.all(hanging.map(({ slow }) => slow));
   expect(await lookUp('127.1').answer).toEqual({ addresses: ['127.0.0.1'] });
+  const config = loadConfig(DEFAULT_CONFIG);
+  const { ports } = await checkHost(config, create(), [{ owner: '', address: at('silent-0'), domain: 'servers' }]);
+  expect(ports).toEqual([{ address: at('silent-0'), reach: 'slow-name' }]);
   await rm(folder, { recursive: true });
   expect(await Promise.race([...hanging.map(({ answer }) => answer), 'all hang'])).toBe('all hang');
 });
