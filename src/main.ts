@@ -257,6 +257,12 @@ function commandLine(onEnd: (status: number) => void): Command {
     .argument('<folder>', 'an empty folder, or an earlier backup')
     .addOption(config())
     .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
+    .addOption(
+      new Option('--id <n>', 'copy from the data folder of this stopped server')
+        .argParser(wholeNumber(1, 65_535))
+        .conflicts('withoutMajority'),
+    )
+    .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .addOption(insecure())
     .action(async (folder, flags) => say(await (await import('./cli/backup')).backup(folder, flags)));
   program

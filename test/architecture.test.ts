@@ -51,7 +51,7 @@ describe('a rule sees what breaks it', () => {
     [
       'client/session/session.ts',
       `import { apply } from '../../chat/apply';`,
-      'client may import only names, commands, text, events, limits, digest of chat',
+      'client may import only names, commands, text, events, limits, digest, birth, epochs of chat',
     ],
     [
       'client/session/session.ts',

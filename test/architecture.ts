@@ -12,7 +12,7 @@ export interface SourceFile {
 type Grant = 'all' | 'types' | readonly string[];
 
 /** Of the chat: what commands, texts and events are, and how they are put together. Not how they are applied. */
-const WHAT_IS_SAID: readonly string[] = ['commands', 'text', 'events', 'limits', 'digest'];
+const WHAT_IS_SAID: readonly string[] = ['commands', 'text', 'events', 'limits', 'digest', 'birth', 'epochs'];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
 /** Imports point downward only. What is not here is not allowed; a part may always import itself. */
@@ -93,7 +93,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     storage: 'all',
     transport: 'types',
     config: ['json'],
-    server: ['backup-questions', 'examine', 'perform', 'snapshot-file', 'stored'],
+    server: ['backup-questions', 'examine', 'perform', 'round-error', 'snapshot-file', 'stored'],
   },
   transfer: {
     lib: 'all',

@@ -9,6 +9,7 @@
  * A post is acknowledged only when its round and all before are chosen, so the mark gets a later round. That is why the backup
  * has all that was acknowledged before it began, even if the server that it asks is behind or a deposed leader.
  */
+import { isBorn } from '../chat/birth';
 import { NO_SESSION } from '../chat/commands';
 import { ChatState } from '../chat/state';
 import { History } from '../history/history';
@@ -68,6 +69,7 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
     const answers = await Promise.all([...sources].map(([id, source]) => unlessFailed(id, source.status())));
     const statuses = answers.filter((status) => status !== undefined);
     if (statuses.length === 0) break;
+    if (options.withoutMajority) refuseTwoLogs(statuses);
     for (const status of inOrderOfUse(statuses, options)) {
       const copied = await unlessFailed(status.id, copy.from(sources.get(status.id) as Source, status));
       if (copied) return copied;
@@ -75,6 +77,16 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
   }
   const advice = 'see synod status, and use --without-majority if a majority is gone for good';
   throw new ExitError(EXIT.unreachable, `no backup was made: ${[...problems.values()].sort().join(', ')}; ${advice}`);
+}
+
+/** Without a majority nothing says which log is the cluster's. The one with more rounds may be left over from an earlier one. */
+function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
+  const born = statuses.filter(({ birth }) => isBorn(birth));
+  if (born.every(({ birth, differs }) => birth === born[0]?.birth && !born.some(({ id }) => differs.includes(id))))
+    return;
+  const logs = born.map(({ id, birth, applied }) => `server ${id} has ${applied} rounds of ${birth}`).join(', ');
+  const advice = 'stop those that you do not want, and run this again';
+  throw new ExitError(EXIT.data, `no backup was made, as the servers have different logs: ${logs}; ${advice}`);
 }
 
 /** The leader comes last: forwarded posts would wait behind the backup's questions. */
@@ -98,7 +110,7 @@ class Copy {
 
   async from(source: Source, { birth, leader }: ServerStatus): Promise<Copied> {
     const { withoutMajority } = this.options;
-    if (birth === '') throw new SourceError('has no log yet');
+    if (!isBorn(birth)) throw new SourceError('has no log yet');
     if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
     const { chat, volumes, round: first } = await this.latestSnapshot(source);
     // Rounds come before volumes, because a busy server soon cuts them off.
@@ -117,19 +129,10 @@ class Copy {
       if (!('bad' in batch)) history.append(chat.apply(first + at, batch).runs);
     }
     if (chat.digest() !== digest) throw new SourceError('has another state than its log gives in this version');
-    this.protectEarlier(birth, applied);
+    await this.backup.protect(chat, applied);
     for (const volume of volumes) await this.fetch(source, volume);
     const snapshot = await this.backup.commit(chat, history, applied);
     return { snapshot, server: source.id, fetchedBytes: this.fetchedBytes };
-  }
-
-  /** A cluster that lost its data must not replace the backup that still has them. */
-  private protectEarlier(birth: string, round: number): void {
-    const earlier = this.backup.label();
-    if (!earlier || (earlier.birth === birth && earlier.round <= round)) return;
-    const what =
-      earlier.birth === birth ? 'has more than the cluster' : 'is of another cluster, or from before a restore';
-    throw new ExitError(EXIT.data, `${this.backup.folder}: the backup there ${what}; keep it, and name another folder`);
   }
 
   private async latestSnapshot(source: Source): Promise<Pick<Snapshot, 'chat' | 'volumes' | 'round'>> {

@@ -7,9 +7,11 @@
  * `backup.json` is replaced once all new files are durable and checked, and old files are removed after that. So wherever a
  * backup is interrupted, the folder has a whole one: the earlier or the new.
  */
+
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
+import { areOfOneLog } from '../chat/birth';
 import type { ChatState } from '../chat/state';
 import { parseJson } from '../config/json';
 import type { History } from '../history/history';
@@ -21,7 +23,7 @@ import { type Snapshot, snapshotChunks } from '../server/snapshot-file';
 import { openStored } from '../server/stored';
 import { systemFailure } from '../storage/failures';
 import { KINDS } from '../storage/files';
-import { FORMAT, LOCK, OLDEST_FORMAT } from '../storage/folder';
+import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../storage/folder';
 import { openFiles } from '../storage/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../storage/storage';
 import { finish } from '../storage/work';
@@ -30,8 +32,10 @@ const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
 /** Where an import sorts its lines. */
 export const SCRATCH = 'synod-import.tmp';
+/** Names the round that a backup of a stopped server is applying. */
+export const APPLYING = 'applying';
 /** What a folder may have before its first backup is complete. */
-const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, 'lost+found'];
+const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, APPLYING, 'lost+found'];
 
 const Label = z.object({
   format: z.int().max(FORMAT),
@@ -49,6 +53,10 @@ export async function withBackup<Result>(
 ): Promise<Result> {
   const entries = inFolder(folder, 'cannot be read', () => (existsSync(folder) ? readdirSync(folder) : []));
   if (!entries.includes(LABEL)) {
+    if (entries.includes(OWNER)) {
+      const advice = mode === 'read' ? 'make one of it with synod backup FOLDER --id N' : 'name an empty folder';
+      throw new ExitError(EXIT.data, `${folder}: is the data folder of a server, and is not a backup; ${advice}`);
+    }
     if (mode === 'read') throw noBackup(folder);
     const other = entries.find((entry) => !UNFINISHED.includes(entry));
     if (other) throw new ExitError(EXIT.data, `${folder}: holds ${other} and is not a backup; name an empty folder`);
@@ -90,6 +98,19 @@ export class Backup {
     const label = this.label();
     if (!label) throw noBackup(this.folder);
     return this.check(label.snapshot);
+  }
+
+  /** A cluster that lost lines must not replace the backup that still has them. @throws ExitError unless this state continues it */
+  async protect(chat: ChatState, round: number): Promise<void> {
+    const label = this.label();
+    if (!label) return;
+    const refusal = (what: string) =>
+      new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
+    if (label.birth !== chat.birth) throw refusal('is of another cluster, or from before a restore');
+    if (label.round > round) throw refusal('has more than the cluster');
+    const earlier = await openStored(this.files, label.snapshot);
+    if ('bad' in earlier || areOfOneLog(earlier.chat, chat)) return;
+    throw refusal('has lines that the cluster lost when it was put back to older copies');
   }
 
   /** Writes the events that are in no volume yet. */

@@ -1,11 +1,13 @@
 /**
  * Begins a cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
  *
- * The log gets a new birth id. So a server of the old cluster that turns up again is ignored, and its clients know that they
- * cannot read on where they were. The id and all files follow from the backup and the ids of the servers, so each host can
- * restore by itself, and hosts that were given different backups do not mix them.
+ * All files follow from the backup and the ids of the servers, so each host can restore by itself. The log gets the first half
+ * of a new birth id here, so hosts that were given different backups do not mix them. The servers add the second half when they
+ * start (server/founding.ts), so no two restores have the same one.
  */
+
 import { Application } from '../chat/apply';
+import { isRestored, restoredFrom } from '../chat/birth';
 import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest, digestAfter, emptyRoomDigest, type RoomDigest } from '../chat/digest';
 import { LINES } from '../chat/events';
@@ -15,33 +17,67 @@ import { keepVolume, readVolume, type VolumeInfo } from '../history/volume';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
 import type { Snapshot } from '../server/snapshot-file';
-import { createStorage } from '../storage/server-storage';
-import type { StorageIdentity } from '../storage/storage';
+import { loadStored } from '../server/stored';
+import { createStorage, isFree, openStorage } from '../storage/server-storage';
+import { type Storage, StorageError, type StorageIdentity } from '../storage/storage';
 import { finish } from '../storage/work';
 import { type Backup, keepSnapshot } from './folder';
 
-/** Fills the empty data folder of one server. @returns what it starts from @throws ExitError, StorageError */
+/** Fills the data folder of one server. @returns what it starts from @throws ExitError, StorageError */
 export async function restoreServer(backup: Backup, dataDir: string, identity: StorageIdentity): Promise<Snapshot> {
   const snapshot = await backup.load();
+  await refuseUsedFolder(dataDir, identity);
+  return createStorage(dataDir, identity, (storage) => restoreInto(storage, snapshot, backup.files, identity));
+}
+
+/**
+ * A restore may replace only what an earlier one left, if no log has begun with it. So it can be run again after it was killed.
+ * @throws StorageError
+ */
+export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
+  if (await isFree(dataDir)) return;
+  if (await isUnborn(dataDir, identity)) return;
+  throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move what is there away`);
+}
+
+async function isUnborn(dataDir: string, identity: StorageIdentity): Promise<boolean> {
+  let storage: Storage | undefined;
+  try {
+    storage = await openStorage(dataDir, identity);
+    const { log, snapshot } = await loadStored(storage);
+    return log?.accepted.length === 0 && snapshot !== undefined && isRestored(snapshot.chat.birth);
+  } catch (error) {
+    if (error instanceof StorageError && error.code !== 'not-permitted') return false;
+    throw error;
+  } finally {
+    await storage?.close();
+  }
+}
+
+/** @param snapshot of the backup; its state is changed @param files those of the backup */
+export async function restoreInto(
+  storage: Storage,
+  snapshot: Snapshot,
+  files: Storage,
+  identity: StorageIdentity,
+): Promise<Snapshot> {
   const { chat, round } = snapshot;
   leaveOldCluster(snapshot, identity);
-  return createStorage(dataDir, identity, async (storage) => {
-    const chains = new Chains(chat);
-    const volumes: VolumeInfo[] = [];
-    for (const info of snapshot.volumes) {
-      const blocks = (await finish(readVolume(info), backup.files)).map((block) => chains.add(block));
-      volumes.push((await finish(keepVolume(info, blocks), storage)).info);
-    }
-    chains.end();
-    const file = await keepSnapshot(storage, chat, volumes, round);
-    await storage.write([firstWrite(round, identity)]);
-    return { ...snapshot, file, volumes };
-  });
+  const chains = new Chains(chat);
+  const volumes: VolumeInfo[] = [];
+  for (const info of snapshot.volumes) {
+    const blocks = (await finish(readVolume(info), files)).map((block) => chains.add(block));
+    volumes.push((await finish(keepVolume(info, blocks), storage)).info);
+  }
+  chains.end();
+  const file = await keepSnapshot(storage, chat, volumes, round);
+  await storage.write([firstWrite(round, identity)]);
+  return { ...snapshot, file, volumes };
 }
 
 /** Resets everything in the state that is about the servers of the old cluster. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
-  chat.birth = new Digest().row([file.name, cluster, members]).hex();
+  chat.birth = restoredFrom(new Digest().row([file.name, cluster, members]).hex());
   chat.cluster = NEW_CLUSTER;
   const application = new Application(chat, round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
@@ -50,7 +86,7 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
 /** All servers count as having voted before. So a majority can begin, and one without data recovers from it. */
 function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
   const vector = members.map(() => 1);
-  const spoken = members.map(() => ({ ballot: NO_BALLOT, end: 0 }));
+  const spoken = members.map(() => ({ ballot: NO_BALLOT, votes: 0 }));
   return {
     state: { promised: NO_BALLOT, committed: round, incarnation: 1, standing: 'voter', vector, spoken },
     cut: round,

@@ -1,7 +1,9 @@
 /** Applies a batch: its entries in order, with the events and outcomes that follow. */
+
 import { unreachable } from '../lib/assert';
 import { applyCommand, applyLines } from './apply-command';
 import { applyOpen } from './apply-open';
+import { isBorn } from './birth';
 import { withChange, withVersion } from './cluster';
 import {
   type Batch,
@@ -213,10 +215,10 @@ function applyEntry(application: Application, entry: Entry): void {
   const { state } = application;
   if (entry.type === 'birth') {
     // Only the first birth counts. A leader that did not know it yet may have proposed another.
-    if (state.birth === '') state.birth = entry.id;
+    if (!isBorn(state.birth)) state.birth = entry.id;
     return;
   }
-  if (state.birth === '') return;
+  if (!isBorn(state.birth)) return;
   switch (entry.type) {
     case 'group':
       return applyGroup(application, entry);

@@ -2,6 +2,7 @@
  * What the log contains: the value of each round is a batch of entries and a time. Most entries are groups of commands, which
  * people and bots send. The type and the encoding of each command and entry follow from one description (lib/schema.ts).
  */
+
 import {
   checked,
   count,
@@ -11,6 +12,7 @@ import {
   listOf,
   type Of,
   oneOf,
+  optional,
   record,
   text,
   textLike,
@@ -19,10 +21,13 @@ import {
   union,
 } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
+import { BirthId, isBorn } from './birth';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_KEYS, MAX_NAME_UNITS, MAX_PAUSE_MS, MAX_TOUCH_SESSIONS } from './limits';
 import { Texts, textsTo } from './text';
 
 const ID = /^[0-9a-f]{16}$/;
+/** The most servers that vote. */
+const MAX_MEMBERS = 7;
 
 /**
  * Identifies a client across reconnects: 16 hexadecimal digits, derived from its person's key and bytes that it
@@ -204,7 +209,11 @@ export const Group = checked(
 export type Group = Of<typeof Group>;
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
-const Birth = typed('birth', { id: textLike(ID, 'a birth id') });
+const Birth = typed('birth', {
+  id: checked(BirthId, isBorn, 'a birth id that is not complete'),
+  /** The restored folders that begin the log, as their tickets call them. */
+  disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
+});
 
 export const AccessRules = record({
   mode: AccessMode,
@@ -272,7 +281,7 @@ export const Ticket = record({ id: countFrom(1, 65_535), disk: Unique, process: 
 
 /** Who votes from the next round on. paxos/members.ts explains the fields. */
 export const MemberChange = checked(
-  record({ generation: countFrom(1, 65_535), tickets: listOf(Ticket, 7) }),
+  record({ generation: countFrom(1, 65_535), tickets: listOf(Ticket, MAX_MEMBERS) }),
   ({ tickets }) => tickets.length % 2 === 1 && tickets.every(({ id }, at) => id > (tickets[at - 1]?.id ?? 0)),
   'not an odd number of ascending ids',
 );

@@ -3,7 +3,9 @@
  * machine. They are not cryptographic: they find faults, but somebody could construct two histories with the same
  * digest.
  */
+
 import { converted, countTo, record } from '../lib/schema';
+import { originOf } from './birth';
 import type { ChatEvent } from './events';
 import { dataViewOf, type Texts } from './text';
 
@@ -130,7 +132,7 @@ const HEX = /^[0-9a-f]{16}$/;
 
 /** The digest of a room without lines. */
 export function emptyRoomDigest(room: string, birth: string): RoomDigest {
-  return new Digest().text(room).text(birth).state();
+  return new Digest().text(room).text(originOf(birth)).state();
 }
 
 /** The digest after the first `count` lines of a run. */

@@ -17,6 +17,10 @@ export const Epoch = record({
 });
 export type Epoch = Of<typeof Epoch>;
 
+/** Where a log ends: its last position, and the epoch of that. */
+export const Tip = record({ position: count, epoch: Epoch });
+export type Tip = Of<typeof Tip>;
+
 /** Enough for years of server starts. The oldest are dropped. */
 const MAX_EPOCHS = 256;
 
@@ -41,6 +45,23 @@ export class Epochs {
   /** The id of the epoch that has this position; '' if unknown. */
   at(position: number): string {
     return this.list.findLast(({ from }) => from <= position)?.id ?? '';
+  }
+
+  /** @param position the log's last one @returns undefined if no epoch has it */
+  tipAt(position: number): Tip | undefined {
+    const epoch = this.list.findLast(({ from }) => from <= position);
+    return epoch && { position, epoch };
+  }
+
+  /**
+   * Whether another log of the same birth has other events than this one.
+   * @param end this log's last position
+   * @returns undefined if that cannot be told from here. Then the other log can tell, from this one's tip
+   */
+  forksFrom({ position, epoch }: Tip, end: number): boolean | undefined {
+    const common = Math.min(position, end);
+    const known = this.at(common);
+    return epoch.from > common || known === '' ? undefined : known !== epoch.id;
   }
 
   /**

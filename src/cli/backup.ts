@@ -1,8 +1,11 @@
-/** `synod backup` copies a running cluster into a folder. `synod restore` begins a cluster from such a folder. */
+/** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` begins a cluster from such a folder. */
+
 import { existsSync } from 'node:fs';
 import { copyCluster } from '../backup/copy';
 import { withBackup } from '../backup/folder';
-import { restoreServer } from '../backup/restore';
+import { refuseUsedFolder, restoreServer } from '../backup/restore';
+import { copyStopped } from '../backup/stopped';
+import { originOf } from '../chat/birth';
 import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
@@ -10,20 +13,26 @@ import { keyFileOf, serverHolder } from '../keys/holders';
 import { EXIT, ExitError } from '../lib/exit';
 import { counted } from '../lib/format';
 import { freshRandom, thisMachine } from '../lib/machine';
+import { loadLog } from '../server/examine';
 import type { Snapshot } from '../server/snapshot-file';
-import { refuseUsedFolder } from '../storage/server-storage';
 import { type ConfigFlags, configOf, tell, transportOf } from './context';
-import { identityOf } from './folders';
+import { identityOf, openFolderOf } from './folders';
 import { type SecurityFlags, statusKeys } from './security';
 import { isOnThisHost } from './verify';
 
 export interface BackupFlags extends ConfigFlags, SecurityFlags {
   readonly withoutMajority?: boolean;
+  readonly id?: number;
+  readonly before?: number;
 }
 
 /** @returns what to print */
 export async function backup(folder: string, flags: BackupFlags): Promise<string> {
   const config = configOf(flags);
+  if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
+  if (flags.before !== undefined) {
+    throw new ExitError(EXIT.usage, '--before needs the data folder of a stopped server; name that server with --id');
+  }
   const keys = statusKeys(config, flags, tell);
   if (!keys.servers) throw new ConfigError([`${config.keys}: found no key of a server; run this on a server's host`]);
   const transport = transportOf(config, freshRandom(), keys.security);
@@ -40,6 +49,32 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
   }
 }
 
+async function backupStopped(folder: string, config: ClusterConfig, id: number, before?: number): Promise<string> {
+  const server = config.servers.find((one) => one.id === id);
+  if (!server) throw noServer(config, `has the id ${id}`);
+  const { dataDir } = server;
+  const storage = await openFolderOf(config, server);
+  try {
+    const { log, damage } = await loadLog(storage);
+    if (damage !== undefined) tell(`${dataDir}: the journal is damaged; the backup ends where the damage begins`);
+    const snapshot = await withBackup(folder, 'write', (into) =>
+      copyStopped(into, { id, dataDir, storage, log }, before),
+    );
+    if (config.servers.length > 1 && snapshot.round !== before) {
+      tell(`this is what server ${id} knows; another one may have later rounds`);
+    }
+    const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
+    return `${folder}: ${contentOf(snapshot)}\ncopied from ${dataDir}, and ${checked}`;
+  } finally {
+    await storage.close();
+  }
+}
+
+function noServer({ file, servers }: ClusterConfig, what: string): ExitError {
+  const ids = servers.map(({ id }) => id).join(', ');
+  return new ExitError(EXIT.usage, `${file}: no server ${what}; name one of ${ids} with --id`);
+}
+
 /** @returns what to print */
 export async function restore(folder: string, flags: ConfigFlags & { readonly id?: number }): Promise<string> {
   const config = configOf(flags);
@@ -47,12 +82,8 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
     throw new ConfigError([`${config.file}: storage: found "memory", but a restored cluster needs "disk"`]);
   }
   const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
-  if (here.length === 0) {
-    const what = flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`;
-    const ids = config.servers.map(({ id }) => id).join(', ');
-    throw new ExitError(EXIT.usage, `${config.file}: no server ${what}; name one of ${ids} with --id`);
-  }
-  for (const { dataDir } of here) await refuseUsedFolder(dataDir);
+  if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
+  for (const server of here) await refuseUsedFolder(server.dataDir, identityOf(config, server));
   if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
     const why = 'a restored cluster begins anew with its "servers"';
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
@@ -62,7 +93,7 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
     for (const server of here) {
       const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server));
       if (lines.length === 0) lines.push(`${folder}: ${contentOf(snapshot)}`);
-      lines.push(`server ${server.id}: restored into ${server.dataDir}, birth ${snapshot.chat.birth}`);
+      lines.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.birth)}`);
     }
   });
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';

@@ -30,7 +30,7 @@ export async function otherMembers(config: ClusterConfig): Promise<string | unde
   for (const server of config.servers) {
     const ours = identityOf(config, server);
     const owner = await ownerOf(new FolderDisk(server.dataDir));
-    if (owner?.cluster !== ours.cluster || owner.state === 'creating') continue;
+    if (owner?.cluster !== ours.cluster || owner.state !== 'ready') continue;
     if (!isDeepStrictEqual(owner.members, ours.members)) {
       const [found, kept] = [ours, owner].map(({ members }) => members.join(', '));
       const what = `found the ids ${found}, but ${server.dataDir} is from a cluster with ${kept}`;

@@ -1,4 +1,5 @@
 /** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
+import { areOtherLogs, isBorn } from '../chat/birth';
 import { healthInWords, table, votes } from '../client/text/cluster';
 import { ConfigError } from '../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
@@ -119,9 +120,21 @@ async function membersOf(config: ClusterConfig, servers: readonly ServerReport[]
   return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
 }
 
-/** The members that vote now. */
+/** The members that vote now, in the log that most of them have. */
 export function votersOf({ servers, members }: ClusterReport): readonly number[] {
-  return members.filter((id) => servers.some((server) => server.id === id && votes(server)));
+  const voting = ofCommonLog(servers).filter(votes);
+  return members.filter((id) => voting.some((server) => server.id === id));
+}
+
+/** The servers that answered, without those that have another log than most. */
+function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
+  const answered = servers.filter((server) => 'pid' in server);
+  const having = (birth: string) => answered.filter((server) => server.birth === birth).length;
+  const [common = ''] = answered
+    .map(({ birth }) => birth)
+    .filter(isBorn)
+    .sort((a, b) => having(b) - having(a));
+  return answered.filter(({ birth }) => !areOtherLogs(birth, common));
 }
 
 function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
@@ -313,7 +326,7 @@ export function problemsOf(
   lagRounds: number,
 ): readonly string[] {
   const answered = servers.filter((server) => 'pid' in server);
-  const most = answered.reduce<ServerStatus | undefined>((best, server) => {
+  const most = ofCommonLog(servers).reduce<ServerStatus | undefined>((best, server) => {
     return best && best.committed >= server.committed ? best : server;
   }, undefined);
   const ofServers = servers.flatMap((server) => {
@@ -337,11 +350,11 @@ export function problemsOf(
 
 /** How a server differs from the one that has committed the most. */
 function differences(server: ServerStatus, most: ServerStatus, leader: number, lagRounds: number): readonly string[] {
+  if (areOtherLogs(server.birth, most.birth)) return [`has another log than server ${most.id}`];
   const lag = most.committed - server.committed;
   const { clockAheadMs } = server;
   const clock = `${formatDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the others`;
   return [
-    server.birth === most.birth ? '' : `has another log than server ${most.id}`,
     server.differs.length > 0 ? `has a different history than server ${server.differs.join(' and server ')}` : '',
     clockAheadMs === 0 ? '' : `has a clock that is ${clock}: correct it`,
     lag > lagRounds ? `is ${lag} rounds behind` : '',

@@ -48,14 +48,15 @@ export class Acceptor {
     // Impossible between servers with the same history. If it happens, they notice when they compare their states.
     if (held && (again || entry.round < memory.committed) && !isSame(held, entry))
       return this.parts.ignore('other value');
-    if (!again) memory.hold(entry);
+    if (!again) memory.accept(entry);
     this.vote(entry.ballot, entry.round);
   }
 
   /** Sends the votes of this call to all servers, and to this one's own learner. */
   sendVotes(): void {
     if (!this.votes) return;
-    const message: BroadcastMessage = { type: 'Accepted', ...this.votes, vector: this.parts.memory.vector };
+    const { vector, votes } = this.parts.memory;
+    const message: BroadcastMessage = { type: 'Accepted', ...this.votes, vector, votes };
     this.votes = undefined;
     this.parts.outbox.afterDurable({ type: 'broadcast', message });
     this.parts.outbox.afterDurable({ type: 'loopback', message });

@@ -118,7 +118,7 @@ export class PhaseOne {
       return this.parts.ignore('stale incarnation');
     const tooFar = promise.accepted.some(({ round }) => round >= this.parts.memory.committed + ROUNDS_AHEAD);
     if (tooFar) return this.parts.ignore('too far ahead');
-    this.parts.memory.noteSpoken(position, promise.ballot, (promise.accepted.at(-1)?.round ?? -1) + 1);
+    this.parts.memory.noteSpoken(position, promise.ballot, 0);
     for (const value of promise.accepted) this.adopt(value);
     if (promise.next > promise.from) return this.ask(from, promise.next);
     this.awaited.delete(from);

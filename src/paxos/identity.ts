@@ -14,7 +14,7 @@
  *
  * A peer knows more if it has heard of a later incarnation, or if this server told it, in the same incarnation, of a promise or
  * vote that is not on the disk. A voter asks again whenever a connection is made anew, because its whole machine may have been
- * put back to a backup while it ran. As long as a majority answers, up to f old copies and crashes together do no harm.
+ * put back to a backup while it ran. ADR 15 says which old copies this reveals, and why the others do no harm.
  *
  * A new incarnation needs a higher number than every incarnation that ever voted. Before an incarnation votes, f+1 voters have
  * noted its number. So any f+1 voters together know the highest one, and so do all peers together. A number that fewer servers

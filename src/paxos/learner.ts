@@ -45,14 +45,14 @@ export class Learner {
   }
 
   /** Votes of one server. The caller has already merged its crash vector. */
-  onAccepted(from: ServerId, { ballot, rounds, vector }: Accepted): void {
+  onAccepted(from: ServerId, { ballot, rounds, vector, votes }: Accepted): void {
     // Without an incarnation of its own, this server keeps no crash vector and cannot tell which votes are void.
     if (this.parts.memory.incarnation === 0) return this.parts.ignore('not a voter');
     const position = this.parts.membership.position(from);
     const incarnation = vector[position] ?? 0;
     if (incarnation === 0 || incarnation < this.parts.incarnationOf(from))
       return this.parts.ignore('stale incarnation');
-    if (from !== this.parts.me) this.parts.memory.noteSpoken(position, ballot, (rounds.at(-1)?.to ?? -1) + 1);
+    if (from !== this.parts.me) this.parts.memory.noteSpoken(position, ballot, votes);
     for (const range of rounds) this.count(range, ballot, from, incarnation);
     this.commitChosen();
   }

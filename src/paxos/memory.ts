@@ -20,7 +20,7 @@ import { PaxosError } from './error';
 import { Log } from './log';
 import type { AcceptedValue, CrashVector, Spoken, Standing } from './messages';
 
-const NOTHING_SPOKEN: Spoken = { ballot: NO_BALLOT, end: 0 };
+const NOTHING_SPOKEN: Spoken = { ballot: NO_BALLOT, votes: 0 };
 
 export class Memory {
   readonly log: Log;
@@ -28,7 +28,7 @@ export class Memory {
   private ownIncarnation = 0;
   private ownStanding: Standing = 'new';
   private incarnations: CrashVector;
-  /** In the order of the crash vector. */
+  /** In the order of the crash vector. This server's own place counts its own votes. */
   private spoken: Spoken[];
   private members: HardState['members'];
 
@@ -67,6 +67,11 @@ export class Memory {
 
   get vector(): CrashVector {
     return this.incarnations;
+  }
+
+  /** How many values this server has accepted in its incarnation. */
+  get votes(): number {
+    return this.spokenBy(this.position).votes;
   }
 
   get committed(): Round {
@@ -124,6 +129,12 @@ export class Memory {
     this.mustWrite = true;
   }
 
+  /** Holds a value that this server is about to vote for, and counts the vote. */
+  accept(entry: AcceptedValue): void {
+    this.hold(entry);
+    this.noteSpoken(this.position, entry.ballot, this.votes + 1);
+  }
+
   commitNext(): AcceptedValue {
     this.hintsChanged = true;
     return this.log.commitNext();
@@ -173,12 +184,12 @@ export class Memory {
     return true;
   }
 
-  /** Notes that a peer, in its present incarnation, promised this ballot, or voted in it in rounds below `end`. */
-  noteSpoken(position: number, ballot: Ballot, end: Round): void {
+  /** Notes that a server, in its present incarnation, promised this ballot or voted in it, and has accepted so many values. */
+  noteSpoken(position: number, ballot: Ballot, votes: number): void {
     const before = this.spokenBy(position);
     const highest = compareBallots(ballot, before.ballot) > 0 ? ballot : before.ballot;
-    if (highest === before.ballot && end <= before.end) return;
-    this.spoken[position] = { ballot: highest, end: Math.max(end, before.end) };
+    if (highest === before.ballot && votes <= before.votes) return;
+    this.spoken[position] = { ballot: highest, votes: Math.max(votes, before.votes) };
     this.hintsChanged = true;
   }
 
@@ -188,8 +199,8 @@ export class Memory {
   }
 
   /** Whether everything that this server said is in its memory. */
-  remembers({ ballot, end }: Spoken): boolean {
-    return compareBallots(ballot, this.highestPromise) <= 0 && end <= this.log.end;
+  remembers({ ballot, votes }: Spoken): boolean {
+    return compareBallots(ballot, this.highestPromise) <= 0 && votes <= this.votes;
   }
 
   /** Whether something must be written before the messages of this call leave. */

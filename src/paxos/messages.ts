@@ -36,8 +36,8 @@ export type CrashVector = Of<typeof CrashVector>;
 export const Spoken = record({
   /** The highest ballot that it promised or voted in. */
   ballot: Ballot,
-  /** It has not voted in this round or any later one. */
-  end: count,
+  /** How many values it has accepted in its incarnation. Its last round would not do: it may fill a gap below that. */
+  votes: count,
 });
 export type Spoken = Of<typeof Spoken>;
 
@@ -63,7 +63,13 @@ export const Accept = typed('Accept', { ballot: Ballot, round: count, value: byt
 export type Accept = Of<typeof Accept>;
 
 /** Phase 2b: an acceptor has accepted these rounds in this ballot, durably. Every server counts the votes itself. */
-export const Accepted = typed('Accepted', { ballot: Ballot, rounds: listOf(RoundRange), vector: CrashVector });
+export const Accepted = typed('Accepted', {
+  ballot: Ballot,
+  rounds: listOf(RoundRange),
+  vector: CrashVector,
+  /** How many values the sender has accepted in its incarnation, these included. */
+  votes: count,
+});
 export type Accepted = Of<typeof Accepted>;
 
 /** The leader is alive. */

@@ -169,6 +169,21 @@ export class Replica {
   }
 
   /**
+   * Commits a value as the next round, without a vote. This is only for a value that a log begins with: every server must have
+   * committed the same one before it gets any other message.
+   */
+  beginWith(value: Uint8Array, nowMs: number): Effect[] {
+    this.parts.nowMs = nowMs;
+    this.learner.onValues([{ round: this.parts.memory.committed, ballot: NO_BALLOT, value }]);
+    return this.finish();
+  }
+
+  /** The rounds that this peer said it had are of another log. This server does not wait for them. */
+  disregard(peer: ServerId): void {
+    this.notePeerCommitted(peer, 0);
+  }
+
+  /**
    * Asks for a `ticket` effect. A change of members needs the ticket of each future member (members.ts).
    * @param unique a text that no other process has used or will use, such as 16 random hexadecimal digits
    */

@@ -1,4 +1,5 @@
 /** Checks whether the stores of several servers agree: one birth, one value for each round, one state at each round. */
+import { areOtherLogs } from '../chat/birth';
 import { compareBallots } from '../paxos/ballot';
 import type { Examined, HeldValue } from './examine';
 
@@ -37,7 +38,7 @@ function lastInCommon(one: ExaminedServer, other: ExaminedServer): number {
 function between(one: ExaminedServer, other: ExaminedServer): readonly string[] {
   const problems: string[] = [];
   const pair = `servers ${one.id} and ${other.id}`;
-  if (one.birth !== '' && other.birth !== '' && one.birth !== other.birth) {
+  if (areOtherLogs(one.birth, other.birth)) {
     problems.push(`${pair} have different logs: their birth ids differ`);
   }
   for (const [round, value] of one.values) {

@@ -8,6 +8,7 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
+import type { Tip } from '../chat/epochs';
 import { ChatState } from '../chat/state';
 import { History } from '../history/history';
 import { unreachable } from '../lib/assert';
@@ -15,13 +16,12 @@ import { EXIT } from '../lib/exit';
 import { showBallot } from '../paxos/ballot';
 import type { Effect, QuestionId } from '../paxos/effects';
 import type { Change } from '../paxos/members';
-import type { PaxosMessage } from '../paxos/messages';
 import { Replica } from '../paxos/replica';
 import type { StorageError } from '../storage/storage';
 import { changeIn, encodeBatch } from '../wire/batch';
 import type { ClientRequest } from '../wire/client';
 import type { Attachment, ToServerFrame } from '../wire/frames';
-import type { MemberReport, RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
+import type { MemberReport, MessageOfServer, ServerStatus } from '../wire/peer';
 import { Applier } from './applier';
 import { AttachedClients, attachmentOf } from './attached';
 import { answerBackup, type BackupQuestion } from './backup-questions';
@@ -32,19 +32,25 @@ import { Divergence } from './divergence';
 import { Counters, type ServerFigures } from './figures';
 import { FileSender } from './file-sender';
 import { FileWork } from './file-work';
+import { Founding } from './founding';
 import { Housekeeping } from './housekeeping';
 import { LogClock } from './log-clock';
 import { Members } from './members';
 import type { ServerCoreOptions, ServerEffect, ServerParts } from './parts';
+import { PeerLogs } from './peer-logs';
 import { Pending } from './pending';
 import { PresenceNews } from './presence-news';
 import { QuestionQueue } from './question-queue';
 import { RateLimiter } from './rate-limiter';
 import { Restoring } from './restoring';
+import { RoundError } from './round-error';
 import { RoundTrace } from './round-trace';
 import { ownState, serverSummaries } from './server-summaries';
 import type { Snapshot } from './snapshot-file';
 import type { StoredServer } from './stored';
+
+/** The answers by which a server gets what is committed. */
+const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FilePiece'];
 
 export class ServerCore {
   readonly logClock: LogClock;
@@ -63,8 +69,11 @@ export class ServerCore {
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
   private readonly balancers: Balancers;
-  private readonly foreignLogs: ForeignLogs;
+  private readonly logs: PeerLogs;
+  private readonly founding: Founding;
   private readonly divergence: Divergence;
+  /** The latest message of each kind from each peer, while this server has not chosen a log. */
+  private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
   private agenda: Effect[] = [];
   private draining = false;
@@ -96,7 +105,6 @@ export class ServerCore {
     );
     const { servers } = this.replica.view();
     this.logClock.members = servers.length;
-    this.foreignLogs = new ForeignLogs(() => this.replica.view().servers, send);
     this.files = new FileWork(send, limits.server, (file) => this.mend(file));
     this.parts = {
       options,
@@ -118,7 +126,7 @@ export class ServerCore {
       view: () => this.replica.view(),
       isOverloaded: () => this.checkpoints.isOverloaded,
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
-      differing: () => this.divergence.differing,
+      differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
       ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,
     };
     this.checkpoints = new Checkpoints(this.parts, stored.snapshot);
@@ -131,6 +139,13 @@ export class ServerCore {
     this.divergence = new Divergence(this.parts);
     this.fileSender = new FileSender(this.parts, this.checkpoints, (file) => this.restoring.mend(file));
     this.restoring = new Restoring(this.parts, this.checkpoints);
+    this.logs = new PeerLogs(this.parts, (peer) => this.onForked(peer));
+    this.founding = new Founding(
+      this.parts,
+      this.logs,
+      () => this.members.ticket?.disk,
+      (value) => this.carry(this.replica.beginWith(value, this.nowMs())),
+    );
   }
 
   /**
@@ -153,31 +168,28 @@ export class ServerCore {
   onPeer(
     from: number,
     birth: string,
-    message: PaxosMessage | RestoreMessage | StateDigest,
+    message: MessageOfServer,
     question?: QuestionId,
+    tip?: Tip,
   ): readonly ServerEffect[] {
-    if (this.foreignLogs.isForeign(from, birth, this.birth)) return this.take();
-    if (message.type === 'StateDigest') {
-      this.divergence.onDigest(from, message);
-      return this.take();
+    const { logs, founding } = this;
+    logs.onHeard(from, birth, tip, message);
+    if (message.type === 'Unborn') founding.onUnborn(from, birth, message.disk);
+    if (message.type === 'Values' && founding.isWaiting) {
+      founding.onValues(birth, message);
+      if (this.mayHear(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
     }
-    this.parts.trace.onHeard(from, message, this.nowMs());
-    switch (message.type) {
-      case 'FindSnapshot':
-        if (question !== undefined) this.fileSender.onFindSnapshot(from, question);
-        break;
-      case 'FetchPiece':
-        if (question !== undefined) this.fileSender.onFetchPiece(from, message, question);
-        break;
-      case 'LatestSnapshot':
-        this.restoring.onLatestSnapshot(from, message);
-        break;
-      case 'FilePiece':
-        this.restoring.onPiece(from, message);
-        break;
-      default:
-        this.carry(this.replica.step(from, message, this.nowMs(), question));
-    }
+    if (this.held.size > 0 && this.birth !== '') this.takeHeld();
+    if (this.mayHear(from, message)) this.onAdmitted(from, message, question);
+    else if (question !== undefined) {
+      // Without an answer the socket would wait, and the questions of all other peers with it.
+      this.out.push({
+        type: 'reply',
+        to: from,
+        question,
+        message: { type: 'Declined', isForked: logs.isForked(from) },
+      });
+    } else if (this.birth === '') this.held.set(`${from} ${message.type}`, { from, message });
     return this.take();
   }
 
@@ -190,6 +202,7 @@ export class ServerCore {
   /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
   onLink(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
     this.members.onLink(peer, state);
+    if (state === 'down') this.logs.onLinkDown(peer);
     this.carry(this.replica.onLink(peer, state, this.nowMs()));
     return this.take();
   }
@@ -197,6 +210,7 @@ export class ServerCore {
   /** The other servers that this one is connected to, whether they vote or not. At first these are the founders. */
   setPeers(peers: readonly number[]): void {
     this.restoring.sources.set(peers);
+    this.logs.setPeers(peers);
     this.divergence.setPeers(peers);
   }
 
@@ -266,7 +280,8 @@ export class ServerCore {
 
   /** Call this about every 10 ms. Nothing depends on the exact interval. */
   tick(): readonly ServerEffect[] {
-    this.carry(this.replica.tick(this.nowMs()));
+    this.founding.tick();
+    if (!this.founding.isWaiting) this.carry(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
     this.balancers.tick(this.nowMs());
     this.members.tick(this.nowMs(), this.restoring.permille !== undefined);
@@ -293,7 +308,13 @@ export class ServerCore {
 
   /** The birth id of the log on this server; '' if there is none yet. Every envelope to a peer carries it. */
   get birth(): string {
-    return this.parts.chat.birth;
+    return this.logs.birth;
+  }
+
+  /** Where the log on this server ends. Every envelope to a peer carries it. */
+  get tip(): Tip | undefined {
+    const { epochs, position } = this.parts.chat;
+    return epochs.tipAt(position);
   }
 
   status(): ServerStatus {
@@ -312,7 +333,7 @@ export class ServerCore {
       birth: this.parts.chat.birth,
       position: this.parts.chat.position,
       digest: this.parts.chat.digest(),
-      differs: this.divergence.differing,
+      differs: this.parts.differing(),
       clockAheadMs: this.logClock.ownAheadMs,
     };
   }
@@ -349,6 +370,48 @@ export class ServerCore {
     const effects = this.out;
     this.out = [];
     return effects;
+  }
+
+  /** What came while this server did not know which log counts. Its peers need not be asked again. */
+  private takeHeld(): void {
+    const held = [...this.held.values()];
+    this.held.clear();
+    for (const { from, message } of held) if (this.mayHear(from, message)) this.onAdmitted(from, message);
+  }
+
+  /** While a restored server waits for the birth, it takes only files and committed rounds. */
+  private mayHear(from: number, { type }: MessageOfServer): boolean {
+    if (!this.founding.isWaiting)
+      return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));
+    return this.logs.ahead.includes(from) && this.logs.admits(from) && CATCHING_UP.includes(type);
+  }
+
+  private onAdmitted(from: number, message: MessageOfServer, question?: QuestionId): void {
+    if (message.type === 'StateDigest') return this.divergence.onDigest(from, message);
+    if (message.type === 'Unborn' || message.type === 'Declined') return;
+    this.parts.trace.onHeard(from, message, this.nowMs());
+    switch (message.type) {
+      case 'FindSnapshot':
+        if (question !== undefined) this.fileSender.onFindSnapshot(from, question);
+        break;
+      case 'FetchPiece':
+        if (question !== undefined) this.fileSender.onFetchPiece(from, message, question);
+        break;
+      case 'LatestSnapshot':
+        this.restoring.onLatestSnapshot(from, message);
+        break;
+      case 'FilePiece':
+        this.restoring.onPiece(from, message);
+        break;
+      default:
+        this.carry(this.replica.step(from, message, this.nowMs(), question));
+    }
+  }
+
+  private onForked(peer: number): void {
+    this.replica.disregard(peer);
+    const text = `server ${peer} has a different history than this server: ignoring its messages`;
+    this.out.push({ type: 'log', level: 'warn', text });
   }
 
   /** Gets a damaged file from a peer, if it still counts. */
@@ -418,7 +481,11 @@ export class ServerCore {
 
   private onCommit({ round, ballot, value }: Extract<Effect, { readonly type: 'commit' }>): void {
     this.parts.trace.onCommitted(round, ballot, this.nowMs());
-    this.applier.onCommit(round, value);
+    try {
+      this.applier.onCommit(round, value);
+    } catch (cause) {
+      throw new RoundError(this.options.id, round, cause);
+    }
     this.divergence.onApplied(this.applier.applied);
     this.parts.trace.onDelivered(round, this.nowMs());
     const agreementMs = this.parts.trace.agreementMs(round);
@@ -466,41 +533,5 @@ export class ServerCore {
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
     this.requests.proposeAgain();
-  }
-}
-
-/**
- * Finds peers whose log has another birth id. What they say is about another log, so it is ignored. If a majority of
- * the members has the same other birth id, this server has the wrong log.
- */
-class ForeignLogs {
-  private readonly claimed = new Map<number, string>();
-
-  constructor(
-    private readonly members: () => readonly number[],
-    private readonly send: (effect: ServerEffect) => void,
-  ) {}
-
-  /**
-   * @param birth the birth id of the sender's log; '' if it has none
-   * @param own the birth id of the log on this server; '' if it has none
-   * @returns whether the two logs have different births
-   */
-  isForeign(from: number, birth: string, own: string): boolean {
-    if (birth === '' || own === '' || birth === own) {
-      this.claimed.delete(from);
-      return false;
-    }
-    if (this.claimed.get(from) !== birth) {
-      const text = `server ${from} has another log (birth ${birth}, here ${own}): ignoring its messages`;
-      this.send({ type: 'log', level: 'warn', text });
-    }
-    this.claimed.set(from, birth);
-    const members = this.members();
-    const agreeing = members.filter((id) => this.claimed.get(id) === birth).length;
-    if (agreeing > members.length / 2) {
-      this.send({ type: 'damaged', reason: `the log here is not that of the cluster (birth ${own}, there ${birth})` });
-    }
-    return true;
   }
 }

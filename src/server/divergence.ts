@@ -10,6 +10,7 @@
  * Each digest covers those of all earlier states. So two servers that are equal at one round were equal at all rounds before,
  * and two that differ stay different.
  */
+import { isBorn } from '../chat/birth';
 import type { Round, ServerId } from '../paxos/ballot';
 import type { StateDigest } from '../wire/peer';
 import type { ServerParts } from './parts';
@@ -49,7 +50,7 @@ export class Divergence {
   tick(applied: Round, restoring: boolean): void {
     for (const [from, told] of this.waiting) this.compareWith(from, told);
     const nowMs = this.parts.options.clock.monotonicMs();
-    if (nowMs < this.tellDueMs || restoring || this.parts.chat.birth === '') return;
+    if (nowMs < this.tellDueMs || restoring || !isBorn(this.parts.chat.birth)) return;
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     const message = { type: 'StateDigest', round: applied, digest: this.parts.chat.chain, equal } as const;

@@ -3,6 +3,7 @@
  * and tells its clients whether there is a majority. The leader also gives a new log its birth id, puts the
  * configured limits into the log, and ends sessions that expired.
  */
+import { isBorn } from '../chat/birth';
 import { differingLimits } from '../chat/limits';
 import { sameRules } from '../chat/permissions';
 import { randomInt } from '../lib/prng';
@@ -46,9 +47,9 @@ export class Housekeeping {
     const { options, chat, propose } = this.parts;
     this.leaderSinceMs = this.nowMs();
     if (ballot.server !== options.id) return;
-    if (chat.birth === '') {
+    if (!isBorn(chat.birth)) {
       const digits = Array.from({ length: 16 }, () => randomInt(options.random, 0, 16).toString(16));
-      propose([encodeEntry({ type: 'birth', id: digits.join('') })]);
+      propose([encodeEntry({ type: 'birth', id: chat.birth + digits.join('') })]);
     }
     this.proposeConfigured();
   }
@@ -98,7 +99,7 @@ export class Housekeeping {
     const { majority, behind } = this.parts.view();
     const { servingLagRounds } = this.parts.options.limits.server;
     const keepsUp = behind <= servingLagRounds && !this.parts.isOverloaded();
-    return majority && keepsUp && this.parts.chat.birth !== '';
+    return majority && keepsUp && isBorn(this.parts.chat.birth);
   }
 
   private touch(now: number): void {

@@ -4,6 +4,7 @@
  *
  *   the newcomers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
  */
+import { areOtherLogs } from '../chat/birth';
 import type { Change } from '../paxos/members';
 import type { MemberReport } from '../wire/peer';
 
@@ -93,7 +94,7 @@ export class ChangeOfMembers {
     }
     const strangers = this.futureOf(leader).filter((id) => id !== report.id && !report.linked.includes(id));
     if (strangers.length > 0) return `has no connection to server ${strangers.join(', ')}`;
-    if (report.birth !== '' && report.birth !== leader.birth) return 'has the log of another cluster';
+    if (areOtherLogs(report.birth, leader.birth)) return 'has the log of another cluster';
     return report.ticket && report.committed >= Math.min(this.goal, leader.committed) ? undefined : 'is catching up';
   }
 }

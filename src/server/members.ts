@@ -2,6 +2,7 @@
  * A server's part in upgrades and in changes of members. The leader switches a version on once all members speak it. Each server
  * tells `synod members` how ready it is, and proposes the change that this command brings (member-change.ts).
  */
+import { isBorn } from '../chat/birth';
 import type { Change, Ticket } from '../paxos/members';
 import { encodeEntry } from '../wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../wire/frames';
@@ -105,7 +106,7 @@ export class Members {
     const { options, chat, propose, send, view } = this.parts;
     const { role, peers } = view();
     const version = Math.min(PROTOCOL_VERSION, ...peers.map(({ id }) => this.speaks.get(id) ?? 0));
-    if (role !== 'leader' || chat.birth === '' || version <= this.version) return;
+    if (role !== 'leader' || !isBorn(chat.birth) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
     send({ type: 'log', level: 'info', text: `switches on protocol version ${version}, as all members speak it` });
     propose([encodeEntry({ type: 'version', version })]);

@@ -14,7 +14,7 @@ import type { ReplicaView } from '../paxos/replica';
 import type { FileTask } from '../storage/work';
 import type { ServerMessage } from '../wire/client';
 import type { Addressee, ServerFrame } from '../wire/frames';
-import type { RestoreMessage, ServerStatus, StateDigest } from '../wire/peer';
+import type { Declined, RestoreMessage, ServerStatus, StateDigest, Unborn } from '../wire/peer';
 import type { AttachedClients } from './attached';
 import type { Counters } from './figures';
 import type { FileWork } from './file-work';
@@ -91,13 +91,13 @@ export type ServerEffect =
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
   /** Call `Storage.raiseFormat`. */
   | { readonly type: 'raiseFormat' }
-  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest }
+  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | Unborn }
   | { readonly type: 'ask'; readonly to: number; readonly message: Question | RestoreMessage }
   | {
       readonly type: 'reply';
       readonly to: number;
       readonly question: QuestionId;
-      readonly message: Answer | RestoreMessage;
+      readonly message: Answer | RestoreMessage | Declined;
     }
   /** One message for all of these clients, which each balancer gets only once. */
   | { readonly type: 'toClients'; readonly to: readonly Addressee[]; readonly message: ServerMessage }

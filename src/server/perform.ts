@@ -131,7 +131,7 @@ export class Performer {
 
   private encode(message: PeerEnvelope['message'], question: number): Uint8Array {
     const { id: from, core, peerCodec } = this.options;
-    const envelope = { from, birth: core.birth, question, wallMs: core.logClock.wallMs, message };
+    const envelope = { from, birth: core.birth, question, wallMs: core.logClock.wallMs, message, tip: core.tip };
     return peerCodec.encodePeer(envelope, core.members.version);
   }
 

@@ -269,7 +269,7 @@ class ServerProcess implements RunningServer {
     if (question !== undefined) this.toCore(envelope, question);
   }
 
-  private toCore({ from, birth, wallMs, message }: PeerEnvelope, question?: number): void {
+  private toCore({ from, birth, wallMs, message, tip }: PeerEnvelope, question?: number): void {
     if (!this.core || this.ended || isOfTools(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
@@ -279,7 +279,7 @@ class ServerProcess implements RunningServer {
       return this.onBadInput(`server ${from}`, why);
     }
     this.core.logClock.onHeard(from, wallMs);
-    this.perform(this.core.onPeer(from, birth, message, question));
+    this.perform(this.core.onPeer(from, birth, message, question, tip));
   }
 
   private toTool({ question, message: asked }: PeerEnvelope): Uint8Array {

@@ -11,6 +11,7 @@
  *
  * Files that are here already are not fetched again: their names prove that they are right.
  */
+import { areOfOneLog } from '../chat/birth';
 import type { FileInfo, FilePiece, LatestSnapshot } from '../wire/peer';
 import type { Checkpoints } from './checkpoints';
 import { Fetching, Sources } from './fetching';
@@ -177,8 +178,10 @@ export class Restoring {
   private open(job: Job, file: FileInfo): void {
     this.parts.files.runOnce(
       () => openSnapshot(file),
-      (snapshot = { bad: 'it is damaged' }) => {
+      (opened = { bad: 'it is damaged' }) => {
         if (this.job !== job || job.file !== file) return;
+        const isOther = !('bad' in opened) && !areOfOneLog(opened.chat, this.parts.chat);
+        const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
         if ('bad' in snapshot) {
           this.parts.send({ type: 'log', level: 'warn', text: `cannot use ${file.name}: ${snapshot.bad}` });
           job.file = undefined;

@@ -2,7 +2,7 @@
  * Whose data a folder has, and whether it is new. Only a folder that is empty or not there is new. Any other that does not
  * say whose it is, or says somebody else's name, is refused.
  *
- *   owner.json   whose data it is; `state` is "creating" until all below has been made, then "ready"
+ *   owner.json   whose data it is; `state` is "creating" or "restoring" until all below has been made, then "ready"
  *   lock         locked by the process that has the folder open
  *   journal/, last-write   what Paxos must not forget (journal.ts)
  *   history/, snapshots/   files that never change (files.ts)
@@ -26,7 +26,7 @@ export const LOCK = 'lock';
 export const ASIDE = 'damaged';
 const UNFINISHED = 'owner.json.new';
 
-type OwnerState = 'creating' | 'ready';
+type OwnerState = 'creating' | 'restoring' | 'ready';
 
 export interface FolderOwner extends StorageIdentity {
   /** `members` only counts once the folder is ready. */
@@ -40,12 +40,18 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   });
   if (entries.includes(OWNER)) {
     const { state, ...owner } = await readOwner(disk, place);
+    if (state === 'restoring') {
+      throw new StorageError(
+        'foreign',
+        `${place}: is left from a restore that did not finish; run synod restore again`,
+      );
+    }
     // A folder that is not ready is written again, with the members of now.
     const members = state === 'creating' ? identity.members : owner.members;
     if (isDeepStrictEqual({ ...owner, members }, identity)) return state;
     throw failure('foreign', place, `holds the data of ${inWords(owner)}, not of ${inWords(identity)}`);
   }
-  const stranger = entries.find((entry) => entry !== UNFINISHED && isOfServer(entry));
+  const stranger = entries.find(isOfServer);
   if (stranger !== undefined) {
     throw failure('corrupt', place, `holds ${stranger} but no ${OWNER}: not a data folder of Synod, or a damaged one`);
   }
@@ -54,7 +60,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
 
 /** Whether an entry belongs to the server's data: not what was put aside, nor the `lost+found` of a fresh volume. */
 export function isOfServer(entry: string): boolean {
-  return entry !== 'lost+found' && entry !== LOCK && entry.replace(/-\d+$/, '') !== ASIDE;
+  return !['lost+found', LOCK, UNFINISHED].includes(entry) && entry.replace(/-\d+$/, '') !== ASIDE;
 }
 
 /** Whose data a folder holds. Undefined when it does not say. @throws never */
@@ -103,7 +109,7 @@ async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
     const { format, cluster, server, members, state } = JSON.parse(String(content));
     if (Number.isSafeInteger(format) && (format < OLDEST_FORMAT || format > FORMAT)) throw otherFormat(place, format);
     const isNumbered = Array.isArray(members) && [format, server, ...members].every(Number.isSafeInteger);
-    if (isNumbered && typeof cluster === 'string' && (state === 'creating' || state === 'ready')) {
+    if (isNumbered && typeof cluster === 'string' && ['creating', 'restoring', 'ready'].includes(state)) {
       return { cluster, server, members, state };
     }
   } catch (cause) {

@@ -13,7 +13,7 @@ import { examineFolder, isOfServer, LOCK, ownerOf, raiseFormat, writeOwner } fro
 import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
-import { type Storage, StorageError, type StorageIdentity, valueBytesOf } from './storage';
+import { type Storage, type StorageIdentity, valueBytesOf } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
 
@@ -33,7 +33,7 @@ export async function openStorage(folder: string, identity: StorageIdentity): Pr
 }
 
 /**
- * Fills an empty data folder. It gets its owner last, so no server starts from a part of it.
+ * Fills a data folder, in place of what it has. Until that is done the folder says so, and no server starts from a part of it.
  * @param fill writes to the journal after all files
  * @throws StorageError
  */
@@ -47,8 +47,10 @@ export async function createStorage<Result>(
   const journal = new Journal(disk, optionsFor(folder, identity));
   const storage = new ServerStorage(disk, folder, journal, () => fs.closeSync(lock));
   try {
-    await refuseUsedFolder(folder);
+    await writeOwner(disk, folder, identity, 'restoring');
     for (const name of [JOURNAL, ...KINDS]) await disk.makeFolder(name);
+    for (const kind of KINDS) for (const name of await disk.list(kind)) await disk.remove(`${kind}/${name}`);
+    for (const kind of KINDS) await disk.syncFolder(kind);
     await Journal.create(disk);
     await storage.load();
     const result = await fill(storage);
@@ -61,13 +63,13 @@ export async function createStorage<Result>(
   }
 }
 
-/** @throws StorageError unless the data folder is empty or not there */
-export async function refuseUsedFolder(folder: string): Promise<void> {
-  const entries = await new FolderDisk(folder).list('').catch((cause) => {
+/** Whether the data folder is empty, not there, or left from `createStorage` that did not finish. @throws StorageError */
+export async function isFree(folder: string): Promise<boolean> {
+  const disk = new FolderDisk(folder);
+  const entries = await disk.list('').catch((cause) => {
     throw systemFailure(folder, 'cannot be read', cause);
   });
-  if (!entries.some(isOfServer)) return;
-  throw new StorageError('foreign', `${folder}: is not empty; stop its server, and move what is there away`);
+  return !entries.some(isOfServer) || (await ownerOf(disk))?.state === 'restoring';
 }
 
 /**

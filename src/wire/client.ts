@@ -14,6 +14,7 @@
  *     │◀───────────────────────────── deliver│ committed events of the person's rooms, own lines among them:
  *     │                                      │ this acknowledges them
  */
+import { BirthId } from '../chat/birth';
 import { Name, SessionId } from '../chat/commands';
 import {
   bytes,
@@ -39,9 +40,6 @@ import { type Bad, packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 
 export type { WireEvent, WireRun };
-
-/** The birth id of a log: empty where there is none yet. */
-export const BirthId = textLike(/^([0-9a-f]{16})?$/, 'a birth id');
 
 /**
  * What a server is doing. Messages hold the index of a state. A new one shifts those that `cluster` adds behind it, so it

@@ -1,8 +1,10 @@
 /**
- * The payloads between servers: `[version, cluster, birth, from, question, clock, message]`. A message belongs to Paxos, or it
+ * The payloads between servers: `[version, cluster, birth, from, question, clock, message, tip]`. A message belongs to Paxos, or it
  * asks for or brings a status, a file of the store or a digest.
  */
+import { BirthId } from '../chat/birth';
 import { MemberChange, Ticket } from '../chat/commands';
+import { Tip } from '../chat/epochs';
 import {
   bytes,
   converted,
@@ -22,7 +24,7 @@ import {
 } from '../lib/schema';
 import { MAX_SERVERS, ServerId } from '../paxos/ballot';
 import { PaxosMessage } from '../paxos/messages';
-import { BirthId, SERVER_STATES } from './client';
+import { SERVER_STATES } from './client';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
 
 // ---- The status of a server ---------------------------------------------------------------------------------------
@@ -196,6 +198,19 @@ export type FilePiece = Of<typeof FilePiece>;
 
 export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchPiece | FilePiece;
 
+// ---- Between servers that do not have the same log ----------------------------------------------------------------
+
+/** The sender has no log yet. `disk` is the name of its folder if that was restored, else '' (server/founding.ts). */
+const Unborn = typed('Unborn', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
+export type Unborn = Of<typeof Unborn>;
+
+/** The answer to any question of a server that is not known to have the same log (server/peer-logs.ts). */
+const Declined = typed('Declined', { isForked: flag });
+export type Declined = Of<typeof Declined>;
+
+/** What servers say to each other. */
+export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | Unborn | Declined;
+
 // ---- The payload --------------------------------------------------------------------------------------------------
 
 /** New messages are added at the end. */
@@ -214,6 +229,8 @@ export const PeerMessage = union(
   CheckupReply,
   MembersRequest,
   MembersReply,
+  Unborn,
+  Declined,
 );
 
 export const PeerEnvelope = record({
@@ -226,6 +243,8 @@ export const PeerEnvelope = record({
   /** The time on the sender's clock, milliseconds since the epoch; 0 if the sender is not a server. */
   wallMs: count,
   message: PeerMessage,
+  /** Where the sender's log ends; undefined if it has no events, or the sender is not a server. */
+  tip: optional(Tip),
 });
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 

@@ -64,18 +64,30 @@ test('any damaged file of a backup is noticed before anything is written', async
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('neither a server nor another restore uses what an interrupted restore left', async () => {
-  const folder = newFolder();
-  await expect(createStorage(folder, identityOf(4), () => Promise.reject('killed'))).rejects.toThrow();
-  await expect(openStorage(folder, identityOf(4))).rejects.toThrow('no owner.json');
-  await expect(restore(await backupOf(talked()), folder)).rejects.toThrow('is not empty');
+test('a server refuses what an interrupted restore left, and the next restore replaces it', async () => {
+  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  const interrupted = createStorage(folder, identityOf(4), async (storage) => {
+    await storage.keep('snapshots', 1e6, [Buffer.from('half')]);
+    throw new Error('killed');
+  });
+  await expect(interrupted).rejects.toThrow();
+  await expect(openStorage(folder, identityOf(4))).rejects.toThrow('left from a restore that did not finish');
+  const { file } = await restore(backup, folder);
+  expect(readdirSync(path.join(folder, 'snapshots'))).toEqual([path.basename(file.name)]);
 });
 
-test('a backup of an older version is refused, with the next step', async () => {
-  const backup = await backupOf(talked());
-  const file = path.join(backup, 'backup.json');
-  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), format: 1 }));
-  await expect(restore(backup)).rejects.toThrow('synod export of the old version, then synod import');
+test('a restore replaces a restored folder only until a log has begun with it', async () => {
+  const [backup, folder] = [await backupOf(talked()), newFolder()];
+  await restore(backup, folder);
+  const { round } = await restore(backup, folder);
+  await expect(restore(backup, folder, 5)).rejects.toThrow('is not empty');
+  const storage = await openStorage(folder, identityOf(4));
+  await expect(restore(backup, folder)).rejects.toThrow('stop its server');
+  await storage.load();
+  await storage.write([{ accepted: [{ round, ballot: { counter: 0, server: 0 }, value: Buffer.from('birth') }] }]);
+  await storage.close();
+  await expect(restore(backup, folder)).rejects.toThrow('is not empty');
+  await expect(restore(folder)).rejects.toThrow('make one of it with synod backup FOLDER --id');
 });
 
 test('a configuration that still tells of changes of members is refused', async () => {

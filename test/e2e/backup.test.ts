@@ -110,3 +110,43 @@ test('somebody from an imported log gets their nick by an invitation, and an exp
     { nick: 'dora', text: 'here again' },
   ]);
 }, 120_000);
+
+test('if a round ends every server, a backup from a stopped folder has all that was confirmed before it', async () => {
+  const cluster = await created(3);
+  const rescued = path.join(cluster.folder, 'rescued');
+  const withBug = (FATAL: string, ...args: readonly string[]) => {
+    const env = { ...process.env, FATAL, NODE_OPTIONS: `--require "${path.join(__dirname, 'fatal-round.js')}"` };
+    return synod([...args, '--config', cluster.config], '', env);
+  };
+  cluster.startAll();
+  await cluster.untilServing();
+  const alice = cluster.client('alice');
+  await alice.joined();
+  for (const text of ['before', 'poison']) {
+    alice.post(text, text);
+    await alice.allAcked();
+  }
+  await cluster.untilEqual();
+  await expect(withBug('', 'backup', rescued, '--id', '1')).resolves.toMatchObject({ status: 73 });
+  for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
+
+  // A server with the bug names the round, and the command. It may need a peer to learn that the round is committed.
+  cluster.startServer(2);
+  const { status, stderr } = await withBug('throw', 'server', '--id', '1');
+  const [, round = ''] = /round (\d+) cannot be applied.* --id 1 --before \1,/.exec(stderr) ?? [];
+  expect([status, round]).toEqual([70, expect.stringMatching(/\d/)]);
+  await cluster.signal('server 2', 'SIGTERM');
+
+  // If the round leaves no time for an error, the second attempt at a backup names it.
+  await withBug('kill', 'backup', rescued, '--id', '1');
+  expect((await withBug('kill', 'backup', rescued, '--id', '1')).stderr).toContain(`add --before ${round} `);
+  expect(await withBug('kill', 'backup', rescued, '--id', '1', '--before', round)).toMatchObject({ status: 0 });
+
+  for (const id of cluster.serverIds) cluster.wipe(id);
+  await run(cluster, 'restore', rescued);
+  for (const id of cluster.serverIds) cluster.startServer(id);
+  await alice.until(({ code }) => code === 'other-birth', 'that the log is another one');
+  alice.post('after', 'after');
+  await alice.allAcked();
+  expect((await run(cluster, 'history', '--json')).match(/(?<="text":")\w+/g)).toEqual(['before', 'after']);
+}, 120_000);

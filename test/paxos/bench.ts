@@ -42,7 +42,7 @@ export function knowsNothing(from: number, vector: CrashVector): PaxosMessage {
     type: 'RecoverReply',
     incarnation: 0,
     known: 0,
-    spoken: { ballot: ballot(0, 0), end: 0 },
+    spoken: { ballot: ballot(0, 0), votes: 0 },
     standing: 'voter',
     promised: ballot(0, 0),
     from,
@@ -220,7 +220,7 @@ export class Bench {
   }
 
   vote(peer: number, inBallot: Ballot, from: number, to = from, vector = this.replica.parts.memory.vector): Effect[] {
-    return this.step(peer, { type: 'Accepted', ballot: inBallot, rounds: [{ from, to }], vector });
+    return this.step(peer, { type: 'Accepted', ballot: inBallot, rounds: [{ from, to }], vector, votes: 0 });
   }
 
   waitFor<T extends PaxosMessage['type']>(type: T): Of<T> {

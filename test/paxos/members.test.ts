@@ -20,7 +20,7 @@ function server(process: string, options: BenchOptions = {}): Bench {
 
 test.each([
   ['the leader', { type: 'Heartbeat', ballot: OLD, committed: 2, beat: 1, clients: 0 }],
-  ['votes', { type: 'Accepted', ballot: OLD, rounds: [{ from: 0, to: 1 }], vector: [1, 1, 1] }],
+  ['votes', { type: 'Accepted', ballot: OLD, rounds: [{ from: 0, to: 1 }], vector: [1, 1, 1], votes: 0 }],
   ['catch-up', { ...TOLD, values: VALUES }],
 ] as const)('nothing after a change is committed by %s, and it stays void after a restart', (_, message) => {
   const bench = server('first');
@@ -73,7 +73,7 @@ test('a machine that was put back to before the change, with its process, notice
   bench.flush();
   const { vector, incarnation } = bench.replica.parts.memory;
   const reply = knowsNothing(1, vector) as RecoverReply;
-  bench.step(4, { ...reply, promised: NEW, known: incarnation, spoken: { ballot: NEW, end: 5 } });
+  bench.step(4, { ...reply, promised: NEW, known: incarnation, spoken: { ballot: NEW, votes: 5 } });
   expect(bench.replica.view().standing).toBe('starting');
 });
 

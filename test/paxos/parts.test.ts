@@ -89,7 +89,7 @@ describe('the log', () => {
   });
 });
 
-const NOBODY = [1, 2, 3].map(() => ({ ballot: ballot(0, 0), end: 0 }));
+const NOBODY = [1, 2, 3].map(() => ({ ballot: ballot(0, 0), votes: 0 }));
 
 describe('the memory', () => {
   test('collects all changes since the last write in one write', () => {
@@ -134,7 +134,7 @@ describe('the memory', () => {
     memory.noteSpoken(1, ballot(2, 2), 5);
     expect(memory.writeDue).toBe(false);
     memory.hold(accepted(0, ballot(2, 2), 'a'));
-    expect(memory.takeWrite().state?.spoken).toEqual([NOBODY[0], { ballot: ballot(4, 3), end: 7 }, NOBODY[2]]);
+    expect(memory.takeWrite().state?.spoken).toEqual([NOBODY[0], { ballot: ballot(4, 3), votes: 7 }, NOBODY[2]]);
     memory.merge([0, 3, 0]);
     expect(memory.spokenBy(1)).toEqual(NOBODY[1]);
   });

@@ -7,7 +7,7 @@ const told = (incarnation: number, vector: CrashVector, more: Partial<RecoverRep
   type: 'RecoverReply',
   incarnation,
   known: 0,
-  spoken: { ballot: ballot(0, 0), end: 0 },
+  spoken: { ballot: ballot(0, 0), votes: 0 },
   standing: 'voter',
   promised: ballot(0, 0),
   from: 0,
@@ -510,7 +510,7 @@ test('a candidate steps down if it learns of a later incarnation of its own', ()
 test('a voter stops voting if it learns of a later incarnation of its own, which may have voted', () => {
   const bench = new Bench({ state: { standing: 'voter', incarnation: 1, vector: [1, 1, 1] } });
   bench.flush();
-  bench.step(2, { type: 'Accepted', ballot: ballot(5, 2), rounds: [], vector: [2, 1, 1] });
+  bench.step(2, { type: 'Accepted', ballot: ballot(5, 2), rounds: [], vector: [2, 1, 1], votes: 0 });
   expect(bench.replica.view().standing).toBe('starting');
   bench.ask(3, { type: 'Prepare', ballot: ballot(4, 3), from: 0 });
   expect(sent(bench.flush(), 'Promise').map(({ granted }) => granted)).toEqual([false]);
@@ -520,12 +520,17 @@ test('a voter stops voting if it learns of a later incarnation of its own, which
 });
 
 describe('a server that starts with its data', () => {
-  const spoken = (counter: number, end: number) => ({ ballot: ballot(counter, 2), end });
-  /** Incarnation 2, which promised 4.2 and holds rounds 0 and 1. */
+  const spoken = (counter: number, votes: number) => ({ ballot: ballot(counter, 2), votes });
+  /** Incarnation 2, which promised 4.2 and voted in rounds 0 and 1. */
   const starting = (servers = 3) =>
     new Bench({
       servers,
-      state: { incarnation: 2, vector: [2, ...Array.from({ length: servers - 1 }, () => 1)], promised: ballot(4, 2) },
+      state: {
+        incarnation: 2,
+        vector: [2, ...Array.from({ length: servers - 1 }, () => 1)],
+        promised: ballot(4, 2),
+        spoken: [spoken(4, 2)],
+      },
       accepted: [accepted(0, ballot(4, 2), 'a'), accepted(1, ballot(4, 2), 'b')],
       unanswered: true,
     });
@@ -583,7 +588,7 @@ describe('a server that starts with its data', () => {
     const bench = new Bench();
     bench.ask(2, { type: 'Prepare', ballot: ballot(7, 2), from: 0 });
     bench.ask(2, recover(0));
-    expect(sent(bench.flush(), 'RecoverReply')[0]?.spoken).toEqual({ ballot: ballot(7, 2), end: 0 });
+    expect(sent(bench.flush(), 'RecoverReply')[0]?.spoken).toEqual({ ballot: ballot(7, 2), votes: 0 });
   });
 
   test('votes with a majority after waiting for a silent peer, and still reacts to what that peer knows later', () => {

@@ -101,7 +101,7 @@ test('the vote of a server with another number of members is dropped and logged'
   server = await runServer({ config, id: 1, storage, transport, machine: thisMachine, random, log });
   const vote = (members: number) => {
     const [ballot, vector] = [{ counter: 1, server: 2 }, new Array<number>(members).fill(1)];
-    const message = { type: 'Accepted', ballot, rounds: [], vector } as const;
+    const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
     publisher.publish(codec.encodePeer({ from: 2, birth: '', question: 0, wallMs: 0, message }));
   };
   // Messages that are published before anybody subscribes reach nobody.

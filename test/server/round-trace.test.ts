@@ -12,7 +12,7 @@ function accept(round: number, ballot = LED): BroadcastMessage {
 }
 
 function accepted(from: number, to = from, ballot = LED): BroadcastMessage {
-  return { type: 'Accepted', ballot, rounds: [{ from, to }], vector: [1, 1, 1] };
+  return { type: 'Accepted', ballot, rounds: [{ from, to }], vector: [1, 1, 1], votes: 0 };
 }
 
 function values(...rounds: readonly number[]) {

@@ -13,6 +13,8 @@ import type { ServerLimits } from '../../src/server/limits';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
 import { loadStored } from '../../src/server/stored';
 import { isOfTools } from '../../src/server/tool-questions';
+import { KINDS } from '../../src/storage/files';
+import { JOURNAL } from '../../src/storage/journal';
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { isDamagedFile, type Storage } from '../../src/storage/storage';
 import { carryOut, type FileTask } from '../../src/storage/work';
@@ -37,6 +39,8 @@ interface Node {
 
 export interface VirtualOptions {
   readonly limits: Partial<ServerLimits>;
+  /** By default three. */
+  readonly servers?: number;
   /** The chat limits in the configuration of a server. */
   readonly chat?: (server: number) => Partial<ChatLimits>;
   /** Decides whether a message between servers gets lost. */
@@ -47,7 +51,7 @@ export interface VirtualOptions {
 
 export class VirtualCluster {
   nowMs = 1000;
-  readonly ids = [1, 2, 3] as const;
+  readonly ids: readonly number[];
   private readonly nodes = new Map<number, Node>();
   private readonly disks = new Map<number, MemoryDisk>();
   private readonly codec = createPeerCodec('test');
@@ -64,13 +68,15 @@ export class VirtualCluster {
   /** How many pieces of files each server read for its peers. */
   readonly piecesRead = new Map<number, number>();
 
-  constructor(private readonly options: VirtualOptions) {}
+  constructor(private readonly options: VirtualOptions) {
+    this.ids = Array.from({ length: options.servers ?? 3 }, (_, at) => at + 1);
+  }
 
   /** A cluster that has a leader, and a log with a birth id. */
   static async start(options: VirtualOptions): Promise<VirtualCluster> {
     const cluster = new VirtualCluster(options);
     for (const id of cluster.ids) await cluster.startServer(id);
-    await cluster.until('a birth', () => cluster.ids.every((id) => cluster.core(id).birth !== ''));
+    await cluster.until('a birth', () => cluster.ids.every((id) => cluster.core(id).status().birth !== ''));
     return cluster;
   }
 
@@ -103,7 +109,7 @@ export class VirtualCluster {
       id,
       cluster: 'test',
       servers: this.ids,
-      instance: this.lives.toString(16).padStart(16, '0'),
+      instance: this.lives.toString(16).padStart(8, '0').repeat(2),
       pid: this.lives,
       clock,
       random: seededRandom(this.lives),
@@ -136,6 +142,20 @@ export class VirtualCluster {
 
   wipe(id: number): void {
     this.disks.delete(id);
+  }
+
+  /** Copies the folder of a server that does not run. @returns what puts the copy back */
+  async save(id: number): Promise<() => void> {
+    const [from, copy] = [this.disk(id), new MemoryDisk()];
+    const folders = [JOURNAL, ...KINDS];
+    for (const folder of ['', ...folders]) {
+      for (const name of (await from.list(folder)).filter((one) => !folders.includes(one))) {
+        const path = folder === '' ? name : `${folder}/${name}`;
+        const file = await from.open(path, false);
+        await (await copy.open(path, true)).write(0, [await file.read(0, await file.size())]);
+      }
+    }
+    return () => void this.disks.set(id, copy);
   }
 
   /** Runs the cluster until the condition holds. Virtual time is limited. */
@@ -315,8 +335,8 @@ export class VirtualCluster {
     this.sent.set(message.type, (this.sent.get(message.type) ?? 0) + 1);
     if (this.options.loses?.(from, to, message)) return;
     // Encodes and decodes each message, so that servers share no objects.
-    const { birth: own, logClock } = this.core(from);
-    const bytes = this.codec.encodePeer({ from, birth: own, question: 0, wallMs: logClock.wallMs, message });
+    const { birth: own, logClock, tip } = this.core(from);
+    const bytes = this.codec.encodePeer({ from, birth: own, question: 0, wallMs: logClock.wallMs, message, tip });
     this.agenda.push(async () => {
       const envelope = this.codec.decodePeer(bytes);
       if ('bad' in envelope) throw new Error(envelope.bad);
@@ -324,7 +344,7 @@ export class VirtualCluster {
       const { message: arrived, birth } = envelope;
       if (!node || isOfTools(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
-      this.perform(to, node.core.onPeer(from, birth, arrived, question));
+      this.perform(to, node.core.onPeer(from, birth, arrived, question, envelope.tip));
     });
   }
 }

@@ -2,6 +2,7 @@
  * What must hold of the servers after every event, against one log that all of them have to agree on, and one state
  * machine that applies it. (What clients see is checked in history.ts.)
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { eventsOf, LINES } from '../../src/chat/events';
 import { ChatState } from '../../src/chat/state';
@@ -25,6 +26,7 @@ import { KeptFiles, type KeptLine, readRoom } from './kept-files';
 import type { Rulings } from './member';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
+import { Starts } from './starts';
 import { Violation } from './trace';
 
 /** A server's core, looked into: nobody but the checks does that. */
@@ -94,8 +96,13 @@ export class Checks {
   private readonly promised = new Map<string, Ballot>();
   /** … and the end of the rounds that it told anybody to have accepted. */
   private readonly acceptedEnd = new Map<string, number>();
+  /** … and how many values. */
+  private readonly votes = new Map<string, number>();
   /** … and which they are, as `life round`. */
   private readonly accepted = new Set<string>();
+  /** The incarnation in which each server last promised or voted. It may have lost its disk since. */
+  private readonly spokeIn = new Map<number, number>();
+  readonly starts = new Starts();
   /** Who told anybody to have promised a ballot, by ballot; and the ballots that somebody led in. */
   private readonly promisers = new Map<string, Set<number>>();
   private readonly led = new Set<string>();
@@ -154,17 +161,24 @@ export class Checks {
     return this.reference.roomsByKey.get(room)?.lines ?? 0;
   }
 
+  /** The texts of a room's lines up to a position. */
+  linesBefore(room: string, end: number): readonly string[] {
+    return this.linesIn(room).flatMap(({ position, text }) => (position <= end ? [text] : []));
+  }
+
   /** A server starts with all that is on its disk: what it promised, and what its peers said. */
-  onStarted({ id, core, disk }: Watched): void {
+  onStarted(server: Watched): void {
+    const { id, core, disk } = server;
+    this.starts.onStarted(server);
     this.paths.watch(core);
     const { memory } = (core as unknown as Opened).replica.parts;
     const state = disk?.durable.state;
     // A snapshot of a peer may have brought it into a later generation just now.
     if (!state || memory.generation > (state.members?.generation ?? 0)) return;
     this.made += 1;
-    const isHeard = state.spoken.every(({ ballot, end }, position) => {
+    const isHeard = state.spoken.every(({ ballot, votes }, position) => {
       const known = memory.spokenBy(position);
-      return compareBallots(known.ballot, ballot) >= 0 && known.end >= end;
+      return compareBallots(known.ballot, ballot) >= 0 && known.votes >= votes;
     });
     if (isHeard && compareBallots(memory.promised, state.promised) >= 0) return;
     throw new Violation('restarts', `server ${id} starts without all that is on its disk`);
@@ -176,6 +190,7 @@ export class Checks {
     const { replica, applier } = opened;
     const seen = this.seenOf(server.core);
     seen.events += 1;
+    this.starts.after(server);
     seen.hasVoted ||= replica.parts.memory.standing === 'voter';
     if (replica.parts.memory.committed !== seen.committed) this.onCommitted(server, replica, seen);
     if (applier.applied !== seen.applied) this.onApplied(server, opened, seen);
@@ -195,6 +210,7 @@ export class Checks {
       const { ballot, rounds } = message;
       if (this.hasMovedOn(server, message)) return;
       this.keepsPromise(server, ballot);
+      this.votes.set(this.lifeOf(server), Math.max(message.votes, this.votes.get(this.lifeOf(server)) ?? 0));
       // A vote is a promise as well.
       this.promise(server, ballot);
       for (const { from, to } of rounds) {
@@ -280,8 +296,9 @@ export class Checks {
   /** A server that had forgotten votes again: what was chosen with its help still is known to enough servers. */
   onVotesAgain(server: Watched): void {
     const life = this.lifeOf(server);
-    const { promised, log } = (server.core as unknown as Opened).replica.parts.memory;
+    const { promised, log, votes } = (server.core as unknown as Opened).replica.parts.memory;
     if (
+      votes < (this.votes.get(life) ?? 0) ||
       compareBallots(promised, this.promised.get(life) ?? NO_BALLOT) < 0 ||
       log.end < (this.acceptedEnd.get(life) ?? 0)
     ) {
@@ -307,17 +324,24 @@ export class Checks {
     });
   }
 
-  /** All other servers vote, and have heard what this one said: they can tell when its disk is put back to an older copy. */
+  /**
+   * All other servers vote, and have heard what this one said: they can tell when its disk is put back to an older copy. That
+   * includes what it said before it lost its disk, unless they know that this life is over.
+   */
   othersRemember(server: Watched): boolean {
     const position = this.members.indexOf(server.id);
     if (!this.isPresent(server)) return false;
-    const life = this.lifeOf(server);
+    const incarnation = this.spokeIn.get(server.id) ?? 0;
+    const life = `${server.id}.${incarnation}`;
     return this.places.every(({ id, watched }) => {
       if (id === server.id || !this.members.includes(id)) return true;
       if (!watched || !this.isPresent(watched) || !this.isVoter(watched)) return false;
-      const { ballot, end } = (watched.core as unknown as Opened).replica.parts.memory.spokenBy(position);
+      const { memory } = (watched.core as unknown as Opened).replica.parts;
+      const known = memory.vector[position] ?? 0;
+      if (known !== incarnation) return known > incarnation;
+      const { ballot, votes } = memory.spokenBy(position);
       const isPromiseKnown = compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) >= 0;
-      return isPromiseKnown && end >= (this.acceptedEnd.get(life) ?? 0);
+      return isPromiseKnown && votes >= (this.votes.get(life) ?? 0);
     });
   }
 
@@ -566,6 +590,7 @@ export class Checks {
 
   private promise(server: Watched, ballot: Ballot): void {
     const life = this.lifeOf(server);
+    this.spokeIn.set(server.id, (server.core as unknown as Opened).replica.parts.memory.incarnation);
     if (compareBallots(ballot, this.promised.get(life) ?? NO_BALLOT) > 0) this.promised.set(life, ballot);
   }
 

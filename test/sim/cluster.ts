@@ -2,6 +2,7 @@
  * A cluster on virtual hosts: the real servers, balancers and clients, each in a process of its own, started again after
  * it ended as their supervisor would.
  */
+
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { isDamage, mayRepair } from '../../src/cli/server';
 import type { BalancerConfig, ClusterConfig } from '../../src/config/schema';
@@ -10,9 +11,10 @@ import { EXIT, ExitError } from '../../src/lib/exit';
 import type { Logger } from '../../src/lib/log';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import { runServer } from '../../src/server/process';
+import type { Disk } from '../../src/storage/disk';
 import { KINDS } from '../../src/storage/files';
 import { memoryStorage, openDisk } from '../../src/storage/server-storage';
-import { type Storage, StorageError } from '../../src/storage/storage';
+import { type Storage, StorageError, type StorageIdentity } from '../../src/storage/storage';
 import type { Frames, Transport } from '../../src/transport/transport';
 import { createPeerCodec } from '../../src/wire/peer';
 import { person } from '../people';
@@ -20,6 +22,7 @@ import { Agenda } from './agenda';
 import { Checks, type OpenedShell, type Watched } from './checks';
 import { configOf, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
+import { diskOf } from './files';
 import { Member } from './member';
 import { Network } from './network';
 import { type Plan, streamOf } from './plan';
@@ -84,6 +87,8 @@ export class VirtualCluster {
   violation: Violation | undefined;
   /** All servers voted at the same time once: from then on some may forget. */
   isEstablished = false;
+  /** False once there are several logs (restores.ts). */
+  checksRounds = true;
   readonly balancers: BalancerSlot[] = [];
   private readonly codec = createPeerCodec('sim');
   private readonly bytes: Random;
@@ -285,7 +290,7 @@ export class VirtualCluster {
       const watched = { id: slot.id, core: shell.core, shell, disk };
       slot.watched = watched;
       if (config !== this.config && process.isAlive) running.setServers(this.config.servers);
-      this.check(() => this.checks.onStarted(watched));
+      if (this.checksRounds) this.check(() => this.checks.onStarted(watched));
       void running.failed.then((error) => this.onEnded(slot, process, error));
     } catch (error) {
       const isFailure = error instanceof StorageError && error.code === 'failed';
@@ -296,14 +301,29 @@ export class VirtualCluster {
     }
   }
 
-  private async open({ disk, id, host }: ServerSlot, process: VirtualProcess): Promise<Storage> {
+  private async open(slot: ServerSlot, process: VirtualProcess): Promise<Storage> {
+    const { disk } = slot;
     if (this.plan.storage === 'memory') {
       disk.wipe();
       for (const kind of KINDS) disk.files.makeFolder(kind);
       return memoryStorage(disk.open(process));
     }
-    const storage = await openDisk(disk.open(process), {
-      identity: { cluster: this.config.cluster, server: id, members: this.config.founders },
+    return this.openOn(disk.open(process), slot, process);
+  }
+
+  /** The folder of a server that does not run, for a tool. Calls take no time, and do not fail. */
+  openStopped(slot: ServerSlot): Promise<Storage> {
+    return this.openOn(diskOf(slot.disk.files), slot, this.process(slot.host));
+  }
+
+  identityOf({ id }: ServerSlot): StorageIdentity {
+    return { cluster: this.config.cluster, server: id, members: this.config.founders };
+  }
+
+  private async openOn(opened: Disk, slot: ServerSlot, process: VirtualProcess): Promise<Storage> {
+    const { disk, host } = slot;
+    const storage = await openDisk(opened, {
+      identity: this.identityOf(slot),
       place: host.name,
       journalFileBytes: JOURNAL_FILE_BYTES,
       randomBytes: (length) => process.randomBytes(length),
@@ -445,7 +465,7 @@ export class VirtualCluster {
   private look(process: VirtualProcess): void {
     const slot = this.servers.find((one) => one.process === process);
     const watched = slot?.watched;
-    if (!watched || !process.isAlive) return;
+    if (!watched || !process.isAlive || !this.checksRounds) return;
     this.check(() => this.checks.after(watched));
     this.onGeneration();
     if (slot.isForgetful && this.checks.votesDurably(watched)) {
@@ -484,9 +504,12 @@ export class VirtualCluster {
     if ((channel !== 'publish' && channel !== 'answer') || payload === this.lastSaid) return;
     this.lastSaid = payload;
     const watched = this.servers.find((one) => one.process === from)?.watched;
-    if (!watched || !payload || payload.length === 0) return;
+    if (!watched || !payload || payload.length === 0 || !this.checksRounds) return;
     const envelope = this.codec.decodePeer(payload);
-    if (!('bad' in envelope)) this.check(() => this.checks.said(watched, envelope));
+    if ('bad' in envelope) return;
+    const asker = envelope.message.type === 'RecoverReply' && this.slots.find(({ host }) => host.name === to);
+    if (asker && fate === 'arrives') this.checks.starts.onAnswer(watched.id, asker.id);
+    this.check(() => this.checks.said(watched, envelope));
   }
 
   private check(look: () => void): void {

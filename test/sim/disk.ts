@@ -39,7 +39,11 @@ export class VirtualDisk {
   /** The next write or sync fails with this. */
   failure: 'ENOSPC' | 'EIO' | undefined;
   /** After so many more calls that change something its process is killed: before the last of them, or right after. */
-  kill: { calls: number; readonly when: 'before' | 'after' } | undefined;
+  kill:
+    | { calls: number; readonly when: 'before' | 'after'; readonly counts?: (call: DiskCall<unknown>) => boolean }
+    | undefined;
+  /** Called once, when a server has next read the journal. */
+  whenRead: (() => void) | undefined;
 
   /** What the server does not have any more, until it has it again. */
   private readonly damaged = new Map<string, VirtualFile>();
@@ -98,6 +102,8 @@ export class VirtualDisk {
   /** A server found the journal as it should be. */
   onJournalRead(): void {
     this.journalIs = 'whole';
+    this.whenRead?.();
+    this.whenRead = undefined;
   }
 
   /** While a process has it open, too. */
@@ -193,8 +199,8 @@ export class VirtualDisk {
     return this.agenda.nowMs < this.slow.untilMs ? this.slow : SYNC_MS;
   }
 
-  private isKilledBy({ type }: DiskCall<unknown>): boolean {
-    if (!this.kill || type === 'read') return false;
+  private isKilledBy(call: DiskCall<unknown>): boolean {
+    if (!this.kill || call.type === 'read' || this.kill.counts?.(call) === false) return false;
     this.kill.calls -= 1;
     return this.kill.calls <= 0;
   }

@@ -23,6 +23,8 @@ const LOOK_AGAIN_MS = 50;
 const MOST_CALLS = 8;
 /** A host that dies loses its power in this share of cases; else only the process is killed. */
 const POWER_SHARE = 0.4;
+/** Of the crashes in a sync, those from this share on are followed by a loss of power at the next start. */
+const TWICE_FROM = 0.7;
 /** How much of a folder is put back: all of it, the journal, else one file of that. */
 const ALL_SHARE = 0.6;
 const JOURNAL_SHARE = 0.8;
@@ -45,6 +47,7 @@ export class HostTrouble {
     const slot = this.scene.victim(fault);
     const { process } = slot;
     if (!process?.isAlive || !this.hasDisks) return undefined;
+    if (fault.much > TWICE_FROM) return this.crashTwice(slot, process, fault);
     const when = fault.how < 0.5 ? 'before' : 'after';
     const calls = 1 + Math.floor(fault.whom * MOST_CALLS);
     slot.disk.kill = { when, calls };
@@ -54,6 +57,28 @@ export class HostTrouble {
       this.backAfter(slot, fault.forMs);
     });
     return `${slot.host.name} ${when} call ${calls} to its disk`;
+  }
+
+  /** A write of the journal is not synced. The next process reads it all the same, and then its host loses power. */
+  private crashTwice(slot: ServerSlot, process: VirtualProcess, fault: Fault): string {
+    const { cluster, scene } = this;
+    slot.disk.kill = {
+      when: 'before',
+      calls: 1,
+      counts: ({ type, path }) => type === 'sync' && path.startsWith('journal/'),
+    };
+    const losePower = () => {
+      if (cluster.servers.some(({ isOutdated }) => isOutdated)) return;
+      cluster.killServer(slot);
+      slot.disk.losePower();
+      this.backAfter(slot, STOPPED_MS);
+    };
+    process.whenKilled(() => {
+      slot.watched = undefined;
+      slot.disk.whenRead = () => scene.later(0, losePower);
+      this.backAfter(slot, fault.forMs);
+    });
+    return `${slot.host.name} before its next sync of the journal, and again when it has read that`;
   }
 
   /** They come back one after the other. */

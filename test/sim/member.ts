@@ -1,7 +1,7 @@
 /** A client of the virtual cluster: a device of a person who joins rooms, talks, and remembers what was said and shown. */
 import type { Command } from '../../src/chat/commands';
 import { Client } from '../../src/client/session/client';
-import type { ClientEvent, MessageEvent } from '../../src/client/session/events';
+import { type ClientEvent, isOtherLog, type MessageEvent } from '../../src/client/session/events';
 import type { ClusterConfig } from '../../src/config/schema';
 import { unreachable } from '../../src/lib/assert';
 import { type Random, randomInt } from '../../src/lib/prng';
@@ -91,6 +91,7 @@ export class Member {
   private readonly random: Random;
   private readonly byId = new Map<string, Posted>();
   private readonly texts = new Set<string>();
+  private readonly confirmed = new Set<string>();
   private session = '';
   private said = 0;
   private ready: (() => void) | undefined;
@@ -133,6 +134,18 @@ export class Member {
   /** The log ends at this position now. What was later was never said. */
   onPutBack(position: number): void {
     this.keptThrough = position;
+  }
+
+  /** The log is another one from now on, whatever this client has seen. */
+  onRestored(): void {
+    this.keptThrough = -1;
+    // Who has never had a session has nothing to be told.
+    this.isToldOfOtherLog = !this.isWelcome;
+  }
+
+  /** Whether a post that was made after a restore is in the log, as far as this client was told. */
+  isConfirmed(text: string): boolean {
+    return this.confirmed.has(text);
   }
 
   /** Whoever saw more than the log has after it was put back is told that it is another one. */
@@ -343,7 +356,9 @@ export class Member {
   /** After all servers were put back it goes on, maybe in another session: what it says then is shown to it. */
   private onEventAfter(event: ClientEvent): void {
     if (event.type === 'message') this.texts.add(event.text);
-    else if (event.type === 'error' && event.code === 'log-put-back') this.isToldOfOtherLog = true;
+    else if (event.type === 'welcome') this.session = event.session;
+    else if (event.type === 'ack') this.confirmed.add(event.id);
+    else if (event.type === 'error' && isOtherLog(event.code)) this.isToldOfOtherLog = true;
     // Whoever is muted is told so.
     else if (event.type === 'error' && EXPECTED_ERRORS.includes(event.code)) this.texts.add(event.id ?? '');
     else if (event.type === 'ended') throw new Violation('goes on', `${this.name} ended with ${event.status}`);

@@ -310,6 +310,41 @@ export const mutants: readonly Mutant[] = [
     from: 'this.membership = new Membership(this.me, servers);',
     to: 'this.membership = Object.assign(new Membership(this.me, servers), { majority: this.membership.majority });',
   }),
+  mutant('last-frame-not-synced-at-the-start', {
+    path: 'src/storage/journal.ts',
+    from: 'await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);',
+    to: '',
+  }),
+  mutant('trusts-its-disk-after-one-answer', {
+    path: 'src/paxos/identity.ts',
+    from: 'if (!all && !this.hasWaited(answers)) return;',
+    to: 'if (answers.length === 0) return;',
+  }),
+  mutant('takes-an-incarnation-after-one-answer', {
+    path: 'src/paxos/identity.ts',
+    from: 'known > 0 && (all || voters.length >= membership.majority)',
+    to: 'known > 0 && (all || voters.length >= 1)',
+  }),
+  mutant('does-not-count-its-votes', {
+    path: 'src/paxos/acceptor.ts',
+    from: 'if (!again) memory.accept(entry);',
+    to: 'if (!again) memory.hold(entry);',
+  }),
+  mutant('two-restores-have-one-birth', {
+    path: 'src/server/founding.ts',
+    from: 'new Digest().row(disks).hex()',
+    to: 'new Digest().hex()',
+  }),
+  mutant('a-restored-server-joins-an-earlier-restore', {
+    path: 'src/server/founding.ts',
+    from: ' && entry.disks?.includes(this.offer)',
+    to: '',
+  }),
+  mutant('a-server-without-data-takes-the-first-log', {
+    path: 'src/server/peer-logs.ts',
+    from: 'isOffered && 2 * having > this.peers.length + 1',
+    to: "isOffered && (chat.birth === '' || 2 * having > this.peers.length + 1)",
+  }),
   // These were real, until the simulator found them.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',

@@ -56,7 +56,15 @@ export const TARGETED: readonly FaultKind[] = [
 /** What lasts when all else is mended: the others go on without whoever it hits. */
 export const LASTING = ['deaf', 'slow-for-minutes', 'one-way'] as const;
 /** What is so for a whole run: answers that pass for later ones, no disks; what lasts at its end, and what comes after it. */
-export const CONDITIONS = ['stale-answers', 'memory', 'all-old-copies', ...LASTING, 'members', 'greedy'] as const;
+export const CONDITIONS = [
+  'stale-answers',
+  'memory',
+  'all-old-copies',
+  ...LASTING,
+  'members',
+  'greedy',
+  'restores',
+] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 export type Lasting = (typeof LASTING)[number];
@@ -110,6 +118,8 @@ export interface Plan {
   readonly changesMembers: boolean;
   /** One more member sends the largest and the most of every command. */
   readonly hasGreedy: boolean;
+  /** At the end the cluster is restored from a backup, twice. That takes the place of what else may come then. */
+  readonly restores: boolean;
 }
 
 export interface PlanOptions {
@@ -134,6 +144,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   'one-way': 0.2,
   members: 0.25,
   greedy: 0.25,
+  restores: 0.2,
 };
 
 /** How many rounds a leader has under way. */
@@ -162,14 +173,17 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     clients: randomInt(random, 2, 6),
     postEveryMs: pick(random, [60, 150, 400, 1000]),
   };
-  const durationMs = Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
+  const restores = wanted.has('restores') && !wanted.has('memory') && !wanted.has('members');
+  // Restores take about half of such a run.
+  const share = restores ? 0.5 : 1;
+  const durationMs = share * Math.min(longestMs, lastingMs(size) + (wanted.has('members') ? SHORTEST_MS : 0));
   const plan: Omit<Plan, 'faults'> = {
     ...size,
     seed,
     balancers: pick(streamOf(seed, 24), [1, 2]),
     storage: wanted.has('memory') ? 'memory' : 'disk',
     durationMs,
-    leastEvents: LEAST_EVENTS,
+    leastEvents: share * LEAST_EVENTS,
     snapshotBytes: pick(random, [1500, 6000, 30_000, 1_000_000]),
     // Who is ahead by a window of rounds has cut off what the others miss.
     snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
@@ -178,10 +192,11 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     roomBytes: pick(random, [300, 16_384]),
     shortLived: pick(random, [0.05, 0.05, 0.7]),
     staleAnswers: wanted.has('stale-answers'),
-    allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory'),
+    allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory') && !restores,
+    restores,
     changesMembers: wanted.has('members'),
     hasGreedy: wanted.has('greedy'),
-    lasting: size.servers > 1 ? LASTING.filter((one) => wanted.has(one)) : [],
+    lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
   };
   const kinds = FAULT_KINDS.filter((kind) => wanted.has(kind));
   const count = kinds.length === 0 ? 0 : randomInt(random, 3, MOST_FAULTS);
@@ -209,7 +224,7 @@ function lastingMs({ servers, clients, postEveryMs }: Pick<Plan, 'servers' | 'cl
 function faultOf(random: Random, kinds: readonly FaultKind[], durationMs: number): Fault {
   return {
     kind: pick(random, kinds),
-    atMs: randomInt(random, 0, durationMs),
+    atMs: randomInt(random, 0, Math.ceil(durationMs)),
     forMs: pick(random, [50, 300, 900, 2500, 6000]) * (0.5 + random.next()),
     aim: random.next(),
     who: random.next(),

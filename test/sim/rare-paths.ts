@@ -47,6 +47,7 @@ export const RARE_PATHS = [
   'a volume dropped as all of it was deleted',
   'commands out of order refused as a gap',
   'the members changed',
+  'a backup restored',
   'accepted values void after a change',
   'a change entered by another process',
   'a change entered with another disk',

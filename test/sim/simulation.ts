@@ -1,4 +1,5 @@
 /** One run: a cluster, the faults of a seed, people who talk; then calm, and a look at what came of it. */
+
 import { randomInt } from '../../src/lib/prng';
 import { VirtualCluster } from './cluster';
 import { Greedy } from './greedy';
@@ -7,6 +8,7 @@ import type { Member } from './member';
 import { Operator } from './operator';
 import { type FaultKind, type Lasting, type Plan, streamOf } from './plan';
 import type { RarePath } from './rare-paths';
+import { Restores } from './restores';
 import { Trace, Violation } from './trace';
 import { Trouble } from './trouble';
 
@@ -110,6 +112,7 @@ class Run {
       await this.until(isOver, cluster.nowMs + CALM_WITHIN_MS);
       this.judge();
       if (plan.allOldCopies && !cluster.violation) await this.goOnFromCopies();
+      if (plan.restores && !cluster.violation) await this.goOnFromBackup();
     }
     return this.result(calmAfterMs);
   }
@@ -180,6 +183,15 @@ class Run {
     if (cluster.violation || isHeard()) return;
     const texts = unheard().map(([, text]) => text);
     cluster.violate(new Violation('old copies', `${texts.join(' ') || 'nothing'} is unheard after all were put back`));
+  }
+
+  private async goOnFromBackup(): Promise<void> {
+    const { cluster } = this;
+    const restores = new Restores(cluster, this.random, async (what, isSo) => {
+      await this.until(isSo, cluster.nowMs + CALM_WITHIN_MS);
+      if (cluster.violation || !isSo()) throw new Violation('restores', `never: ${what}`);
+    });
+    await restores.run().catch((error) => cluster.fail('a restore', error));
   }
 
   /** Everybody says something: it is acknowledged, and everything else is as it should be, within a bounded time. */

@@ -16,7 +16,7 @@ function changed(message: PeerEnvelope['message'], change: (fields: unknown[]) =
   const all = unpacked(encodePeer(envelope(message)));
   const [type, ...fields] = all[6] as unknown[];
   change(fields);
-  return decodePeer(packed([...all.slice(0, 6), [type, ...fields]]));
+  return decodePeer(packed([...all.slice(0, 6), [type, ...fields], ...all.slice(7)]));
 }
 
 describeCodec('payloads between servers', {
@@ -50,7 +50,7 @@ test('a ballot stays where counters can still be counted', () => {
 });
 
 test('a range ends where it begins or later, and comes in pairs', () => {
-  const accepted = { type: 'Accepted', ballot, rounds: [{ from: 4, to: 4 }], vector: [1] } as const;
+  const accepted = { type: 'Accepted', ballot, rounds: [{ from: 4, to: 4 }], vector: [1], votes: 0 } as const;
   const withRounds = (...rounds: number[]) => changed(accepted, (fields) => fields.splice(2, 1, rounds));
   expect(withRounds(4, 9, 12, 12)).not.toHaveProperty('bad');
   expect(withRounds(5, 4)).toHaveProperty('bad');
@@ -60,7 +60,7 @@ test('a range ends where it begins or later, and comes in pairs', () => {
 test('a vector has as many entries as a cluster may have servers', () => {
   const accepted = (length: number) => {
     const vector = new Array<number>(length).fill(1);
-    return decodePeer(encodePeer(envelope({ type: 'Accepted', ballot, rounds: [], vector })));
+    return decodePeer(encodePeer(envelope({ type: 'Accepted', ballot, rounds: [], vector, votes: 0 })));
   };
   expect(accepted(16)).not.toHaveProperty('bad');
   expect(accepted(17)).toHaveProperty('bad');

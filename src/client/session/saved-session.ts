@@ -2,6 +2,7 @@
  * What the next process needs to resume the session of this one. For the log it is the same session, so its sequence numbers
  * keep commands from being posted twice.
  */
+import { BirthId } from '../../chat/birth';
 import { type Command, GroupCommand, LineKind, Name, PersonKey, SessionId } from '../../chat/commands';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { hexOf } from '../../lib/format';
@@ -37,7 +38,7 @@ export const SavedSession = checked(
       hexOf,
     ),
     /** The id of the log that has the session; '' before the first welcome, when nothing has been sent yet. */
-    birth: textLike(/^([0-9a-f]{16})?$/, 'the id of a log'),
+    birth: BirthId,
     /** The last position seen, and its epoch (chat/epochs.ts); '' when the epoch is not known. */
     position: count,
     epoch: Name,

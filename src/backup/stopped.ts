@@ -1,0 +1,109 @@
+/**
+ * Makes a backup from the data folder of a stopped server: its latest snapshot, and the rounds after it, or those before a given
+ * one. That is the way out if a round ends every server.
+ *
+ * A server notes late that a round is committed. So all rounds count that it has accepted, up to the first gap. The last of them
+ * may never have been confirmed, which does no harm: the backup begins a new log.
+ */
+import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import path from 'node:path';
+import { isBorn } from '../chat/birth';
+import { ChatState } from '../chat/state';
+import { History } from '../history/history';
+import { EXIT, ExitError } from '../lib/exit';
+import type { StoredState } from '../paxos/effects';
+import { RoundError } from '../server/round-error';
+import type { Snapshot } from '../server/snapshot-file';
+import { openStored } from '../server/stored';
+import { isDamagedFile, type KeptFile, type Storage } from '../storage/storage';
+import { decodeBatch } from '../wire/batch';
+import { APPLYING, type Backup, inFolder } from './folder';
+
+const PIECE_BYTES = 1024 * 1024;
+const OTHER_SERVER = 'use the folder of another server';
+
+export interface StoppedServer {
+  readonly id: number;
+  readonly dataDir: string;
+  readonly storage: Storage;
+  readonly log: StoredState | undefined;
+}
+
+/** @param before only rounds below this one @throws ExitError, StorageError, RoundError; then the earlier backup still counts */
+export async function copyStopped(backup: Backup, server: StoppedServer, before = Infinity): Promise<Snapshot> {
+  const { id, dataDir, log } = server;
+  const noLog = new ExitError(EXIT.data, `${dataDir}: has no log yet; ${OTHER_SERVER}, or the last backup`);
+  if (!log) throw noLog;
+  const { chat, volumes, round: first } = await startOf(server, log, before);
+  const history = new History(volumes, chat.position);
+  const values = new Map(log.accepted.map(({ round, value }) => [round, value]));
+  let round = first;
+  withNote(backup, before, (note) => {
+    for (let value = values.get(round); value && round < before; value = values.get(round)) {
+      note(round);
+      const batch = decodeBatch(value);
+      try {
+        if (!('bad' in batch)) history.append(chat.apply(round, batch).runs);
+      } catch (cause) {
+        throw new RoundError(id, round, cause);
+      }
+      round += 1;
+    }
+  });
+  if (!isBorn(chat.birth)) throw noLog;
+  await backup.protect(chat, round);
+  for (const volume of volumes) await copyFile(server, volume, backup.files);
+  return backup.commit(chat, history, round);
+}
+
+/** The latest snapshot from which the log goes on. */
+async function startOf(
+  { dataDir, storage }: StoppedServer,
+  log: StoredState,
+  before: number,
+): Promise<Pick<Snapshot, 'chat' | 'volumes' | 'round'>> {
+  const whole = new Set((await storage.list('history')).map(({ name }) => name));
+  for (const file of (await storage.list('snapshots')).toReversed()) {
+    const snapshot = await openStored(storage, file);
+    if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
+    if (snapshot.volumes.every(({ name }) => whole.has(name))) return snapshot;
+  }
+  if (log.first === 0) return { chat: new ChatState(), volumes: [], round: 0 };
+  if (before < log.first) {
+    const what = `its log begins at round ${log.first}`;
+    throw new ExitError(EXIT.data, `${dataDir}: ${what}; name a later round, or use an earlier backup`);
+  }
+  throw new ExitError(EXIT.data, `${dataDir}: no snapshot with all its history is left; ${OTHER_SERVER}`);
+}
+
+/**
+ * A round may end the process without an exception: it takes all memory, or so long that somebody kills it. So a file names the
+ * round that is being applied, and the next run finds it.
+ */
+function withNote({ folder }: Backup, before: number, apply: (note: (round: number) => void) => void): void {
+  const file = path.join(folder, APPLYING);
+  const last = inFolder(file, 'cannot be read', () => (existsSync(file) ? readFileSync(file, 'utf8') : ''));
+  const fd = inFolder(file, 'cannot be written', () => openSync(file, 'w'));
+  try {
+    if (last !== '' && Number(last) < before) {
+      const advice = `add --before ${last} to leave it out, or run this again to try once more`;
+      throw new ExitError(EXIT.failure, `${folder}: the last run ended while it applied round ${last}; ${advice}`);
+    }
+    apply((round) => inFolder(file, 'cannot be written', () => writeSync(fd, String(round), 0)));
+  } finally {
+    closeSync(fd);
+    rmSync(file);
+  }
+}
+
+async function copyFile({ dataDir, storage }: StoppedServer, file: KeptFile, to: Storage): Promise<void> {
+  if (await to.complete(file)) return;
+  try {
+    for (let offset = 0; offset < file.bytes; offset += PIECE_BYTES) {
+      await to.receive(file.name, offset, await storage.readPiece(file.name, offset, PIECE_BYTES));
+    }
+  } catch (error) {
+    if (!isDamagedFile(error)) throw error;
+  }
+  if (!(await to.complete(file))) throw new ExitError(EXIT.data, `${dataDir}/${file.name} is damaged; ${OTHER_SERVER}`);
+}

@@ -1,0 +1,65 @@
+/** Backups from the data folder of a stopped server. */
+import { withBackup } from '../../src/backup/folder';
+import { copyStopped } from '../../src/backup/stopped';
+import { History } from '../../src/history/history';
+import { type Events, writeVolume } from '../../src/history/volume';
+import { snapshotChunks } from '../../src/server/snapshot-file';
+import { finish } from '../../src/storage/work';
+import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
+import { storageOn } from '../server/storage';
+import { linesIn, newFolder } from './folders';
+
+/** Round r has the text `line r-1`. */
+const rounds = roundsOf(30);
+
+/** A server with snapshots at 10 and 20, which has noted 25 rounds as committed, and has accepted all but round 31. */
+async function stopped() {
+  const storage = await storageOn();
+  const history = new History([], 0);
+  for (const round of [10, 20]) {
+    const { chat, runs } = played(rounds.slice(0, round));
+    history.append(runs.filter(({ position }) => position > (history.volumes.at(-1)?.through ?? 0)));
+    history.onKept(await finish(writeVolume(history.takeVolume() as Events), storage));
+    const head = { round, position: chat.position, size: 0, volumes: [...history.volumes] };
+    await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+  }
+  const accepted = rounds
+    .map((value, round) => ({ round, ballot: BALLOT, value }))
+    .toSpliced(31, 1)
+    .slice(10);
+  return { id: 1, dataDir: 'data', storage, log: { state: { ...STATE, committed: 25 }, first: 10, accepted } };
+}
+
+async function copy(folder: string, before?: number) {
+  const server = await stopped();
+  return withBackup(folder, 'write', (backup) => copyStopped(backup, server, before));
+}
+
+test.each([
+  [undefined, 31],
+  [24, 24],
+  [15, 15],
+  [10, 10],
+])('with the rounds before %s, a backup has those that the server accepted, up to %i', async (before, end) => {
+  const folder = newFolder();
+  expect((await copy(folder, before)).round).toBe(end);
+  expect((await linesIn(folder)).map(({ text }) => text)).toEqual(
+    Array.from({ length: end - 3 }, (_, at) => `line ${at + 2}`),
+  );
+});
+
+test('rounds that are cut off cannot be left out, and a backup that has more is not replaced', async () => {
+  const folder = newFolder();
+  await expect(copy(folder, 9)).rejects.toThrow('its log begins at round 10');
+  await copy(folder);
+  await expect(copy(folder, 24)).rejects.toThrow('has more than the cluster');
+});
+
+test('a backup with lines that the cluster has lost is not replaced, though the cluster has more rounds by now', async () => {
+  const folder = newFolder();
+  const { chat: earlier } = await copy(folder);
+  const { chat } = played(rounds.slice(0, 20));
+  chat.beginEpoch('put back');
+  chat.position = earlier.position + 10;
+  await expect(withBackup(folder, 'write', (backup) => backup.protect(chat, 99))).rejects.toThrow('was put back');
+});

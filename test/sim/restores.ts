@@ -1,0 +1,140 @@
+/**
+ * After all else, the cluster is restored from a backup, twice from the same one. Up to f servers are left over each time, or
+ * have no data. The checks of single rounds know one log only. So here it is judged by what users and operators see.
+ */
+import { keepSnapshot } from '../../src/backup/folder';
+import { restoreInto } from '../../src/backup/restore';
+import { ChatState } from '../../src/chat/state';
+import { History } from '../../src/history/history';
+import { writeVolume } from '../../src/history/volume';
+import { type Random, randomInt } from '../../src/lib/prng';
+import type { Snapshot } from '../../src/server/snapshot-file';
+import { openStored } from '../../src/server/stored';
+import { memoryStorage } from '../../src/storage/server-storage';
+import type { KeptFile } from '../../src/storage/storage';
+import { finish } from '../../src/storage/work';
+import { decodeBatch } from '../../src/wire/batch';
+import type { Opened, Watched } from './checks';
+import type { ServerSlot, VirtualCluster } from './cluster';
+import { readRoom } from './kept-files';
+import { Violation } from './trace';
+
+const ROOM = 'lobby';
+/** Servers that do not belong to the restored log get so long to find each other first. Milliseconds. */
+const HEAD_START_MS = 300;
+
+/** Runs the cluster until it is so. @throws Violation if that takes too long */
+export type Await = (what: string, isSo: () => boolean) => Promise<void>;
+
+export class Restores {
+  private readonly files = memoryStorage();
+  private readonly births = new Set<string>();
+  /** What was said after earlier restores. */
+  private readonly undone: string[] = [];
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    private readonly random: Random,
+    private readonly until: Await,
+  ) {}
+
+  async run(): Promise<void> {
+    const { cluster } = this;
+    const file = await this.backUp(Math.ceil(cluster.checks.chosen.length * (1 + this.random.next()) * 0.5));
+    const kept = cluster.checks.linesBefore(ROOM, (await this.open(file)).chat.position);
+    cluster.checksRounds = false;
+    for (const { core } of cluster.running) this.births.add(core.birth);
+    // The first log gets longer than the second, so its servers seem to be ahead.
+    for (const lines of [4, 1]) await this.restore(file, kept, lines);
+  }
+
+  private async backUp(rounds: number): Promise<KeptFile> {
+    const [chat, history] = [new ChatState(), new History([], 0)];
+    for (const [round, value] of this.cluster.checks.chosen.slice(0, rounds).entries()) {
+      const batch = decodeBatch(value);
+      if (!('bad' in batch)) history.append(chat.apply(round, batch).runs);
+    }
+    const events = history.takeVolume();
+    if (events) history.onKept(await finish(writeVolume(events), this.files));
+    return keepSnapshot(this.files, chat, history.volumes, rounds);
+  }
+
+  private async open(file: KeptFile): Promise<Snapshot> {
+    return (await openStored(this.files, file)) as Snapshot;
+  }
+
+  private async restore(file: KeptFile, kept: readonly string[], lines: number): Promise<void> {
+    const { cluster, random } = this;
+    const restored = [...cluster.servers];
+    const take = () => restored.splice(randomInt(random, 0, restored.length), 1);
+    const leftOver = cluster.f > 0 ? take() : [];
+    const others = cluster.f > 1 ? take() : [];
+    // The second one that takes no part has no data, or is restored and starts late.
+    const empty = random.next() < 0.7 ? others : [];
+    const isEarly = random.next() < 0.6;
+    cluster.note('all', `are restored, but ${leftOver.map(({ id }) => id)} is left over`);
+    for (const slot of cluster.servers) {
+      slot.isForgetful = leftOver.includes(slot);
+      if (!slot.isForgetful || !isEarly) cluster.killServer(slot);
+      if (!slot.isForgetful) slot.disk.wipe();
+      if (!slot.isForgetful && !empty.includes(slot)) await this.fill(slot, file);
+    }
+    for (const member of cluster.members) member.onRestored();
+    for (const slot of empty) cluster.startServer(slot);
+    cluster.agenda.after(HEAD_START_MS, () => {
+      for (const slot of restored) cluster.startServer(slot);
+    });
+    await this.until('all clients are told of another log', () => cluster.members.every((one) => one.knowsOfOtherLog));
+    const said: string[] = [];
+    for (let line = 0; line < lines; line += 1) said.push(...(await this.talk()));
+    for (const slot of cluster.servers) cluster.startServer(slot);
+    await this.until('all servers have the restored log', () => this.areEqual());
+    await this.check([...kept, ...said]);
+    this.undone.push(...said);
+    cluster.checks.paths.take('a backup restored');
+  }
+
+  private async fill(slot: ServerSlot, file: KeptFile): Promise<void> {
+    const storage = await this.cluster.openStopped(slot);
+    await storage.load();
+    await restoreInto(storage, await this.open(file), this.files, this.cluster.identityOf(slot));
+    await storage.close();
+  }
+
+  /** Everybody says something. @returns what was confirmed */
+  private async talk(): Promise<readonly string[]> {
+    const { members } = this.cluster;
+    const said: string[] = [];
+    for (const member of members) member.process.guard(() => void said.push(member.say(ROOM)))();
+    await this.until('all that is said is confirmed', () => members.every(({ isDone }) => isDone));
+    return said.filter((text) => members.some((member) => member.isConfirmed(text)));
+  }
+
+  private areEqual(): boolean {
+    const { running, servers, checks } = this.cluster;
+    const states = new Set(running.map(({ core }) => (core as unknown as Opened).parts.chat.digest()));
+    return running.length === servers.length && states.size === 1 && running.every((one) => checks.isVoter(one));
+  }
+
+  private async check(expected: readonly string[]): Promise<void> {
+    const { watched, process } = this.cluster.servers[0] as ServerSlot;
+    const { parts } = (watched as Watched).core as unknown as Opened;
+    const { birth } = parts.chat;
+    if (this.births.has(birth)) throw new Violation('restores', `the log has the birth ${birth} of an earlier one`);
+    this.births.add(birth);
+    let found: ReadonlySet<string> | undefined;
+    process?.guard(() =>
+      parts.files.run(
+        () => readRoom(parts.history, ROOM, 0),
+        (lines = []) => {
+          found = new Set(lines.map(({ text }) => text));
+        },
+      ),
+    )();
+    await this.until('the history is read', () => found !== undefined);
+    const lost = expected.find((text) => !found?.has(text));
+    if (lost !== undefined) throw new Violation('restores', `${lost} is lost`);
+    const back = this.undone.find((text) => found?.has(text));
+    if (back !== undefined) throw new Violation('restores', `${back} is back, from before the last restore`);
+  }
+}
