@@ -3,13 +3,16 @@
  * attached here get what concerns them. Rounds come in order, each once, without gaps.
  */
 
-import type { Entry, SessionId } from '../chat/commands';
+import type { Batch, Entry, SessionId } from '../chat/commands';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
 import { isPostedLine, lastPositionOf } from '../chat/events';
 import { listOwnRooms } from '../chat/listings';
 import { invariant } from '../lib/assert';
+import { EXIT } from '../lib/exit';
 import { decodeBatch } from '../wire/batch';
 import type { ServerMessage, WireRun } from '../wire/client';
+import { PROTOCOL_VERSION } from '../wire/frames';
+import type { Bad } from '../wire/msgpack';
 import { type AttachedClient, address } from './attached';
 import type { Checkpoints } from './checkpoints';
 import { deliveriesOf, messagesOf } from './delivery';
@@ -17,6 +20,8 @@ import type { ServerParts } from './parts';
 import type { PresenceNews } from './presence-news';
 
 export class Applier {
+  private isTooOld = false;
+
   /** @param applied all rounds below this one are applied */
   constructor(
     private readonly parts: ServerParts,
@@ -33,17 +38,31 @@ export class Applier {
 
   onCommit(round: number, value: Uint8Array): void {
     // After a restart the log still has rounds from before the snapshot.
-    if (round < this.applied) return;
-    const work = this.apply(round, value);
+    if (round < this.applied || this.isTooOld) return;
+    const batch = value.length === 0 ? undefined : decodeBatch(value);
+    this.stopIfTooOld(batch && 'entries' in batch ? batch.entries : []);
+    if (this.isTooOld) return;
+    const work = this.apply(round, batch);
     this.checkpoints.onApplied(round, value.length, work);
   }
 
-  /** @returns the round's work */
-  private apply(round: number, value: Uint8Array): number {
+  /** An upgrade may be taken back just when the log switches the new version on. This program would apply it wrongly. */
+  private stopIfTooOld(entries: readonly Entry[]): void {
+    const { chat, options, send } = this.parts;
+    const { speaks = PROTOCOL_VERSION } = options;
+    let { version } = chat.cluster;
+    for (const entry of entries) if (entry.type === 'version') version = Math.max(version, entry.version);
+    if (version <= speaks) return;
+    this.isTooOld = true;
+    const reason = `the log has switched on protocol version ${version}, and this server speaks ${speaks}; install the newer version again`;
+    send({ type: 'stop', status: EXIT.config, reason });
+  }
+
+  /** @param batch undefined: a no-op @returns the round's work */
+  private apply(round: number, batch: Batch | Bad | undefined): number {
     invariant(round === this.applied, `round ${round} committed, ${this.applied} is the next to apply`);
     this.applied = round + 1;
-    if (value.length === 0) return 0;
-    const batch = decodeBatch(value);
+    if (!batch) return 0;
     if ('bad' in batch) {
       // All servers have the same bytes, so all of them skip this round.
       this.parts.send({

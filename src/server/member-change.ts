@@ -88,6 +88,7 @@ export class ChangeOfMembers {
   /** What a future member lacks; undefined: nothing. */
   private lackOf(report: MemberReport | undefined, leader: MemberReport): string | undefined {
     if (!report) return 'does not answer';
+    if (report.speaks < leader.version) return `speaks only protocol version ${report.speaks}; upgrade it`;
     if (report.restored !== undefined) return `is getting the history: ${Math.floor(report.restored / 10)} %`;
     if (this.isAgreed(leader)) {
       return report.votes && report.generation === leader.generation ? undefined : 'does not vote yet';

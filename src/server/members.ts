@@ -16,7 +16,7 @@ export class Members {
   /** Undefined until it is durable. */
   ticket: Ticket | undefined;
   /** The newest version of each peer that has said something since its connection last closed. */
-  private readonly speaks = new Map<number, number>();
+  private readonly spokenBy = new Map<number, number>();
   private readonly linked = new Set<number>();
   private hasAskedForTicket = false;
   /** The version for which the data folder is known to be marked. */
@@ -31,18 +31,23 @@ export class Members {
     private readonly issueTicket: () => void,
   ) {}
 
+  /** The newest version that this server speaks. */
+  get speaks(): number {
+    return this.parts.options.speaks ?? PROTOCOL_VERSION;
+  }
+
   /** The version that the log has switched on. */
   get version(): number {
     return Math.max(this.parts.chat.cluster.version, OLDEST_VERSION);
   }
 
   onSpeaks(peer: number, version: number): void {
-    this.speaks.set(peer, version);
+    this.spokenBy.set(peer, version);
   }
 
   onLink(peer: number, state: 'up' | 'down'): void {
     // It may come back with an older version.
-    this.speaks.delete(peer);
+    this.spokenBy.delete(peer);
     if (state === 'up') this.linked.add(peer);
     else this.linked.delete(peer);
   }
@@ -51,7 +56,7 @@ export class Members {
   tick(nowMs: number, isRestoring = false): void {
     if (isRestoring) this.looked = undefined;
     else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
-    if (this.version < PROTOCOL_VERSION && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
+    if (this.version < this.speaks && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
     if (this.version > this.folderVersion) {
       this.folderVersion = this.version;
       this.parts.send({ type: 'raiseFormat' });
@@ -73,7 +78,7 @@ export class Members {
     const { generation, servers, committed, standing, role } = this.parts.view();
     return {
       id: options.id,
-      speaks: PROTOCOL_VERSION,
+      speaks: this.speaks,
       version: this.version,
       birth: chat.birth,
       generation,
@@ -105,7 +110,7 @@ export class Members {
   private maybeSwitchOn(nowMs: number): void {
     const { options, chat, propose, send, view } = this.parts;
     const { role, peers } = view();
-    const version = Math.min(PROTOCOL_VERSION, ...peers.map(({ id }) => this.speaks.get(id) ?? 0));
+    const version = Math.min(this.speaks, ...peers.map(({ id }) => this.spokenBy.get(id) ?? 0));
     if (role !== 'leader' || !isBorn(chat.birth) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
     send({ type: 'log', level: 'info', text: `switches on protocol version ${version}, as all members speak it` });

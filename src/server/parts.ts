@@ -33,6 +33,8 @@ export interface ServerCoreOptions {
   readonly servers: readonly number[];
   /** See `ReplicaOptions`. */
   readonly generation?: number | undefined;
+  /** See `RunServerOptions`. */
+  readonly speaks?: number | undefined;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
   readonly pid: number;

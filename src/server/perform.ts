@@ -5,7 +5,7 @@ import { isDamagedFile, type Storage, StorageError } from '../storage/storage';
 import { carryOut, type FileTask } from '../storage/work';
 import type { Dealer, Publisher, Requester } from '../transport/transport';
 import type { ClientCodec } from '../wire/client';
-import { type Addressee, encodeServer, PROTOCOL_VERSION, type ServerFrame } from '../wire/frames';
+import { type Addressee, encodeServer, type ServerFrame } from '../wire/frames';
 import type { PeerCodec, PeerEnvelope } from '../wire/peer';
 import { balancerOf, onWire } from './attached';
 import type { ServerCore } from './core';
@@ -74,7 +74,7 @@ export class Performer {
         this.options.storage.raiseFormat().catch(this.options.onDiskFailure);
         break;
       case 'broadcast':
-        sockets.publisher.publish(this.encode(effect.message, PROTOCOL_VERSION));
+        sockets.publisher.publish(this.encode(effect.message, this.options.core.members.speaks));
         break;
       case 'ask':
         void this.ask(effect.to, effect.message);

@@ -45,6 +45,8 @@ export interface RunServerOptions {
   readonly machine: Machine;
   readonly random: Random;
   readonly log: Logger;
+  /** The newest version of the protocol that it speaks. By default that of this program; the simulator mixes two. */
+  readonly speaks?: number;
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<Checkup>;
 }
@@ -96,7 +98,7 @@ class ServerProcess implements RunningServer {
     const self = config.servers.find((server) => server.id === id);
     if (!self) throw new ExitError(EXIT.config, `server ${id} is not in the configuration`);
     this.self = self;
-    this.peerCodec = createPeerCodec(config.cluster);
+    this.peerCodec = createPeerCodec(config.cluster, options.speaks);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the time that the peer waits, so that it can ask once more before it gives up.
     this.questions = new PeerQuestions(options.machine.timers, config.timeouts.questionTimeoutMs / 2);
@@ -185,6 +187,7 @@ class ServerProcess implements RunningServer {
         cluster: config.cluster,
         servers: config.founders,
         generation: config.generation,
+        speaks: this.options.speaks,
         instance: Buffer.from(machine.randomBytes(8)).toString('hex'),
         pid: machine.pid,
         clock: machine.clock,

@@ -34,10 +34,14 @@ import { MAX_FAN_OUT } from './limits';
 export const PROTOCOL_VERSION = 14;
 /** The oldest one. Routing frames and the messages of clients have not changed since, so they carry this number. */
 export const OLDEST_VERSION = 14;
-export const SPOKEN_VERSIONS = [...new Set([OLDEST_VERSION, PROTOCOL_VERSION])].join(' to ');
+export const SPOKEN_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 
-export function isSpoken(version: number): boolean {
-  return version >= OLDEST_VERSION && version <= PROTOCOL_VERSION;
+export function versionsUpTo(newest: number): string {
+  return newest === OLDEST_VERSION ? `${newest}` : `${OLDEST_VERSION} to ${newest}`;
+}
+
+export function isSpoken(version: number, newest = PROTOCOL_VERSION): boolean {
+  return version >= OLDEST_VERSION && version <= newest;
 }
 
 /** How many clients may share a connection to the balancer (transport/channels.ts). */

@@ -1,7 +1,7 @@
 /** The one place that knows msgpackr: packing arrays, and unpacking only what `scan` let through. */
 import { Packr, Unpackr } from 'msgpackr';
 import { fromRow, isCount, type Schema, SchemaError, toRow } from '../lib/schema';
-import { isSpoken, OLDEST_VERSION, SPOKEN_VERSIONS } from './frames';
+import { isSpoken, OLDEST_VERSION, PROTOCOL_VERSION, versionsUpTo } from './frames';
 import { MAX_PAYLOAD_BYTES, MAX_VALUES } from './limits';
 import { scan } from './scan';
 
@@ -83,10 +83,11 @@ export function unpackPayload<Value>(
   schema: Schema<Value>,
   bytes: Uint8Array,
   bounds?: PayloadBounds,
+  newest = PROTOCOL_VERSION,
 ): Value | Bad {
   const read = ([version, name, ...row]: readonly unknown[]): Value | Bad => {
     if (!isCount(version)) return { bad: 'no version' };
-    if (!isSpoken(version)) return { bad: `protocol version ${version}, not ${SPOKEN_VERSIONS}` };
+    if (!isSpoken(version, newest)) return { bad: `protocol version ${version}, not ${versionsUpTo(newest)}` };
     return name === cluster ? fromRow(schema, row, 'message') : { bad: 'of another cluster' };
   };
   return unpack(bytes, read, bounds);

@@ -258,9 +258,10 @@ export interface PeerCodec {
   decodePeer(bytes: Uint8Array): PeerEnvelope | Bad;
 }
 
-export function createPeerCodec(cluster: string): PeerCodec {
+/** @param speaks the newest version that it reads */
+export function createPeerCodec(cluster: string, speaks?: number): PeerCodec {
   return {
     encodePeer: (envelope, version) => packPayload(cluster, PeerEnvelope, envelope, version),
-    decodePeer: (payload) => unpackPayload(cluster, PeerEnvelope, payload),
+    decodePeer: (payload) => unpackPayload(cluster, PeerEnvelope, payload, undefined, speaks),
   };
 }

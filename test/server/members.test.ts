@@ -1,18 +1,17 @@
+import { EXIT } from '../../src/lib/exit';
 import { Members } from '../../src/server/members';
 import type { ServerParts } from '../../src/server/parts';
 import { encodeEntry } from '../../src/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+import { ServerHarness } from './harness';
 
-jest.mock('../../src/wire/frames', () => {
-  const frames = jest.requireActual('../../src/wire/frames');
-  return { ...frames, PROTOCOL_VERSION: frames.OLDEST_VERSION + 1 };
-});
+const NEXT_VERSION = OLDEST_VERSION + 1;
 
 /** Server 1 leads 1, 2 and 3. */
 function leader(version: number, generation?: number) {
   const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
   const parts = {
-    options: { generation, limits: { server: { retryMs: 100 } } },
+    options: { generation, speaks: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
     chat: { birth: 'a', cluster: { version } },
     view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
     send,
@@ -23,13 +22,13 @@ function leader(version: number, generation?: number) {
 
 test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
   const { members, propose } = leader(OLDEST_VERSION);
-  for (const peer of [2, 3]) members.onSpeaks(peer, PROTOCOL_VERSION);
+  for (const peer of [2, 3]) members.onSpeaks(peer, NEXT_VERSION);
   members.onLink(3, 'down');
   members.tick(0);
   expect(propose).not.toHaveBeenCalled();
-  members.onSpeaks(3, PROTOCOL_VERSION + 1);
+  members.onSpeaks(3, NEXT_VERSION + 1);
   for (const nowMs of [0, 99, 100]) members.tick(nowMs);
-  const entry = encodeEntry({ type: 'version', version: PROTOCOL_VERSION });
+  const entry = encodeEntry({ type: 'version', version: NEXT_VERSION });
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
 });
 
@@ -44,7 +43,7 @@ test('a server issues one ticket, and proposes only a change to the next generat
 
 test.each([
   [OLDEST_VERSION, []],
-  [PROTOCOL_VERSION, [{ type: 'raiseFormat' }]],
+  [NEXT_VERSION, [{ type: 'raiseFormat' }]],
 ])('at version %d the data folder gets %j', (version, effects) => {
   const { members, send } = leader(version);
   for (const nowMs of [0, 1]) members.tick(nowMs);
@@ -67,4 +66,15 @@ test('a newcomer does not warn while it fetches a long history', () => {
   for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);
   members.tick(20_010);
   expect(send).not.toHaveBeenCalled();
+});
+
+test('a server stops before a round that switches on a version that it does not speak', () => {
+  const { core } = new ServerHarness();
+  const { applied } = core.status();
+  const commands = [encodeEntry({ type: 'version', version: PROTOCOL_VERSION + 1 })];
+  const effects = [...core.onBackup({ type: 'Forward', serial: 0, commands }, 0)];
+  for (const effect of effects) if (effect.type === 'persist') effects.push(...core.onDurable(effect.then));
+  const stop = { type: 'stop', status: EXIT.config, reason: expect.stringContaining('install the newer version') };
+  expect(effects).toContainEqual(stop);
+  expect(core.status().applied).toBe(applied);
 });

@@ -17,6 +17,7 @@ import type { ServerCore } from '../../src/server/core';
 import type { ServerEffect, ServerParts } from '../../src/server/parts';
 import type { RunningServer } from '../../src/server/process';
 import { decodeBatch } from '../../src/wire/batch';
+import { OLDEST_VERSION } from '../../src/wire/frames';
 import type { PeerEnvelope } from '../../src/wire/peer';
 import { checkBounds } from './bounds';
 import type { VirtualDisk } from './disk';
@@ -59,6 +60,8 @@ export interface Place {
   readonly id: number;
   readonly disk: VirtualDisk;
   readonly watched: Watched | undefined;
+  /** The newest version that any of its processes has spoken. */
+  readonly hasSpoken: number;
 }
 
 interface Seen {
@@ -136,6 +139,16 @@ export class Checks {
   /** The last change of members that was chosen. */
   get change(): Change | undefined {
     return this.reference.cluster.change;
+  }
+
+  /** The version that the log has switched on. */
+  get version(): number {
+    return Math.max(OLDEST_VERSION, this.reference.cluster.version);
+  }
+
+  /** Whether the log has switched on what all of these servers speak. */
+  isSwitchedOn(servers: readonly Watched[]): boolean {
+    return servers.some(({ core }) => core.members.speaks <= this.version);
   }
 
   get members(): readonly number[] {
@@ -487,6 +500,7 @@ export class Checks {
     }
     if (batch) {
       const { time } = this.reference;
+      for (const entry of batch.entries) if (entry.type === 'version') this.onVersion(entry.version);
       const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       if (work.total > this.reference.limits.roundWork + ONE_COMMAND_WORK)
@@ -507,8 +521,19 @@ export class Checks {
     this.digests.push(this.reference.digest());
   }
 
+  /** A version is switched on only after all members have spoken it. One of them may have gone back since. */
+  private onVersion(version: number): void {
+    if (version <= this.version) return;
+    this.made += 1;
+    this.paths.take('a version switched on');
+    const old = this.places.filter(({ hasSpoken }) => hasSpoken < version).map(({ id }) => id);
+    // It may have been proposed just before the members changed.
+    if (this.generations.slice(-2).some((members) => !members.some((id) => old.includes(id)))) return;
+    throw new Violation('versions', `version ${version} is switched on, which server ${old.join(', ')} never spoke`);
+  }
+
   /** Whoever has applied the same rounds has the same state. */
-  private onApplied({ id }: Watched, { applier, parts, replica }: Opened, seen: Seen): void {
+  private onApplied({ id, core }: Watched, { applier, parts, replica }: Opened, seen: Seen): void {
     const { applied } = applier;
     this.made += 1;
     if (applied < seen.applied) {
@@ -525,6 +550,10 @@ export class Checks {
         'applied in order',
         `server ${id} applied ${applied}, it has ${replica.parts.memory.committed}`,
       );
+    }
+    // Both versions have one data format here, so an old one may start from a snapshot that a real one would refuse.
+    if (seen.applied > 0 && applied > seen.applied && parts.chat.cluster.version > core.members.speaks) {
+      throw new Violation('versions', `server ${id} applies rounds of a version that it does not speak`);
     }
     if (parts.chat.digest() !== this.digests[applied]) {
       throw new Violation('equal states', `the state of server ${id} is another one after round ${applied}`);

@@ -16,11 +16,12 @@ import { KINDS } from '../../src/storage/files';
 import { memoryStorage, openDisk } from '../../src/storage/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../../src/storage/storage';
 import type { Frames, Transport } from '../../src/transport/transport';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { createPeerCodec } from '../../src/wire/peer';
 import { person } from '../people';
 import { Agenda } from './agenda';
 import { Checks, type OpenedShell, type Watched } from './checks';
-import { configOf, serverConfigOf } from './config';
+import { configOf, NEXT_VERSION, serverConfigOf } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
 import { Member } from './member';
@@ -43,6 +44,9 @@ export interface ServerSlot {
   isForgetful: boolean;
   /** Its disk was put back to an older copy, and it does not vote again yet: nothing else goes wrong meanwhile. */
   isOutdated: boolean;
+  /** The version that its next process speaks, and the newest that any of its processes has spoken. */
+  speaks: number;
+  hasSpoken: number;
 }
 
 /** So small that a server goes to the next file now and then. */
@@ -90,7 +94,7 @@ export class VirtualCluster {
   /** False once there are several logs (restores.ts). */
   checksRounds = true;
   readonly balancers: BalancerSlot[] = [];
-  private readonly codec = createPeerCodec('sim');
+  private readonly codec = createPeerCodec('sim', NEXT_VERSION);
   private readonly bytes: Random;
   private readonly chance: Random;
   private memberCount = 0;
@@ -179,7 +183,19 @@ export class VirtualCluster {
     const id = this.slots.length + 1;
     const host = new Host(`server-${id}`);
     const disk = new VirtualDisk(this.agenda, streamOf(this.plan.seed, 100 + id), (what) => this.note(host.name, what));
-    const slot = { id, host, disk, process: undefined, watched: undefined, isForgetful: false, isOutdated: false };
+    // A newcomer gets the newest version that is in use.
+    const speaks = Math.max(PROTOCOL_VERSION, ...this.slots.map(({ hasSpoken }) => hasSpoken));
+    const slot = {
+      id,
+      host,
+      disk,
+      speaks,
+      hasSpoken: 0,
+      process: undefined,
+      watched: undefined,
+      isForgetful: false,
+      isOutdated: false,
+    };
     this.slots.push(slot);
     return slot;
   }
@@ -273,6 +289,8 @@ export class VirtualCluster {
 
   private async runServer(slot: ServerSlot, process: VirtualProcess): Promise<void> {
     const { config } = this;
+    const { speaks } = slot;
+    slot.hasSpoken = Math.max(slot.hasSpoken, speaks);
     let storage: Storage | undefined;
     try {
       storage = await this.open(slot, process);
@@ -280,6 +298,7 @@ export class VirtualCluster {
         config,
         id: slot.id,
         storage,
+        speaks,
         transport: this.transportOf(process),
         machine: process,
         random: seededRandom(randomInt(this.bytes, 0, 2 ** 31)),
@@ -337,7 +356,14 @@ export class VirtualCluster {
 
   private onEnded(slot: ServerSlot, process: VirtualProcess, { status, message, cause }: ExitError): void {
     this.note(slot.host.name, `ends with ${status}: ${message}`);
-    if (status !== EXIT.disk && status !== EXIT.data && status !== EXIT.refused && status !== EXIT.removed) {
+    const isTooOld = this.plan.mixesVersions && message.includes('install the newer version');
+    if (
+      !isTooOld &&
+      status !== EXIT.disk &&
+      status !== EXIT.data &&
+      status !== EXIT.refused &&
+      status !== EXIT.removed
+    ) {
       this.violate(new Violation('no errors', `${slot.host.name} ended with ${status}: ${message}`));
     }
     if (status === EXIT.data && !slot.isForgetful) {

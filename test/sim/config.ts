@@ -3,6 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type Limits, limitsOf } from '../../src/config/limits';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../src/config/schema';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 
@@ -74,3 +75,6 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
     client: { ...client, window: 32, windowBytes: 12_000, groupCommands: 16, groupBytes: 6000 },
   };
 }
+
+/** What servers speak after an upgrade. */
+export const NEXT_VERSION = PROTOCOL_VERSION + 1;

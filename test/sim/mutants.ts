@@ -345,6 +345,16 @@ export const mutants: readonly Mutant[] = [
     from: 'isOffered && 2 * having > this.peers.length + 1',
     to: "isOffered && (chat.birth === '' || 2 * having > this.peers.length + 1)",
   }),
+  mutant('a-version-is-switched-on-without-the-silent', {
+    path: 'src/server/members.ts',
+    from: 'this.spokenBy.get(id) ?? 0',
+    to: 'this.spokenBy.get(id) ?? this.speaks',
+  }),
+  mutant('a-version-is-never-switched-on', {
+    path: 'src/server/perform.ts',
+    from: 'this.options.core.members.speaks',
+    to: 'this.options.core.members.version',
+  }),
   // These were real, until the simulator found them.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',

@@ -49,7 +49,7 @@ export class Operator {
   private look(change: ChangeOfMembers, wasProposed: boolean): void {
     const { cluster, random } = this;
     const step = change.next(cluster.running.map(({ core }) => core.memberReport()));
-    if (step.type === 'refuse' && !step.reason.includes('protocol version')) {
+    if (step.type === 'refuse') {
       return cluster.violate(new Violation('members', step.reason));
     }
     if (step.type === 'done') {

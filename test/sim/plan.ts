@@ -64,6 +64,7 @@ export const CONDITIONS = [
   'members',
   'greedy',
   'restores',
+  'versions',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -116,6 +117,8 @@ export interface Plan {
   readonly allOldCopies: boolean;
   /** Servers are added, removed and replaced while the faults come. */
   readonly changesMembers: boolean;
+  /** Servers are upgraded to the next version while the faults come, and some upgrades are taken back. */
+  readonly mixesVersions: boolean;
   /** One more member sends the largest and the most of every command. */
   readonly hasGreedy: boolean;
   /** At the end the cluster is restored from a backup, twice. That takes the place of what else may come then. */
@@ -145,6 +148,7 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   members: 0.25,
   greedy: 0.25,
   restores: 0.2,
+  versions: 0.2,
 };
 
 /** How many rounds a leader has under way. */
@@ -164,7 +168,10 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = streamOf(seed, 1);
   const servers = pick(random, SIZES);
   const on = new Set<FaultKind | Condition>(FAULT_KINDS.filter(() => random.next() < SHARE_ON));
-  for (const condition of CONDITIONS) if (random.next() < CONDITION_SHARES[condition]) on.add(condition);
+  for (const condition of CONDITIONS) {
+    const source = condition === 'versions' ? streamOf(seed, 41) : random;
+    if (source.next() < CONDITION_SHARES[condition]) on.add(condition);
+  }
   if (servers >= GHOST.servers && random.next() < GHOST.share) on.add('ghost');
   const wanted = options.kinds ? new Set(options.kinds) : on;
   const longestMs = randomInt(random, LASTS_MS.least, LASTS_MS.most);
@@ -195,6 +202,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     allOldCopies: wanted.has('all-old-copies') && !wanted.has('memory') && !restores,
     restores,
     changesMembers: wanted.has('members'),
+    mixesVersions: wanted.has('versions') && !restores,
     hasGreedy: wanted.has('greedy'),
     lasting: size.servers > 1 && !restores ? LASTING.filter((one) => wanted.has(one)) : [],
   };

@@ -52,6 +52,8 @@ export const RARE_PATHS = [
   'a change entered by another process',
   'a change entered with another disk',
   'commands deferred to a later round',
+  'a version switched on',
+  'a server too old for its log',
   'a group repeated',
   'a group repeated with more in it',
 ] as const;

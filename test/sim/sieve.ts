@@ -1,6 +1,7 @@
 /** Messages between servers that are lost, or late, for what they say, while all else on the same way arrives. */
 import type { Frames } from '../../src/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
+import { NEXT_VERSION } from './config';
 
 export type PeerMessage = PeerEnvelope['message'];
 
@@ -23,7 +24,7 @@ interface Caught {
 
 export class Sieve {
   private readonly rules = new Set<Caught>();
-  private readonly codec = createPeerCodec('sim');
+  private readonly codec = createPeerCodec('sim', NEXT_VERSION);
 
   /** @param arriveSoon lets something arrive now @returns what ends the rule */
   add(rule: Rule, arriveSoon: (arrive: () => void) => void): () => void {

@@ -11,6 +11,7 @@ import type { RarePath } from './rare-paths';
 import { Restores } from './restores';
 import { Trace, Violation } from './trace';
 import { Trouble } from './trouble';
+import { Upgrades } from './upgrades';
 
 /** Once the faults have stopped, everything is as it should be within this virtual time. */
 const CALM_WITHIN_MS = 30_000;
@@ -84,11 +85,14 @@ class Run {
     const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
     const operator = new Operator(cluster, plan, this.trouble);
     if (plan.changesMembers) operator.start();
+    const upgrades = new Upgrades(cluster, plan);
+    if (plan.mixesVersions) upgrades.start();
     if (plan.allOldCopies) cluster.agenda.at(plan.durationMs / 2, () => this.copyAll());
     const isEnough = () => cluster.nowMs >= plan.durationMs && this.trace.events >= plan.leastEvents;
     await this.until(isEnough, LONGEST * plan.durationMs);
     this.isTalking = false;
     operator.isActive = false;
+    upgrades.isActive = false;
     if (!cluster.violation && !isEnough()) {
       cluster.violate(new Violation('goes on', `${this.trace.events} events only, in ${cluster.nowMs} ms`));
     }
@@ -235,7 +239,7 @@ class Run {
 
   private isEqual(): boolean {
     const { running, servers, checks, change } = this.cluster;
-    return !change && running.length === servers.length && checks.equal(running);
+    return !change && running.length === servers.length && checks.equal(running) && checks.isSwitchedOn(running);
   }
 
   /** What was said and somebody who is concerned has not seen yet, some of it. */
@@ -298,9 +302,9 @@ class Run {
     const servers = cluster.servers.map(({ id, watched, process }) => {
       if (!watched || !process?.isAlive) return `${id} down`;
       const { state, committed, applied } = watched.core.status();
-      return `${id} ${state} ${committed}/${applied}`;
+      return `${id} ${state} ${committed}/${applied} speaks ${watched.core.members.speaks}`;
     });
-    return `after ${Math.round((cluster.nowMs - sinceMs) / 1000)} s without other faults ${waiting.join(' ') || 'nobody'} still waits, ${unheard} is unheard; servers ${servers.join(', ')}; ${cluster.checks.chosen.length} rounds`;
+    return `after ${Math.round((cluster.nowMs - sinceMs) / 1000)} s without other faults ${waiting.join(' ') || 'nobody'} still waits, ${unheard} is unheard; servers ${servers.join(', ')}; ${cluster.checks.chosen.length} rounds, version ${cluster.checks.version}`;
   }
 
   private result(calmAfterMs: number): RunResult {

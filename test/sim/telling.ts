@@ -3,9 +3,10 @@ import type { Frames } from '../../src/transport/transport';
 import { createClientCodec } from '../../src/wire/client';
 import { decodeClient, decodeServer, decodeToClient, decodeToServer } from '../../src/wire/frames';
 import { createPeerCodec } from '../../src/wire/peer';
+import { NEXT_VERSION } from './config';
 import type { Channel } from './weather';
 
-const peers = createPeerCodec('sim');
+const peers = createPeerCodec('sim', NEXT_VERSION);
 const clients = createClientCodec('sim');
 
 export function tell(from: string, to: string, channel: Channel, frames: Frames): string {
