@@ -1,17 +1,33 @@
 /** Ports for a cluster of a test's or a benchmark's own. */
+import { randomInt } from 'node:crypto';
+import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';
 
 /** Below those that outgoing connections get: one of them could take a server's port before the server does. */
 const FIRST = 20_000;
 const SPAN = 12_000;
 
-/** The first of `count` free ports in a row on the loopback address. */
+/**
+ * The first of `count` free ports in a row on the loopback address. No other caller gets them while this process lives. So a
+ * test that runs at the same time cannot take the port of a server that has not started yet, or is down.
+ */
 export async function freePorts(count: number): Promise<number> {
   for (;;) {
-    const first = FIRST + Math.floor(Math.random() * SPAN);
-    const free = await Promise.all(Array.from({ length: count }, (_, offset) => isFree(first + offset)));
-    if (free.every(Boolean)) return first;
+    const first = FIRST + randomInt(SPAN);
+    const ports = Array.from({ length: count }, (_, offset) => first + offset);
+    const claims = await Promise.all(ports.map(claim));
+    if (claims.every(Boolean) && (await Promise.all(ports.map(isFree))).every(Boolean)) return first;
+    for (const socket of claims) socket?.close();
   }
+}
+
+/** Binds the UDP port of that number, which leaves the TCP port free. @returns undefined if somebody else has it */
+function claim(port: number): Promise<Socket | undefined> {
+  return new Promise((resolve) => {
+    const socket = createSocket('udp4');
+    socket.once('error', () => socket.close(() => resolve(undefined)));
+    socket.bind(port, '127.0.0.1', () => resolve(socket.unref()));
+  });
 }
 
 function isFree(port: number): Promise<boolean> {

@@ -18,7 +18,7 @@ export interface PoolOptions {
   /** The name of a mutant that is planted in all threads. */
   readonly mutant?: string;
   readonly threads?: number;
-  /** No further seed begins once it has aborted. */
+  /** When it aborts, the runs under way are dropped, and no others begin. */
   readonly signal?: AbortSignal;
   readonly onResult?: (result: RunResult) => void;
 }
@@ -33,13 +33,16 @@ export async function runSeeds(options: PoolOptions): Promise<RunResult | undefi
   const runSome = async () => {
     const worker = workerWith(mutant);
     try {
-      while (!failed && !signal?.aborted && next < from + count) {
+      while (!failed && next < from + count) {
         next += 1;
-        const result = await orEndless(ask(worker, { seed: next - 1, options: plan, wants: 'result' }), next - 1);
-        if (hasFailedBelow(result.seed)) return;
+        const seed = next - 1;
+        const result = await orEndless(ask(worker, { seed, options: plan, wants: 'result' }, signal), seed);
+        if (hasFailedBelow(seed)) return;
         if (result.violation) failed = result;
         onResult?.(result);
       }
+    } catch (error) {
+      if ((error as Error).name !== 'AbortError') throw error;
     } finally {
       await worker.terminate();
     }
@@ -64,9 +67,10 @@ export async function runAlone<Wants extends Job['wants']>(
 async function ask<Wants extends Job['wants']>(
   worker: Worker,
   job: Job & { readonly wants: Wants },
+  signal?: AbortSignal,
 ): Promise<Answer<Wants>> {
   worker.postMessage(job);
-  const [answer] = await once(worker, 'message');
+  const [answer] = await once(worker, 'message', { signal });
   return answer;
 }
 
