@@ -3,12 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { NPM_ENV } from './packed';
 
 const root = path.resolve(__dirname, '../..');
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-package-'));
 const installed = path.join(folder, 'node_modules');
 const run = (program: string, args: readonly string[], input = '') =>
-  execFileSync(program, args, { cwd: folder, input, encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe'] });
+  execFileSync(program, args, { cwd: folder, env: NPM_ENV, input, encoding: 'utf8', stdio: ['pipe', 'pipe', 'pipe'] });
 const synod = (args: readonly string[], input?: string) => run(path.join(installed, '.bin/synod'), args, input);
 
 beforeAll(() => {

@@ -7,6 +7,9 @@ import path from 'node:path';
 const ROOT = path.resolve(__dirname, '../..');
 const TSC = path.join(ROOT, 'node_modules/typescript/bin/tsc');
 
+/** With the certificates that `own-data.ts` has put aside. */
+export const NPM_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.NPM_EXTRA_CA_CERTS };
+
 /** A module with all that a careful project asks of its types. */
 const STRICT = {
   compilerOptions: {
@@ -34,7 +37,7 @@ export function projectWithPackage(): string {
   for (const file of ['package.json', 'src/bin.js', 'config', 'docs', 'examples']) {
     cpSync(path.join(ROOT, file), path.join(source, file), { recursive: true });
   }
-  run(process.execPath, [TSC, '-p', ROOT, '--outDir', path.join(source, 'dist')], ROOT);
+  run(process.execPath, [TSC, '-p', ROOT, '--noCheck', '--outDir', path.join(source, 'dist')], ROOT);
   run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder], source);
   const packed = readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? '';
 
@@ -51,7 +54,7 @@ export function projectWithPackage(): string {
 
 function run(command: string, args: readonly string[], cwd: string): void {
   try {
-    execFileSync(command, args, { cwd, encoding: 'utf8', stdio: 'pipe' });
+    execFileSync(command, args, { cwd, env: NPM_ENV, encoding: 'utf8', stdio: 'pipe' });
   } catch (error) {
     const { stdout, stderr } = error as { stdout?: string; stderr?: string };
     throw new Error(`${path.basename(command)} ${args.join(' ')} failed:\n${stdout}${stderr}`);
