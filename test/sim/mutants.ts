@@ -202,8 +202,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('tells-another-round-for-a-repeat', {
     path: 'src/chat/apply.ts',
-    from: 'outcomes.push(...session.outcomes.of(firstSeq, repeated))',
-    to: 'outcomes.push(...session.outcomes.of(firstSeq, repeated).map((one) => ({ ...one, round })))',
+    from: 'outcomes.push(...earlier)',
+    to: 'outcomes.push(...earlier.map((one) => ({ ...one, round })))',
   }),
   mutant('evicts-by-its-own-clock', {
     path: 'src/server/applier.ts',
