@@ -3,12 +3,25 @@ import { EMOJI_NAMES } from './emoji-names';
 
 /** Emoji by name, in alphabetical order. */
 const EMOJI: ReadonlyMap<string, string> = parseTable(EMOJI_NAMES.trim().split(/\s+/));
-/** A name between colons that is not part of a time or an address. */
-const SHORT_NAME = /(?<![\p{L}\p{N}:/]):([a-z0-9_+-]+):(?![\p{L}\p{N}:/])/gu;
+/** Names side by side that are not part of a time or an address. */
+const SHORT_NAMES = /(?<![\p{L}\p{N}:/])(?::[a-z0-9_+-]+:)+(?![\p{L}\p{N}:/])/gu;
+/** A name, with a skin tone as Slack writes it: one, or one for each of two people. */
+const SHORT_NAME = /:([^:]+):(?::skin-tone-([2-6])(?:-([2-6]))?:)?/g;
+/** What takes a skin tone. The hands between two people take none. */
+const SKIN = /(?!(?<=\u200d)🤝)(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
 /** Replaces short names in a text; unknown names stay as they are. */
 export function withEmoji(text: string): string {
-  return text.replace(SHORT_NAME, (whole, name: string) => EMOJI.get(name) ?? whole);
+  return text.replace(SHORT_NAMES, emojiOf);
+}
+
+/** @param names nothing but short names: `:tada::clap::skin-tone-3:` */
+export function emojiOf(names: string): string {
+  return names.replace(SHORT_NAME, (_, name: string, first?: string, second = first) => {
+    const emoji = EMOJI.get(name) ?? `:${name}:`;
+    if (first === undefined) return emoji;
+    return emoji.replace(SKIN, (_, skin: string, at: number) => skin + EMOJI.get(`skin-tone-${at ? second : first}`));
+  });
 }
 
 export interface NamedEmoji {

@@ -195,7 +195,7 @@ test('fill the menu on the last page, too', () => {
   const shown = () =>
     view(story.model, UNICODE_GLYPHS)
       .conversation.map((row) => row.replace(SGR, ''))
-      .filter((row) => /:\w+:$/.test(row.trimEnd()));
+      .filter((row) => /:[\w-]+:$/.test(row.trimEnd()));
   expect(shown()).toHaveLength(8);
   expect(
     shown()
@@ -221,8 +221,10 @@ test('fill the menu on the last page, too', () => {
 describe('emoji by name', () => {
   test.each([
     ['well :smile:', 'well 😄'],
-    [':+1::tada:', ':+1::tada:'],
-    ['(:heart:)', '(❤)'],
+    [':+1::skin-tone-3::tada:', '👍🏼🎉'],
+    [':thinking: :thinking_face: :flag-de:', '🤔 🤔 🇩🇪'],
+    ['std::thread::id', 'std::thread::id'],
+    ['(:heart:)', '(❤️)'],
     ['at 10:30:45', 'at 10:30:45'],
     ['http://a:x:b', 'http://a:x:b'],
     [':no_such_thing:', ':no_such_thing:'],
