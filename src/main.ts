@@ -280,7 +280,7 @@ function commandLine(onEnd: (status: number) => void): Command {
   program
     .command('import')
     .description('make a backup for synod restore from an export, or from the history of another chat')
-    .argument('<paths...>', 'JSON Lines, logs of irssi or WeeChat, folders of these, or an unpacked Slack export')
+    .argument('<paths...>', 'JSON Lines, logs of irssi, WeeChat or ZNC, folders of these, or an unpacked Slack export')
     .addOption(config())
     .requiredOption('--out <folder>', 'an empty folder for the backup')
     .option('--me <nick>', 'who you are in these files')

@@ -153,7 +153,13 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
 
 /** Where nothing comes from outside but by arguments, and what in these places is a shell around it all the same. */
 const PURE = [
+  'transfer/catalogue.ts',
+  'transfer/irc-formats.ts',
+  'transfer/naming.ts',
   'transfer/new-chat.ts',
+  'transfer/omissions.ts',
+  'transfer/slack-authors.ts',
+  'transfer/slack-message.ts',
   'paxos/',
   'chat/',
   'lib/assert.ts',

@@ -1,6 +1,6 @@
 /** Reads the files of an import, and sorts more lines than fit in memory. */
 import { isUtf8 } from 'node:buffer';
-import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { inFolder } from '../backup/folder';
 import { lowest } from '../history/volume';
@@ -12,6 +12,8 @@ const READ_BYTES = 64 * 1024;
 /** Enough for a room with all people that a cluster can have. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
+/** Its characters from 0x80 on. */
+const WINDOWS_1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ';
 
 /** Calls the file system. @throws ExitError */
 export function reading<Result>(file: string, read: () => Result): Result {
@@ -22,9 +24,15 @@ export function reading<Result>(file: string, read: () => Result): Result {
   }
 }
 
-/** The lines of a file or a pipe. One that is not UTF-8 is read as Latin-1, as old IRC logs mix both. @throws ExitError */
+/** What is in a folder and not hidden, in order. @throws ExitError */
+export function namesIn(folder: string): readonly string[] {
+  const names = reading(folder, () => readdirSync(folder));
+  return names.filter((name) => !name.startsWith('.')).sort();
+}
+
+/** The lines of a file or a pipe. One that is not UTF-8 is read as Windows-1252, as old IRC logs mix both. @throws ExitError */
 export function* linesOf(file: string, mostBytes = MAX_LINE_BYTES): Generator<string, void> {
-  const decode = (line: Buffer) => line.toString(isUtf8(line) ? 'utf8' : 'latin1').replace(/^\ufeff|\r$/g, '');
+  const decode = (line: Buffer) => (isUtf8(line) ? line.toString() : fromWindows(line)).replace(/^\ufeff|\r$/g, '');
   const descriptor = reading(file, () => openSync(file, 'r'));
   try {
     let rest = Buffer.alloc(0);
@@ -43,6 +51,11 @@ export function* linesOf(file: string, mostBytes = MAX_LINE_BYTES): Generator<st
   } finally {
     closeSync(descriptor);
   }
+}
+
+/** Latin-1 would turn quotation marks and the euro sign into control characters. So does TextDecoder in some versions of Node. */
+function fromWindows(line: Buffer): string {
+  return line.toString('latin1').replace(/[\x80-\x9f]/g, (one) => WINDOWS_1252.charAt(one.charCodeAt(0) - 0x80));
 }
 
 /** The next item of a sorted file. */

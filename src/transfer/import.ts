@@ -1,20 +1,26 @@
 /**
- * Makes a backup from exports and logs. It reads each file once, and keeps only people and rooms in memory. Lines are sorted on
+ * Makes a backup from exports and logs. It keeps only people and rooms in memory. Lines are sorted on
  * disk, so that several files about one room are merged by time.
  */
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type Backup, SCRATCH } from '../backup/folder';
 import { EVENT_BYTES } from '../chat/retention';
 import { History } from '../history/history';
 import type { Snapshot } from '../server/snapshot-file';
-import { linesOf, reading, Sorter } from './files';
-import { isIrcLog, readIrcLog } from './irc-logs';
-import { Catalogue, IMPORT_ROUND, NewChat, type NewChatOptions } from './new-chat';
-import { badInput, type ChatRecord, type RecordOf, readRecords } from './records';
-import { isSlackExport, readSlack } from './slack';
+import { Catalogue, type Origin, originOfRecords } from './catalogue';
+import { linesOf, namesIn, reading, Sorter } from './files';
+import { formatOf } from './irc-formats';
+import { originOfLog, readIrcLog } from './irc-logs';
+import { type LogName, logNames } from './log-names';
+import { IMPORT_ROUND, NewChat, type NewChatOptions } from './new-chat';
+import { Omissions } from './omissions';
+import { badInput, type ChatRecord, type Reading, type RecordOf, readRecords } from './records';
+import { isSlackExport, SlackExport } from './slack';
 
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
+/** So many lines of a file are looked at to see what it is. */
+const HEAD_LINES = 5;
 
 export interface ImportOptions extends NewChatOptions {
   /** About how large each volume gets. */
@@ -27,14 +33,17 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
   const scratch = path.join(backup.folder, SCRATCH);
   try {
     const catalogue = new Catalogue(options.limits);
-    const lines = new Sorter<RecordOf<'line'>>(scratch, SORTED_AT_ONCE);
-    for (const source of paths.flatMap((place) => sourcesAt(place, options))) collect(source, catalogue, lines);
+    const lines = new Sorter<Line>(scratch, SORTED_AT_ONCE);
+    const origins = collect(paths, catalogue, lines, options);
     if (catalogue.isEmpty) throw badInput(paths.join(', '), 'found nothing to import; see docs/EXPORT.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
     let bytes = 0;
-    for (const { key, item } of lines.sorted()) {
-      const runs = chat.addLine(item, key);
+    for (const {
+      key,
+      item: [source, line],
+    } of lines.sorted()) {
+      const runs = chat.addLine(line, origins[source] as Origin, key);
       history.append(runs);
       for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
       if (bytes < options.volumeBytes) continue;
@@ -47,44 +56,81 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
   }
 }
 
+/** A line, after the number of its source. */
+type Line = readonly [number, RecordOf<'line'>];
+
 interface Source {
-  readonly place: string;
+  readonly origin: Origin;
   readonly records: Iterable<ChatRecord>;
+  readonly warning?: string | undefined;
 }
 
-/** The lines that one source has of a room keep their order, also where its clock was put back. */
-function collect({ place, records }: Source, catalogue: Catalogue, lines: Sorter<RecordOf<'line'>>): void {
-  const latest = new Map<string, number>();
-  for (const record of records) {
-    catalogue.add(record, place);
-    if (record.type !== 'line') continue;
-    const room = [record.room].flat().sort().join();
-    const time = Math.max(record.time, latest.get(room) ?? 0);
-    latest.set(room, time);
-    lines.add(time, record);
-  }
+/** Reads all files, and says what it left out. @returns the origin of each source */
+function collect(paths: readonly string[], catalogue: Catalogue, lines: Sorter<Line>, { me, tell }: ImportOptions) {
+  const omissions = new Omissions();
+  const how: Reading = { me: me.nick, leaveOut: (what, where, count) => omissions.add(what, where, count) };
+  const places = paths.flatMap(placesAt);
+  const absolute = (all: readonly string[]) => all.map((one) => path.resolve(one));
+  const names = logNames(absolute(places), absolute(paths));
+  const warnings = new Set<string>();
+  const origins = places.map((place, source) => {
+    const { origin, records, warning } = sourceAt(place, names.get(path.resolve(place)) as LogName, how);
+    if (warning) warnings.add(warning);
+    // The lines that one source has of a room keep their order, also where its clock was put back.
+    const latest = new Map<string, number>();
+    for (const record of records) {
+      catalogue.add(record, origin, place);
+      if (record.type !== 'line') continue;
+      const room = [record.room].flat().sort().join();
+      const time = Math.max(record.time, latest.get(room) ?? 0);
+      latest.set(room, time);
+      lines.add(time, [source, record]);
+    }
+    return origin;
+  });
+  for (const line of [...omissions.lines(), ...warnings]) tell(line);
+  return origins;
 }
 
-function sourcesAt(place: string, options: ImportOptions): readonly Source[] {
-  if (!reading(place, () => statSync(place)).isDirectory()) return [{ place, records: recordsIn(place, options) }];
-  if (isSlackExport(place)) return [{ place, records: readSlack(place, options.tell) }];
-  const names = reading(place, () => readdirSync(place)).filter((name) => !name.startsWith('.'));
-  return names.sort().flatMap((name) => sourcesAt(path.join(place, name), options));
+/** Files, and the folders of Slack's exports. */
+function placesAt(place: string): readonly string[] {
+  if (!reading(place, () => statSync(place)).isDirectory() || isSlackExport(place)) return [place];
+  return namesIn(place).flatMap((name) => placesAt(path.join(place, name)));
 }
 
 /** The first line says what kind of file it is. */
-function* recordsIn(file: string, { me, tell }: ImportOptions): Iterable<ChatRecord> {
-  const rest = linesOf(file);
-  for (const first of rest) {
-    const lines = startingWith(first, rest);
-    if (first.startsWith('{')) return yield* readRecords(file, lines);
-    if (isIrcLog(first)) return yield* readIrcLog(file, lines, me.nick, tell);
-    const advice = /\.(?:zip|gz|zst|xz|bz2)$/.test(file) ? 'unpack it first' : 'leave it out, or see docs/EXPORT.md';
-    throw badInput(file, `neither JSON Lines nor a log of irssi or WeeChat; ${advice}`);
+function sourceAt(place: string, name: LogName, how: Reading): Source {
+  if (isSlackExport(place)) {
+    const slack = new SlackExport(place, how.leaveOut);
+    return { origin: slack.origin, records: slack.records() };
   }
+  const { head, lines } = peek(linesOf(place));
+  const [first = '{'] = head;
+  if (first.startsWith('{')) {
+    const isExport = /"type"\s*:\s*"synod"/.test(first);
+    return { origin: originOfRecords(isExport ? place : undefined), records: readRecords(place, lines) };
+  }
+  const format = formatOf(first);
+  if (format) {
+    const records = readIrcLog({ file: place, name, format, head, lines }, how);
+    return { origin: originOfLog(name), records, warning: format.warning };
+  }
+  const advice = /\.(?:zip|gz|zst|xz|bz2)$/.test(place) ? 'unpack it first' : 'leave it out, or see docs/EXPORT.md';
+  throw badInput(place, `neither JSON Lines nor a log of irssi, WeeChat or ZNC; ${advice}`);
 }
 
-function* startingWith(first: string, rest: Iterable<string>): Iterable<string> {
-  yield first;
-  yield* rest;
+/** A pipe can be read only once. @returns the first lines that are not empty, and all lines */
+function peek(rest: Generator<string, void>) {
+  const [read, head]: [string[], string[]] = [[], []];
+  while (head.length < HEAD_LINES) {
+    const { done, value } = rest.next();
+    if (done) break;
+    read.push(value);
+    if (value.trim() !== '') head.push(value);
+  }
+  function* all() {
+    yield* read;
+    yield* rest;
+  }
+  return { head, lines: all() };
 }

@@ -1,99 +1,106 @@
 /**
- * Reads the logs of irssi and WeeChat, as they write them by default. Neither notes a time zone, so times are read in that of
- * this process. Only the name of a file says which room it is about.
+ * Reads the logs of irssi, WeeChat and ZNC, and decides who may read each line. None notes a time zone, so times are read in that
+ * of this process.
  */
-import path from 'node:path';
-import type { LineKind } from '../chat/commands';
-import { badInput, type ChatRecord } from './records';
+import type { Origin } from './catalogue';
+import { type Format, IRSSI_DAY, type Said, saidIn } from './irc-formats';
+import type { LogName } from './log-names';
+import { badInput, type ChatRecord, type Reading, shown } from './records';
 
-/** How a program writes what follows the time. */
-interface Format {
-  /** Each finds a nick and a text. */
-  readonly said: readonly (readonly [LineKind, RegExp])[];
-  /** Comings, goings and the like. Also lines for a room's operators alone, which everybody could read here. */
-  readonly other: RegExp;
+const CHANNEL = /^(?:[#&]|[+!][a-z])/i;
+/** Those in a channel who have some rank. */
+const PART_OF_CHANNEL = /^[~&@%+][#&]/;
+/** People send their passwords to these. */
+const SERVICE = /^(?:nick|chan|auth|oper|host|user|sasl)serv$|^[*]|.@|^&bitlbee$/i;
+/** Secret, private, invite-only, or with a key. */
+const CLOSING_MODE = /\+[a-zA-Z]*[spik]/;
+
+export function originOfLog({ network }: LogName): Origin {
+  return { kind: 'irc', name: network, idOf, nameOf: (written) => written.replace(/^[#&+!](?=.)/, '') };
 }
 
-const IRSSI: Format = {
-  said: [
-    ['message', /^<[ ~&@%+!]?([^\s>:]+)(?::[#&][^\s>]*)?> ?(.*)$/s],
-    ['action', /^ \* ([^\s:]+)(?::[#&]\S*)? (.*)$/s],
-    ['notice', /^-([^\s:(]+)(?::[#&]\S*|\(\S*\))- (.*)$/s],
-  ],
-  other: /^-!- |^[<-] ?[^\s:]+:[~@%+]/,
-};
-const WEECHAT: Format = {
-  said: [
-    ['action', /^ \*\t[~&@%+!]?(\S+) ?(.*)$/s],
-    ['notice', /^--\tNotice\([~&@%+!]?([^\s)]+)\)(?: -> [#&]\S+)?: (.*)$/s],
-    ['message', /^<?[ ~&@%+!]?([\p{L}\p{N}[\]\\`_^{|}][^\s>]*)>?\t(.*)$/su],
-  ],
-  other: /^(?:--|-->|<--|=!=|)\t/,
-};
-
-const IRSSI_DAY = /^--- (?:Log opened|Log closed|Day changed) \S+ +(\S+) +(\d\d) (?:[\d:]{8} )?(\d{4})$/;
-const IRSSI_LINE = /^(\d\d:\d\d(?::\d\d)?) (.*)$/s;
-const WEECHAT_LINE = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d(?:\.\d+)?Z?)\t(.*)$/s;
-/** What people add to the name of a file to get one for each month or day. */
-const DATE_IN_NAME = /(?:^[\d._-]+|[._-]\d{4}-\d\d(?:-\d\d)?|[._-]\d{8})$/;
-
-export function isIrcLog(firstLine: string): boolean {
-  return IRSSI_DAY.test(firstLine) || WEECHAT_LINE.test(firstLine);
+/** Servers agree only about the case of ASCII. */
+function idOf(name: string): string {
+  return name.replace(/[A-Z]+/g, (capitals) => capitals.toLowerCase());
 }
 
-/** @param me who wrote the log, if that is known @throws ExitError */
-export function* readIrcLog(
-  file: string,
-  lines: Iterable<string>,
-  me: string | undefined,
-  tell: (text: string) => void,
-): Iterable<ChatRecord> {
-  const target = targetOf(file);
-  const room = /^[#&]/.test(target)
-    ? target.slice(1)
-    : me === undefined
-      ? undefined
-      : ([me, target] as [string, string]);
-  let [day, number, unknown, firstUnknown] = ['', 0, 0, 0];
-  for (const line of lines) {
+export interface Log {
+  readonly file: string;
+  readonly name: LogName;
+  readonly format: Format;
+  /** The first lines. */
+  readonly head: readonly string[];
+  /** All lines. */
+  readonly lines: Iterable<string>;
+}
+
+/** @throws ExitError */
+export function* readIrcLog(log: Log, { me, leaveOut }: Reading): Iterable<ChatRecord> {
+  const { file, name, format } = log;
+  const target = targetOf(log);
+  const isChannel = CHANNEL.test(target);
+  const refusal = refuseLog(target, name, me);
+  const room = isChannel ? target : ([me, target] as [string, string]);
+  let [day, number] = [name.date.length === 8 ? name.date.replace(/(\d\d)(\d\d)$/, '-$1-$2') : '', 0];
+  for (const line of log.lines) {
     number += 1;
-    const [, month, date, year] = IRSSI_DAY.exec(line) ?? [];
-    if (month) day = `${year}-${monthOf(month, `${file}:${number}`)}-${date}`;
-    const said = month || line === '' ? 'other' : readLine(line, day);
-    if (said === 'unknown') {
-      unknown += 1;
-      firstUnknown ||= number;
-    } else if (said !== 'other') {
-      if (!room) return tell(`${file}: left out, as its name has no #room; --me NICK imports your conversations`);
-      yield { type: 'person', nick: said.nick };
-      yield { type: 'line', room, ...said };
+    const where = `${file}:${number}`;
+    const newDay = irssiDay(line, where);
+    day = newDay ?? day;
+    if (newDay || line.trim() === '') continue;
+    const { rest = '', ...stamp } = format.line.exec(line)?.groups ?? {};
+    if (stamp.clock && !stamp.day && day === '') {
+      throw badInput(where, 'has no date; put it into the name of the file, as in #dev/2024-05-17.log');
+    }
+    const time = Date.parse(`${stamp.day ?? day}T${stamp.clock}`);
+    const said = time >= 0 ? saidIn(rest, format) : undefined;
+    const nick = said?.nick ?? me;
+    const why = refusal ?? (said ? refuseLine(said, target) : refuseRest(time >= 0 && format.other.test(rest)));
+    if (why !== undefined) leaveOut(why, where);
+    else if (nick === undefined) leaveOut('a line of your own (--me NICK imports it)', where);
+    else if (said) {
+      yield { type: 'person', nick };
+      yield { type: 'line', room, time, nick, kind: said.kind, text: said.text };
+    }
+    if (isChannel && !refusal && CLOSING_MODE.test(format.modes.exec(rest)?.[1] ?? '')) {
+      const mine = me === undefined ? [] : [me];
+      yield { type: 'room', name: target, rules: ['invite-only'], members: mine, operators: mine };
     }
   }
-  if (unknown > 0) tell(`${file}:${firstUnknown}: left out a line of an unknown form, ${unknown} in this file`);
 }
 
-function readLine(line: string, irssiDay: string) {
-  const weechat = WEECHAT_LINE.exec(line);
-  const [day, clock, rest = ''] = weechat?.slice(1) ?? [irssiDay, ...(IRSSI_LINE.exec(line)?.slice(1) ?? [])];
-  const time = Date.parse(`${day}T${clock}`);
-  if (!(time >= 0)) return 'unknown';
-  const { said, other } = weechat ? WEECHAT : IRSSI;
-  for (const [kind, pattern] of said) {
-    const [, nick, text = ''] = pattern.exec(rest) ?? [];
-    if (nick) return { time, nick, kind, text };
-  }
-  return other.test(rest) ? 'other' : 'unknown';
+/** @returns what each line of the log is, if none may be imported */
+function refuseLog(target: string, { owner }: LogName, me: string | undefined): string | undefined {
+  if (target === '' || target === 'status') return "a line of a server's or the program's own window";
+  if (PART_OF_CHANNEL.test(target)) return 'a line that was not for the whole channel';
+  if (SERVICE.test(target)) return `a line of the conversation with ${shown(target)}, which may have passwords`;
+  if (CHANNEL.test(target)) return undefined;
+  if (me === undefined) return `a line of the conversation with ${shown(target)} (--me NICK imports yours)`;
+  if (owner === undefined || idOf(owner) === idOf(me)) return undefined;
+  return `a line of the conversations of ${shown(owner)} (if that is you, name only that folder)`;
 }
 
-/** The channel or nick in `#dev.log`, `#dev/2024-05.log` or `irc.libera.#dev.weechatlog`. */
-function targetOf(file: string): string {
-  const bare = path
-    .basename(file)
-    .replace(/\.(?:log|weechatlog|txt)(?:\.\d+)?$/, '')
-    .replace(DATE_IN_NAME, '');
-  const name = bare || path.basename(path.dirname(path.resolve(file)));
-  // Channels and networks may have dots in their names, nicks may not.
-  return /(?:^|\.)([#&].+)$/.exec(name)?.[1] ?? name.slice(name.lastIndexOf('.') + 1);
+/** The programs also write into a log what merely arrived while its window was in front. */
+function refuseLine({ nick, to, isPrivate }: Said, target: string): string | undefined {
+  // The name of a file cannot have a slash.
+  const isTarget = (name = '') => idOf(name).replace(/[/\\]/g, '_') === idOf(target);
+  const isChannel = CHANNEL.test(target);
+  if (isPrivate ? !isChannel && isTarget(nick) : to === undefined || isTarget(to)) return undefined;
+  return isChannel ? 'a line that was not for the whole channel' : 'a line that was not part of the conversation';
+}
+
+function refuseRest(isKnown: boolean): string {
+  return isKnown ? 'a coming, a going or another event' : 'a line of an unknown form';
+}
+
+/** `#dev.2024-05.log` is a month of `#dev`, unless its lines are of another month or name the channel with the date. */
+function targetOf({ file, name: { target, wholeTarget, date }, format, head }: Log): string {
+  if (target === wholeTarget || !CHANNEL.test(target)) return target;
+  const [first = ''] = head;
+  const day = irssiDay(first, `${file}:1`) ?? format.line.exec(first)?.groups?.day;
+  const isOfDate = day === undefined || day.replaceAll('-', '').startsWith(date.slice(0, 6));
+  const isNamed = head.some((line) => idOf(line).endsWith(` has joined ${idOf(wholeTarget)}`));
+  return isOfDate && !isNamed ? target : wholeTarget;
 }
 
 /** In English, then in the language of this process: irssi writes dates in that of its user. */
@@ -102,9 +109,11 @@ const MONTHS = ['en', undefined].flatMap((locale) => {
   return Array.from({ length: 12 }, (_, month) => format(Date.UTC(2000, month)).toLowerCase());
 });
 
-/** @returns two digits */
-function monthOf(short: string, where: string): string {
+/** @returns like 2024-05-17, if the line names a day */
+function irssiDay(line: string, where: string): string | undefined {
+  const [, short, date, year] = IRSSI_DAY.exec(line) ?? [];
+  if (short === undefined) return undefined;
   const found = MONTHS.findIndex((name) => name.startsWith(short.toLowerCase().replace(/\.$/, '')));
   if (found < 0) throw badInput(where, 'the month is unknown; set LC_ALL to the language of this log, such as de_DE');
-  return String((found % 12) + 1).padStart(2, '0');
+  return `${year}-${String((found % 12) + 1).padStart(2, '0')}-${date}`;
 }

@@ -6,21 +6,24 @@
  */
 import { Application } from '../chat/apply';
 import { roomOfKey } from '../chat/apply-command';
-import { type AccessMode, type AccessRules, NO_SESSION, type PersonKey, ROOM_RULES } from '../chat/commands';
+import { type AccessRules, NO_SESSION, type PersonKey, ROOM_RULES } from '../chat/commands';
 import type { ChainedRun } from '../chat/events';
-import { type ChatLimits, MAX_NAME_UNITS } from '../chat/limits';
-import { AUDIT_ROOM, fold, NAME_CHARACTERS, nickName, roomName } from '../chat/names';
+import type { ChatLimits } from '../chat/limits';
+import { AUDIT_ROOM, fold, nickName } from '../chat/names';
+import { Claims } from '../chat/nicks';
 import { newPerson } from '../chat/people';
 import { KEEP_ALL } from '../chat/retention';
 import { conversationKey, type EditableRoom } from '../chat/rooms';
 import { ChatState } from '../chat/state';
-import { excerpt, isLongerThan } from '../chat/text';
+import { isLongerThan } from '../chat/text';
 import { shorten } from '../irc/message';
-import { plain, splitLine } from '../irc/text';
+import { splitLine } from '../irc/text';
 import { hexOf } from '../lib/format';
 import type { Machine } from '../lib/machine';
 import { isKeyText, KEY_BYTES, keyText } from '../lib/signer';
-import { badInput, type ChatRecord, type RecordOf } from './records';
+import { type Catalogue, isPrivate, type Origin, type PersonEntry, type RoomEntry } from './catalogue';
+import { Naming } from './naming';
+import { badInput, clean, type RecordOf, shown } from './records';
 
 /** The round of all imported lines. */
 export const IMPORT_ROUND = 0;
@@ -35,56 +38,16 @@ export interface NewChatOptions {
   readonly tell: (text: string) => void;
 }
 
-/** Everything but the lines. People and rooms are found by their folded names; to mention one is enough. */
-export class Catalogue {
-  readonly people = new Map<string, RecordOf<'person'>>();
-  readonly rooms = new Map<string, RecordOf<'room'>>();
-  readonly rulings: RecordOf<'ruling'>[] = [];
-  access: AccessMode | undefined;
-
-  constructor(private readonly limits: ChatLimits) {}
-
-  get isEmpty(): boolean {
-    return this.people.size + this.rooms.size === 0;
-  }
-
-  /** @throws ExitError */
-  add(record: ChatRecord, where: string): void {
-    const mention = (who: readonly string[] = []) => {
-      for (const nick of who) if (!isKeyText(nick)) this.add({ type: 'person', nick }, where);
-    };
-    if (record.type === 'synod') this.access = record.access ?? this.access;
-    else if (record.type === 'ruling') this.rulings.push(record);
-    else if (record.type === 'person') describe(this.people, record.nick, record, where);
-    else if (record.type === 'room' && fold(record.name) !== AUDIT_ROOM) {
-      describe(this.rooms, record.name, record, where);
-      for (const list of [record.members, record.operators, record.invited, record.speakers, record.muted])
-        mention(list);
-    } else if (record.type === 'line') {
-      if (typeof record.room === 'string') this.add({ type: 'room', name: record.room }, where);
-      else mention(record.room);
-    }
-    const { nicks, rooms, rulings } = this.limits;
-    if (this.people.size > nicks || this.rooms.size > rooms || this.rulings.length > rulings) {
-      throw badInput(where, `the cluster allows ${nicks} people, ${rooms} rooms and ${rulings} rulings; import less`);
-    }
-  }
-}
-
-/** Two descriptions are not merged: that could let the members of one private room read another. */
-function describe<One extends ChatRecord>(all: Map<string, One>, name: string, record: One, where: string): void {
-  const hasDetails = (one: One) => Object.keys(one).some((field) => !['type', 'nick', 'name'].includes(field));
-  const known = all.get(fold(name));
-  if (known && !hasDetails(record)) return;
-  if (known && hasDetails(known)) throw badInput(where, `the ${record.type} ${shown(name)} is there twice; rename one`);
-  all.set(fold(name), record);
-}
-
 export class NewChat {
   private readonly state = new ChatState();
-  /** The keys of people and rooms, by their folded names in the records. */
-  private readonly people = new Map<string, PersonKey>();
-  private readonly rooms = new Map<string, string>();
+  private readonly naming: Naming;
+  private readonly people = new Map<PersonEntry, PersonKey>();
+  /** The nicks of authors who are no people. */
+  private readonly authors = new Map<PersonEntry, string>();
+  /** All nicks that were given. Those of an export, which have stood side by side before, count as one owner's. */
+  private readonly given = new Claims();
+  /** The keys of the rooms. */
+  private readonly rooms = new Map<RoomEntry, string>();
 
   /** @throws ExitError */
   constructor(
@@ -96,15 +59,36 @@ export class NewChat {
     state.birth = hexOf(machine.randomBytes(8));
     state.time = state.steady = machine.clock.wallMs();
     state.limits = limits;
-    const people = validFirst(catalogue.people, ({ nick }) => nickName(nick, limits) === nick);
-    for (const person of people) this.addPerson(person);
-    for (const person of people) this.addOtherNicks(person);
-    this.addImporter();
-    for (const room of validFirst(catalogue.rooms, ({ name }) => roomName(name, limits) === name)) this.addRoom(room);
+    this.naming = new Naming(limits, options.tell);
+    const { people, rooms, importer } = catalogue.settle(options.me.nick);
+    const byClaim = (a: PersonEntry, b: PersonEntry) =>
+      Number(b === importer) - Number(a === importer) || Number(!a.isPerson) - Number(!b.isPerson);
+    for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
+      if (entry.isPerson) this.addPerson(entry);
+      else
+        this.authors.set(
+          entry,
+          this.giveNick(entry, () => true),
+        );
+    }
+    for (const [entry, key] of this.people) this.addOtherNicks(entry, key);
+    this.addImporter(importer);
+    const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
+    for (const entry of this.naming.inOrder('room', rooms)) {
+      // Lines without an origin may be meant for a private room of that name.
+      this.addRoom(entry, entry.origin.name === '' && privateNames.has(fold(entry.name)));
+    }
     state.setRules(access);
     if (catalogue.access) state.setMode(catalogue.access);
     for (const { kind, key, nicks, text, by, time } of catalogue.rulings) {
-      state.addRuling({ kind, key, nicks: nicks.map(clean), text: this.note(text), by: clean(by), time });
+      state.addRuling({
+        kind,
+        key,
+        nicks: nicks.map(clean),
+        text: this.note(text, 'the reason of a ruling'),
+        by: clean(by),
+        time,
+      });
     }
   }
 
@@ -112,15 +96,14 @@ export class NewChat {
    * A text that is too long becomes several lines, an empty one none.
    * @param steady the time from which its age counts; never below that of the line before
    */
-  addLine({ room, time, nick, kind, text }: RecordOf<'line'>, steady: number): readonly ChainedRun[] {
+  addLine({ room, time, nick, kind, text }: RecordOf<'line'>, origin: Origin, steady: number): readonly ChainedRun[] {
     const { state } = this;
     const { textBytes } = state.limits;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
-    const number = state.people.get(this.people.get(fold(nick)) ?? '')?.number ?? 0;
-    const author = { session: NO_SESSION, nick: this.authorOf(nick), number };
+    const author = { session: NO_SESSION, ...this.authorOf(origin, nick) };
     const whole = clean(text);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
-      if (part.trim() !== '') application.addEvent(this.roomOf(room), { kind, author, seq: 0, text: part });
+      if (part.trim() !== '') application.addEvent(this.roomOf(origin, room), { kind, author, seq: 0, text: part });
     }
     return application.runs;
   }
@@ -128,9 +111,9 @@ export class NewChat {
   /** Puts people into their rooms, after all lines and with nothing unread. */
   finish(): ChatState {
     const { state } = this;
-    for (const { name, members } of this.catalogue.rooms.values()) {
-      const room = this.roomOf(name);
-      room.members = this.keysOf(room.shut ? [] : members).filter((key) => this.join(key, room));
+    for (const [{ origin, record }, key] of this.rooms) {
+      const room = state.editRoom(key);
+      room.members = this.keysOf(origin, room.shut ? [] : record?.members).filter((one) => this.join(one, room));
     }
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
@@ -149,24 +132,33 @@ export class NewChat {
     return rooms.has(room.key);
   }
 
-  private addPerson(record: RecordOf<'person'>): void {
+  private addPerson(entry: PersonEntry): void {
     const { state } = this;
+    const record: Partial<RecordOf<'person'>> = entry.record ?? {};
     const { removedDevices: removed = [], inviter = '' } = record;
     const devices = (record.devices ?? []).map((device) => ({ ...device, name: clean(device.name) }));
     const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
     const keys = [...devices.map((device) => device.key), ...removed];
     if (new Set(keys).size < keys.length || [key, ...keys].some((one) => state.people.has(state.personOf(one)))) {
-      throw badInput(`the person ${shown(record.nick)}`, 'has a key that is there twice; remove one');
+      throw badInput(`the person ${shown(entry.name)}`, 'has a key that is there twice; remove one');
     }
-    const nick = this.freeName('nick', record.nick, (one) => this.mayHave(key, one));
+    const nick = this.giveNick(entry, (one) => this.mayHave(key, one));
     this.claim(key, nick);
     state.addPerson({ ...newPerson({ key, name: '', since: 0 }, nick), devices, removed, inviter });
-    this.people.set(fold(record.nick), key);
+    this.people.set(entry, key);
   }
 
-  private addOtherNicks({ nick: own, otherNicks = [] }: RecordOf<'person'>): void {
+  private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean): string {
+    const ownerOf = (nick: string) =>
+      entry.origin.kind === 'export' && nick === entry.name ? entry.origin.name : `${this.given.size}`;
+    const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
+    this.given.set({ nick, key: ownerOf(nick), offered: '', since: 0, seen: 0 });
+    return nick;
+  }
+
+  private addOtherNicks({ name: own, record }: PersonEntry, key: PersonKey): void {
     const { claims, limits } = this.state;
-    const key = this.keyOf(own);
+    const otherNicks = record?.otherNicks ?? [];
     for (const other of otherNicks) {
       const nick = nickName(other, limits);
       const hasRoom = claims.size < limits.nicks && claims.countOf(key) < limits.nicksPerPerson;
@@ -183,12 +175,11 @@ export class NewChat {
     this.state.setClaim({ nick, key, offered: '' });
   }
 
-  private addImporter(): void {
+  private addImporter(importer: PersonEntry | undefined): void {
     const { state } = this;
     const { key, nick } = this.options.me;
-    if (nick !== undefined) {
-      const me = this.people.get(fold(nick));
-      if (me === undefined) throw badInput(`--me ${nick}`, 'nobody has this nick in the files; write it as they do');
+    const me = importer && this.people.get(importer);
+    if (me !== undefined) {
       const known = state.people.get(state.personOf(key));
       if (known && known.key !== me)
         throw badInput(`--me ${nick}`, `your key is that of ${known.nick}; leave --me out`);
@@ -199,26 +190,33 @@ export class NewChat {
     }
   }
 
-  private addRoom(record: RecordOf<'room'>): void {
-    const name = this.freeName('room', record.name, (one) => !this.state.roomsByKey.has(fold(one)));
+  private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
+    const { origin } = entry;
+    const record: Partial<RecordOf<'room'>> = entry.record ?? { rules: mayBePrivate ? ['invite-only'] : [] };
+    const name = this.naming.give('room', entry, (one) => !this.state.roomsByKey.has(fold(one)));
     const room = roomOfKey(this.state, fold(name), name);
-    this.rooms.set(fold(record.name), room.key);
-    room.topic = this.note(record.topic ?? '');
+    this.rooms.set(entry, room.key);
+    if (origin.kind === 'irc' && isPrivate(entry)) {
+      this.options.tell(`#${name} is invite-only, as the channel was secret, invite-only or had a key`);
+    } else if (mayBePrivate && !entry.record) {
+      this.options.tell(`#${name} is invite-only, as a private room has the same name`);
+    }
+    room.topic = this.note(record.topic ?? '', `the topic of #${name}`);
     room.rules = ROOM_RULES.filter((rule) => record.rules?.includes(rule));
-    room.operators = this.keysOf(record.operators);
-    room.invited = this.keysOf(record.invited);
-    room.speakers = this.keysOf(record.speakers);
-    room.quiet = this.keysOf(record.muted);
+    room.operators = this.keysOf(origin, record.operators);
+    room.invited = this.keysOf(origin, record.invited);
+    room.speakers = this.keysOf(origin, record.speakers);
+    room.quiet = this.keysOf(origin, record.muted);
     room.shut = record.closed ?? false;
     room.pauseMs = record.pauseMs ?? 0;
     room.retention = record.retention ?? KEEP_ALL;
   }
 
-  private roomOf(room: RecordOf<'line'>['room']): EditableRoom {
+  private roomOf(origin: Origin, room: RecordOf<'line'>['room']): EditableRoom {
     const key =
       typeof room === 'string'
-        ? (this.rooms.get(fold(room)) ?? AUDIT_ROOM)
-        : conversationKey(this.keyOf(room[0]), this.keyOf(room[1]));
+        ? (this.rooms.get(this.catalogue.room(origin, room) as RoomEntry) ?? AUDIT_ROOM)
+        : conversationKey(this.keyOf(origin, room[0]), this.keyOf(origin, room[1]));
     const { roomsByKey, limits } = this.state;
     if (!roomsByKey.has(key) && roomsByKey.size >= limits.rooms) {
       throw badInput(
@@ -229,65 +227,30 @@ export class NewChat {
     return roomOfKey(this.state, key, key);
   }
 
-  /** An author need not be among the people. */
-  private authorOf(written: string): string {
+  private authorOf(origin: Origin, written: string): { readonly nick: string; readonly number: number } {
     const { state } = this;
-    const key = this.people.get(fold(written));
-    const nick = key === undefined ? validName('nick', written, '', state.limits) : state.nickOf(key);
+    const entry = this.catalogue.person(origin, written) as PersonEntry;
+    const key = this.people.get(entry) ?? '';
+    const given = this.authors.get(entry) ?? state.nickOf(key);
     // The line keeps its own upper and lower case.
-    return nick !== written && fold(nick) === fold(written) ? (nickName(written, state.limits) ?? nick) : nick;
+    const own = origin.nameOf(written);
+    const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;
+    return { nick, number: state.people.get(key)?.number ?? 0 };
   }
 
-  /** @param who a nick in the catalogue, or a key */
-  private keyOf(who: string): PersonKey {
-    return this.people.get(fold(who)) ?? this.state.personOf(who);
+  /** @param who a person in the catalogue, or a key */
+  private keyOf(origin: Origin, who: string): PersonKey {
+    return this.people.get(this.catalogue.person(origin, who) as PersonEntry) ?? this.state.personOf(who);
   }
 
-  private keysOf(people: readonly string[] = []): readonly PersonKey[] {
-    return [...new Set(people.map((who) => this.keyOf(who)))];
+  private keysOf(origin: Origin, people: readonly string[] = []): readonly PersonKey[] {
+    return [...new Set(people.map((who) => this.keyOf(origin, who)))];
   }
 
-  private note(text: string): string {
-    return shorten(clean(text), this.state.limits.topicBytes);
+  private note(text: string, what: string): string {
+    const whole = clean(text);
+    const note = shorten(whole, this.state.limits.topicBytes);
+    if (note !== whole) this.options.tell(`left out the end of ${what}, as limits.topicBytes allows no more`);
+    return note;
   }
-
-  /** The first of `name`, `name-2`, … that is free. */
-  private freeName(what: 'nick' | 'room', written: string, isFree: (name: string) => boolean): string {
-    for (let number = 1; ; number += 1) {
-      const name = validName(what, written, number === 1 ? '' : `-${number}`, this.state.limits);
-      if (!isFree(name)) continue;
-      if (name !== written) this.options.tell(`the ${what} ${shown(written)} becomes ${name}`);
-      return name;
-    }
-  }
-}
-
-/** A name that has to change must not take one that needs no change. */
-function validFirst<One>(all: ReadonlyMap<string, One>, isValid: (one: One) => boolean): readonly One[] {
-  const list = [...all.values()];
-  return [...list.filter(isValid), ...list.filter((one) => !isValid(one))];
-}
-
-/** A valid name that is close to the written one. */
-function validName(what: 'nick' | 'room', written: string, suffix: string, limits: ChatLimits): string {
-  const judge = (name: string) => (what === 'nick' ? nickName : roomName)(name + suffix, limits);
-  const madeOf = (allowed: RegExp) => {
-    const kept = [...written.slice(0, MAX_NAME_UNITS).normalize('NFKC')].map((one) => (allowed.test(one) ? one : ' '));
-    const name = kept
-      .join('')
-      .replace(/^[ ._-]+/, '')
-      .trimEnd()
-      .replace(/ +/g, '-');
-    return judge([...name].slice(0, limits.nameChars - suffix.length).join(''));
-  };
-  return judge(written) ?? madeOf(NAME_CHARACTERS) ?? madeOf(/[\w.-]/) ?? judge(`${written}-irc`) ?? `unnamed${suffix}`;
-}
-
-/** Without what no text of the chat may have. */
-function clean(text: string): string {
-  return plain(text).toWellFormed();
-}
-
-function shown(name: string): string {
-  return JSON.stringify(clean(excerpt(name)));
 }

@@ -3,7 +3,9 @@ import { z } from 'zod';
 import { ACCESS_MODES, ROOM_RULES, RULING_KINDS } from '../chat/commands';
 import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
+import { excerpt } from '../chat/text';
 import { showPath } from '../config/problems';
+import { plain } from '../irc/text';
 import { EXIT, ExitError } from '../lib/exit';
 import { PERSON_KEY } from '../lib/signer';
 
@@ -18,6 +20,8 @@ const time = z.iso
   .datetime({ offset: true, error: 'expected a time like 2024-05-17T09:30:00Z' })
   .transform((text) => Date.parse(text))
   .refine((ms) => ms >= 0, 'expected a time since 1970');
+/** With `@bob` a conversation would become a room that everybody can read. */
+const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of two people for a conversation');
 /** Each by a nick or a key. */
 const people = z.array(name).optional();
 
@@ -61,7 +65,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
   }),
   z.strictObject({
     type: z.literal('line'),
-    room: z.union([name, z.tuple([name, name])], 'expected a name, or a list of two people'),
+    room: z.union([roomName, z.tuple([name, name])], 'expected a name, or a list of two people'),
     time,
     nick: name,
     kind: z.enum(LINE_KINDS).default('message'),
@@ -72,6 +76,24 @@ export const ChatRecord = z.discriminatedUnion('type', [
 export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
+
+/** What the readers of other chats' files are given. */
+export interface Reading {
+  /** The nick of whoever imports, if they gave it. */
+  readonly me: string | undefined;
+  /** @param what one of its kind: "a reaction" */
+  readonly leaveOut: (what: string, where: string, count?: number) => void;
+}
+
+/** Without what no text of the chat may have. */
+export function clean(text: string): string {
+  return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
+}
+
+/** A name from a file, for a line that the user reads. */
+export function shown(name: string): string {
+  return JSON.stringify(clean(excerpt(name)));
+}
 
 /** Something cannot be imported. */
 export function badInput(where: string, what: string): ExitError {

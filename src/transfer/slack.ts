@@ -1,133 +1,190 @@
 /** Reads an unpacked Slack export: lists of users and channels, and a folder for each channel with a file for each day. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
-import { withEmoji } from '../client/window/emoji';
-import { reading } from './files';
-import { badInput, type ChatRecord, parse, type RecordOf } from './records';
+import type { LineKind } from '../chat/commands';
+import type { Origin } from './catalogue';
+import { namesIn, reading } from './files';
+import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';
+import { Authors, isAboutBot, maybeText, Signed, User } from './slack-authors';
+import { plainMessage, type Workspace } from './slack-message';
 
 /** Each file is read as a whole. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;
 const DAY_FILE = /^\d{4}-\d\d-\d\d\.json$/;
 /** Public channels, private ones, conversations of several people, and of two. Most exports have only the first. */
 const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
-/** Subtypes of what nobody said: comings and goings, settings, and the records of edits and deletions. */
-const NOT_SAID = /^(?:channel_|group_|message_|bot_(?!message)|(?:un)?pinned_item|tombstone)/;
-const ENTITIES: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
+/** What the export has beside the folders of channels, and nobody misses. */
+const KNOWN_FILES = [...LISTS, 'users', 'integration_logs'].map((name) => `${name}.json`);
+/** Subtypes of what Slack wrote by itself. */
+const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
+/** Subtypes of the records of edits and deletions. */
+const CHANGE = /^(?:message_(?:changed|deleted|replied)|tombstone)$/;
 /** Marks a reply in a thread, which stands among the other lines of its room. */
 const REPLY = '↳ ';
 
-const text = z.string().nullish();
-const named = z.object({ name: text }).nullish();
-const note = z.object({ value: text }).nullish();
-const User = z.object({ id: z.string(), name: z.string().min(1), deleted: z.boolean().nullish() });
+const flag = z.boolean().nullish();
+const note = z.object({ value: maybeText }).nullish();
 const Channel = z.object({
   id: z.string(),
-  name: text,
-  creator: text,
+  name: maybeText,
+  creator: maybeText,
   members: z.array(z.string()).nullish(),
-  is_private: z.boolean().nullish(),
-  is_archived: z.boolean().nullish(),
+  is_private: flag,
+  is_group: flag,
+  is_mpim: flag,
+  is_im: flag,
+  is_archived: flag,
   topic: note,
   purpose: note,
 });
-const Message = z.object({
-  ts: z.string().regex(/^\d{1,11}(?:\.\d+)?$/),
-  thread_ts: text,
-  subtype: text,
-  text,
-  user: text,
-  username: text,
-  user_profile: named,
-  bot_profile: named,
-  comment: z.object({ user: text }).nullish(),
-  files: z.array(z.object({ name: text, permalink: text })).nullish(),
-  attachments: z.array(z.object({ fallback: text, text })).nullish(),
-});
+type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly isDirect: boolean };
 
-/** The names of users and channels, by their ids. */
-type Names = ReadonlyMap<string, string>;
+const Message = z.looseObject({
+  ...Signed.shape,
+  ts: z.coerce
+    .string()
+    .regex(/^\d{1,11}(?:\.\d+)?$/)
+    .optional()
+    .catch(undefined),
+  thread_ts: maybeText,
+  reactions: z.array(z.object({ count: z.number().catch(1) })).catch([]),
+});
+type Message = z.infer<typeof Message>;
 
 export function isSlackExport(folder: string): boolean {
-  return ['users.json', 'channels.json'].every((name) => existsSync(path.join(folder, name)));
+  const has = (list: string) => existsSync(path.join(folder, `${list}.json`));
+  return has('users') && LISTS.some(has);
 }
 
-/** @throws ExitError */
-export function* readSlack(folder: string, tell: (text: string) => void): Iterable<ChatRecord> {
-  const users = listIn(path.join(folder, 'users.json'), User);
-  const channels = LISTS.flatMap((list) =>
-    listIn(path.join(folder, `${list}.json`), Channel).map((channel) => ({ ...channel, list })),
-  );
-  // The name of a private channel is not for everybody who reads a link to it.
-  const open = channels.filter(({ list, is_private }) => list === 'channels' && !is_private);
-  const names: Names = new Map([...users, ...open].map(({ id, name }) => [id, name ?? id]));
-  const active = new Set(users.filter(({ deleted }) => !deleted).map(({ id }) => id));
-  const nickOf = (id: string) => names.get(id) ?? id;
-  const present = (ids: readonly string[]) => ids.filter((id) => active.has(id)).map(nickOf);
-  const entries = reading(folder, () => readdirSync(folder, { withFileTypes: true }));
-  const unread = new Map(entries.filter((one) => one.isDirectory()).map(({ name }) => [name.normalize(), name]));
-  for (const { name } of users) yield { type: 'person', nick: name };
-  for (const channel of channels) {
-    const name = (channel.name || channel.id).normalize();
-    const [one, other] = channel.list === 'dms' ? (channel.members ?? []).map(nickOf) : [];
-    if (!one) {
-      const [members, isOpen] = [present(channel.members ?? []), open.includes(channel)];
-      yield {
-        type: 'room',
-        name,
-        topic: plainText(channel.topic?.value || channel.purpose?.value || '', names),
-        rules: isOpen ? [] : ['invite-only'],
-        members: channel.is_archived ? [] : members,
-        invited: isOpen ? [] : members,
-        // An operator can read a private room, so it must not be one who has left.
-        operators: present([channel.creator ?? '']).filter((nick) => members.includes(nick)),
-      };
+/** Its records have ids for people and rooms. */
+export class SlackExport {
+  readonly origin: Origin;
+  private readonly users: readonly User[];
+  /** The ids of the users who are not deactivated. */
+  private readonly active: ReadonlySet<string>;
+  private readonly authors: Authors;
+  private readonly channels = new Map<string, Channel>();
+
+  /** @throws ExitError */
+  constructor(
+    private readonly folder: string,
+    private readonly leaveOut: Reading['leaveOut'],
+  ) {
+    this.users = listIn(path.join(folder, 'users.json'), User);
+    this.active = new Set(this.users.filter(({ deleted }) => !deleted).map(({ id }) => id));
+    this.authors = new Authors(this.users);
+    for (const list of LISTS) {
+      for (const one of listIn(path.join(folder, `${list}.json`), Channel)) {
+        const isOpen = list === 'channels' && !(one.is_private || one.is_group || one.is_mpim || one.is_im);
+        this.channels.set(one.id, { ...one, isOpen, isDirect: list === 'dms' || Boolean(one.is_im) });
+      }
     }
-    const days = unread.get(name);
-    unread.delete(name);
-    if (days) yield* linesIn(path.join(folder, days), one ? [one, other ?? one] : name, names);
+    const team = this.users.find(({ team_id }) => team_id)?.team_id;
+    const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
+    this.origin = { kind: 'slack', name: team ?? folder, idOf: (id) => `${id} ${nameOf(id)}`, nameOf };
   }
-  for (const name of unread.values()) tell(`${path.join(folder, name)}: left out, as the export lists no such channel`);
-}
 
-function* linesIn(folder: string, room: RecordOf<'line'>['room'], names: Names): Iterable<ChatRecord> {
-  const days = reading(folder, () => readdirSync(folder)).filter((name) => DAY_FILE.test(name));
-  for (const day of days.sort()) {
-    for (const message of listIn(path.join(folder, day), Message).sort((a, b) => Number(a.ts) - Number(b.ts))) {
-      const { ts, subtype, user, comment, user_profile, username, bot_profile } = message;
-      if (NOT_SAID.test(subtype ?? '')) continue;
-      const id = user ?? comment?.user ?? '';
-      const nick = names.get(id) || user_profile?.name || username || bot_profile?.name || id || 'bot';
-      const kind = subtype === 'me_message' ? 'action' : subtype === 'bot_message' ? 'notice' : 'message';
+  /** @throws ExitError */
+  *records(): Iterable<ChatRecord> {
+    const days = this.daysOfChannels();
+    for (const file of [...days.values()].flat()) for (const one of listIn(file, Signed)) this.authors.learnFrom(one);
+    for (const { id } of this.users) yield { type: 'person', nick: id };
+    for (const channel of this.channels.values()) {
+      const [one, other = one, third] = channel.isDirect ? (channel.members ?? []) : [];
+      const isConversation = one !== undefined && other !== undefined && third === undefined;
+      if (!isConversation) yield this.roomOf(channel);
+      for (const file of days.get(channel) ?? [])
+        yield* this.linesIn(file, channel, isConversation ? [one, other] : channel.id);
+    }
+  }
+
+  private roomOf(channel: Channel): RecordOf<'room'> {
+    const members = (channel.members ?? []).filter((id) => this.active.has(id));
+    const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
+    return {
+      type: 'room',
+      name: channel.id,
+      topic: plainMessage({ text }, this.seenFrom(channel, this.folder)),
+      rules: channel.isOpen ? [] : ['invite-only'],
+      members: channel.is_archived ? [] : members,
+      invited: channel.isOpen ? [] : members,
+      // An operator can read a private room, so it must not be one who has left.
+      operators: members.filter((id) => id === channel.creator),
+    };
+  }
+
+  /** The files of each channel, in order. Counts all others. */
+  private daysOfChannels(): ReadonlyMap<Channel, readonly string[]> {
+    const owners = new Map<string, Channel[]>();
+    for (const channel of this.channels.values()) {
+      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id]))
+        owners.set(name, [...(owners.get(name) ?? []), channel]);
+    }
+    const days = new Map<Channel, string[]>();
+    for (const name of namesIn(this.folder).filter((one) => !KNOWN_FILES.includes(one))) {
+      const place = path.join(this.folder, name);
+      // If a public and a private channel share a folder, nothing tells their messages apart.
+      const all = owners.get(name.normalize()) ?? [];
+      const [channel, second] = all.every(({ isOpen }) => isOpen) ? all : all.filter(({ isOpen }) => !isOpen);
+      if (!reading(place, () => statSync(place)).isDirectory()) this.skip(place);
+      else if (!channel) this.leaveOut('a folder, as the export lists no such channel', place);
+      else if (second) this.leaveOut('a folder that two channels share (rename one in its list)', place);
+      else {
+        const files = namesIn(place).map((one) => path.join(place, one));
+        const isDay = (file: string) => DAY_FILE.test(path.basename(file));
+        for (const file of files) if (!isDay(file)) this.skip(file);
+        days.set(channel, [...(days.get(channel) ?? []), ...files.filter(isDay)]);
+      }
+    }
+    return days;
+  }
+
+  /** Exports have lists of canvases and the like, which are mostly empty. */
+  private skip(file: string): void {
+    const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
+    if (!isEmpty) this.leaveOut('a file that is no day of a channel', file);
+  }
+
+  private *linesIn(file: string, channel: Channel, room: RecordOf<'line'>['room']): Iterable<ChatRecord> {
+    const workspace = this.seenFrom(channel, file);
+    for (const message of listIn(file, Message).sort((a, b) => Number(a.ts ?? 0) - Number(b.ts ?? 0))) {
+      const { ts, thread_ts, subtype, reactions } = message;
+      for (const { count } of reactions) this.leaveOut('a reaction', file, count);
+      const why = refuse(message);
+      const said = why ? '' : plainMessage(message, workspace);
+      if (said === '') {
+        this.leaveOut(why ?? 'a message without words', file);
+        continue;
+      }
+      const text = thread_ts && thread_ts !== ts ? REPLY + said : said;
       const time = Math.floor(Number(`${ts}e3`));
-      yield { type: 'line', room, time, nick, kind, text: textOf(message, names) };
+      yield { type: 'line', room, time, nick: this.authors.of(message), kind: kindOf(subtype), text };
     }
+  }
+
+  private seenFrom(here: Channel, file: string): Workspace {
+    const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
+    return {
+      mayQuote,
+      // The name of a private channel is not for everybody who reads a link to it.
+      nameOf: (id) => (mayQuote(id) === false ? id : (this.channels.get(id)?.name ?? this.authors.nameOf(id))),
+      leaveOut: (what) => this.leaveOut(what, file),
+    };
   }
 }
 
-function textOf({ text: own, attachments, files, ts, thread_ts }: z.infer<typeof Message>, names: Names): string {
-  // Beside a text, attachments are previews of its links.
-  const said = own ? [own] : (attachments ?? []).map((one) => one.fallback || one.text || '');
-  // The other addresses of a file have a token that opens all files of the export.
-  const shared = (files ?? []).map(({ name, permalink }) => `[file: ${name ?? 'gone'}] ${permalink ?? ''}`.trim());
-  const all = [...said.map((one) => plainText(one, names)), ...shared].join('\n');
-  return all !== '' && thread_ts && thread_ts !== ts ? REPLY + all : all;
+/** @returns what the message is, if it is left out */
+function refuse({ ts, subtype = '', is_ephemeral, hidden }: Message): string | undefined {
+  if (EVENT.test(subtype) || isAboutBot(subtype)) return 'a coming, a going or another event';
+  if (CHANGE.test(subtype)) return 'a deleted message, or the record of an edit';
+  if (is_ephemeral || hidden || subtype === 'ephemeral') return 'a message that was not shown to everybody';
+  return ts === undefined ? 'a message without a time' : undefined;
 }
 
-/** Without Slack's markup for mentions, links and emoji. */
-function plainText(marked: string, names: Names): string {
-  const linked = marked.replace(
-    /<([@#!]?)([^<>|]*)(?:\|([^<>]*))?>/g,
-    (_, sign: string, to: string, label?: string) => {
-      if (sign === '!') return label || `@${to}`;
-      if (sign !== '') return sign + (names.get(to) || label || to);
-      if (!label || to.endsWith(`//${label}`) || to === label) return to;
-      return to === `mailto:${label}` ? label : `${label} (${to})`;
-    },
-  );
-  // Every second part is code.
-  const parts = linked.split(/(```[^`]*```|`[^`\n]*`)/).map((part, at) => (at % 2 === 0 ? withEmoji(part) : part));
-  return parts.join('').replace(/&(?:amp|lt|gt);/g, (entity) => ENTITIES[entity] as string);
+function kindOf(subtype = ''): LineKind {
+  if (subtype === 'me_message') return 'action';
+  return /^bot_message$|_topic$|_purpose$/.test(subtype) ? 'notice' : 'message';
 }
 
 /** @returns nothing if there is no such file */

@@ -1,49 +1,23 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
 import { withBackup } from '../../src/backup/folder';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { listInvited } from '../../src/chat/listings';
-import { nickName, roomName } from '../../src/chat/names';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { nickName, roomName, skeletonOf } from '../../src/chat/names';
 import { refuseText } from '../../src/chat/text';
-import { thisMachine } from '../../src/lib/machine';
+import { Catalogue, originOfRecords } from '../../src/transfer/catalogue';
 import { linesOf, Sorter } from '../../src/transfer/files';
 import { importFiles } from '../../src/transfer/import';
-import { Catalogue, NewChat } from '../../src/transfer/new-chat';
-import { backupOf, exported, linesIn, newFolder } from '../backup/folders';
+import { NewChat } from '../../src/transfer/new-chat';
+import { backupOf, exported, newFolder } from '../backup/folders';
 import { ALICE, BOB, id, verdicts, World } from '../chat/world';
 import { keyFor } from '../people';
+import { imported, jsonl, me, OPTIONS } from './imported';
 
 const DAY_MS = 86_400_000;
 const time = '2024-05-17T09:30:00.000Z';
-const me = { key: keyFor(ALICE), nick: undefined };
-const OPTIONS = {
-  limits: FIRST_LIMITS,
-  access: OPEN_TO_ALL,
-  me,
-  machine: thisMachine,
-  volumeBytes: 500,
-  tell: () => {},
-};
-
-const jsonl = (...records: readonly object[]) => records.map((record) => JSON.stringify(record)).join('\n');
 const line = (more: object) => ({ type: 'line', room: 'lobby', time, nick: 'bob', text: 'hi', ...more });
-
-/** Imports a folder with these files. A list is written as JSON. */
-async function imported(files: Record<string, string | Buffer | object[]>, nick?: string) {
-  const [from, folder] = [newFolder(), newFolder()];
-  for (const [name, content] of Object.entries(files)) {
-    mkdirSync(path.dirname(path.join(from, name)), { recursive: true });
-    writeFileSync(path.join(from, name), Array.isArray(content) ? JSON.stringify(content) : content);
-  }
-  const told: string[] = [];
-  const options = { ...OPTIONS, me: { ...me, nick }, tell: (text: string) => told.push(text.replace(`${from}/`, '')) };
-  const { chat } = await withBackup(folder, 'write', (backup) => importFiles([from], backup, options));
-  const lines = await linesIn(folder);
-  const said = lines.map((one) => `${one.room} ${one.kind} ${one.nick}: ${one.text}`);
-  return { folder, chat, told, lines, said };
-}
 
 describe('JSON Lines', () => {
   test('an imported export gives the same export, which lacks deleted lines', async () => {
@@ -118,13 +92,63 @@ describe('JSON Lines', () => {
     expect(lines.map((one) => one.text.length)).toEqual([2, 2048, 952]);
   });
 
+  test('authors who are no people stay apart, from each other and from people', async () => {
+    const long = 'x'.repeat(32);
+    const nicks = [
+      'Bob',
+      'bob!',
+      'b0b',
+      '[]',
+      '{}',
+      `${long}a`,
+      `${long}b`,
+      'straße',
+      'strasse',
+      'علي٣',
+      'علي٣!',
+      'NickServ',
+    ];
+    const { lines } = await imported({
+      all: jsonl({ type: 'person', nick: 'bob' }, ...nicks.map((nick) => line({ nick }))),
+    });
+    expect(lines[0]?.nick).toBe('Bob');
+    expect(new Set(lines.map(({ nick }) => skeletonOf(nick))).size).toBe(nicks.length);
+    expect(lines.at(-1)?.nick).toMatch(/^NickServ/);
+  });
+
+  const anExport = (...records: readonly object[]) => jsonl({ type: 'synod', version: 1 }, ...records, { type: 'end' });
+
+  test('the people and rooms of two exports stay apart, unless a record of your own joins them', async () => {
+    const one = anExport({ type: 'person', nick: 'bob' }, line({}), line({ nick: 'b0b' }));
+    const apart = await imported({ a: one, b: anExport({ type: 'person', nick: 'bob' }, line({})) });
+    expect(apart.said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi', 'lobby-2 message bob-2: hi']);
+    const same = jsonl({ type: 'person', nick: 'bob' }, { type: 'room', name: 'lobby' });
+    const joined = await imported({ a: one, b: anExport({ type: 'person', nick: 'bob' }, line({})), same });
+    expect(joined.said.at(-1)).toBe('lobby message bob: hi');
+  });
+
+  test('a line for a private room never makes an open one', async () => {
+    const room = { type: 'room', name: 'straße', rules: ['invite-only'] };
+    const files = { a: anExport(room), b: jsonl(line({ room: '#Straße' }), line({ room: 'STRASSE' })) };
+    const { lines, privateRooms } = await imported(files);
+    expect(lines.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);
+    expect(privateRooms).toEqual(['strasse', 'strasse-2']);
+  });
+
+  test('a topic that is cut is named, and a lone carriage return stays a line break', async () => {
+    const all = jsonl({ type: 'room', name: 'lobby', topic: 'a'.repeat(600) }, line({ text: 'a\rb\r\nc' }));
+    const { told, lines } = await imported({ all });
+    expect(told).toEqual(['left out the end of the topic of #lobby, as limits.topicBytes allows no more']);
+    expect(lines[0]?.text).toBe('a\nb\nc');
+  });
+
   test('whatever names and texts come in, the chat gets only valid ones', () => {
     const any = fc.oneof(fc.string({ unit: 'binary', minLength: 1 }), fc.string({ minLength: 1, size: 'medium' }));
     const property = fc.property(any, any, any, (room, nick, text) => {
       const record = { type: 'line', room, nick, text, time: 0, kind: 'message' } as const;
       const catalogue = new Catalogue(FIRST_LIMITS);
-      catalogue.add(record, '');
-      for (const run of new NewChat(catalogue, OPTIONS).addLine(record, 0)) {
+      catalogue.add(record, originOfRecords(), '');
+      for (const run of new NewChat(catalogue, OPTIONS).addLine(record, originOfRecords(), 0)) {
         expect(nickName(run.nick, FIRST_LIMITS)).toBe(run.nick);
         expect(roomName(run.room, FIRST_LIMITS)).toBeDefined();
         expect(refuseText(run.texts.at(0), FIRST_LIMITS)).toBeUndefined();
@@ -143,6 +167,7 @@ describe('JSON Lines', () => {
     ['is cut off', jsonl({ type: 'synod', version: 1 }, room, { type: 'synod', version: 1 }, { type: 'end' })],
     ['the room "a" is there twice', jsonl(room, room)],
     ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
+    ['all:1: room: expected a list of two people', jsonl(line({ room: '@bob' }))],
     ['neither JSON Lines nor a log', 'hello'],
     ['found nothing to import', ''],
   ])('refused: %s', async (what, all) => {
@@ -153,128 +178,6 @@ describe('JSON Lines', () => {
     const again = withBackup(await backupOf(new World()), 'write', (backup) => importFiles([], backup, OPTIONS));
     await expect(again).rejects.toThrow('holds a backup already');
   });
-});
-
-describe('logs of IRC clients', () => {
-  // One session, as irssi 1.4.3 and WeeChat 3.8 wrote it.
-  const IRSSI = `--- Log opened Fri Dec 25 05:42:02 2026
-05:42 -!- me [u@h] has joined #Node.js
-05:42 -!- Irssi: #Node.js: Total of 5 nicks [2 ops, 0 halfops, 1 voices, 2 normal]
-05:42 <@alice> hello
-05:42 <+bob[m]> bold red italic a\tb
-05:42 < _carol_>   <x> grüße
-05:42 <~own> me: hi
-05:42  * alice waves
-05:42 <@alice>\x20
-05:42 <@alice> café
-05:42 -alice:#Node.js- a notice
-05:42 <@alice:@#Node.js> to ops
-05:42 -alice:@#Node.js- ops notice
---- Day changed Thu Jan 02 2020
-03:04 <@alice> replayed
---- Day changed Fri Dec 25 2026
-05:42 <@alice> after
-05:42 -!- alice changed the topic of #Node.js to: new topic
-05:42 -!- dan [u@h] has joined #Node.js
-05:42 -!- dan is now known as dave
-05:42 -!- dave [u@h] has left #Node.js [bye]
---- Log closed Fri Dec 25 05:42:05 2026
-`;
-  const WEECHAT = `2026-12-25 05:42:02\t-->\tme (u@h) has joined #Node.js
-2026-12-25 05:42:02\t--\tTopic for #Node.js is "old topic"
-2026-12-25 05:42:02\t--\tChannel #Node.js: 5 nicks (2 ops, 1 voice, 2 normals)
-2026-12-25 05:42:02\t@alice\thello
-2026-12-25 05:42:02\t+bob[m]\tbold red italic a\tb
-2026-12-25 05:42:02\t_carol_\t  <x> grüße
-2026-12-25 05:42:02\t~own\tme: hi
-2026-12-25 05:42:02\t *\talice waves
-2026-12-25 05:42:02\t *\talice
-2026-12-25 05:42:02\t@alice\t
-2026-12-25 05:42:02\t@alice\tcafé
-2026-12-25 05:42:02\t--\tNotice(alice): a notice
-2026-12-25 05:42:02\t--\tMsg:@(alice): to ops
-2026-12-25 05:42:02\t--\tNotice:@(alice): ops notice
-2020-01-02 03:04:05\t@alice\treplayed
-2026-12-25 05:42:02\t@alice\tafter
-2026-12-25 05:42:02\t--\talice has changed topic for #Node.js from "old topic" to "new topic"
-2026-12-25 05:42:02\t-->\tdan (u@h) has joined #Node.js
-2026-12-25 05:42:02\t--\tdan is now known as dave
-2026-12-25 05:42:02\t<--\tdave (u@h) has left #Node.js (bye)
-`;
-
-  test.each([
-    ['net/#node.js.log', IRSSI, 0],
-    ['#node.js.2026-12.log', IRSSI.replaceAll('\n', '\r\n'), 0],
-    ['#node.js/2026-12-25.log', Buffer.from(IRSSI, 'latin1'), 0],
-    ['irc.my.net.#node.js.weechatlog', WEECHAT, 5],
-  ])('%s', async (name, content, seconds) => {
-    const { said, told, lines } = await imported({ [name]: content });
-    expect(said).toEqual([
-      'node.js message alice: hello',
-      'node.js message bob-m: bold red italic a\tb',
-      'node.js message carol_:   <x> grüße',
-      'node.js message own: me: hi',
-      'node.js action alice: waves',
-      'node.js message alice: café',
-      'node.js notice alice: a notice',
-      'node.js message alice: replayed',
-      'node.js message alice: after',
-    ]);
-    expect(lines.at(-2)?.time).toBe(new Date(2020, 0, 2, 3, 4, seconds).toISOString());
-    expect(told).toEqual(['the nick "bob[m]" becomes bob-m', 'the nick "_carol_" becomes carol_']);
-  });
-
-  test('a private conversation never becomes a room', async () => {
-    const files = { '#a.log': IRSSI, 'irc.my.net.alice.weechatlog': '2027-01-01 10:00:00\talice\tsecret\n' };
-    const without = await imported(files);
-    expect(without.said.join()).not.toContain('secret');
-    expect(without.told[0]).toContain('alice.weechatlog: left out');
-    expect((await imported(files, 'me')).said.at(-1)).toBe('alice,me message alice: secret');
-  });
-
-  test('lines of another theme are counted, and an unknown month is refused', async () => {
-    const { told } = await imported({ '#a.log': `${IRSSI}10:00 bob | hi\nwhat\n` });
-    expect(told[0]).toMatch(/^#a.log:\d+: left out a line of an unknown form, 2 in this file$/);
-    await expect(imported({ '#a.log': IRSSI.replace('Dec', 'Xyz') })).rejects.toThrow('log:1: the month is unknown');
-  });
-});
-
-test('a Slack export', async () => {
-  const at = (second: number, more: object) => ({ ts: `${1715938200 + second}.001900`, user: 'U1', ...more });
-  const files = [{ name: 'a.png', permalink: 'https://example.org/a', url_private: 'https://example.org/a?t=token' }];
-  const { said, lines, told, folder } = await imported({
-    'users.json': [
-      { id: 'U1', name: 'ann' },
-      { id: 'U2', name: 'bob' },
-      { id: 'U3', name: 'gone', deleted: true },
-    ],
-    'channels.json': [{ id: 'C1', name: 'café', creator: 'U1', members: ['U1', 'U3'], purpose: { value: 'Q&amp;A' } }],
-    'groups.json': [{ id: 'G1', name: 'staff', creator: 'U1', members: ['U2'] }],
-    'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
-    'cafe\u0301/2024-05-17.json': [
-      at(1, { text: '<https://example.org?a&amp;b|this> :tada: `:tada:`', thread_ts: '1715938200.001900' }),
-      at(0, { text: '<@U2> <#C1|> <#G1> <!here> &amp;lt; &lt;@U2&gt;', thread_ts: '1715938200.001900' }),
-      at(2, { subtype: 'channel_join', text: '<@U1> has joined the channel' }),
-      at(3, { subtype: 'message_deleted', text: 'oops' }),
-      at(4, { subtype: 'bot_message', user: null, username: 'Build Bot', attachments: [{ fallback: 'passed' }] }),
-      at(5, { text: '', files, user: 'U9', user_profile: { name: 'visitor' } }),
-    ],
-    'D1/2024-05-17.json': [at(6, { subtype: 'me_message', text: 'nods' })],
-    'stray/2024-05-17.json': [at(7, { text: 'maybe private' })],
-  });
-  expect(said).toEqual([
-    'café message ann: @bob #café #G1 @here &lt; <@U2>',
-    'café message ann: ↳ this (https://example.org?a&b) 🎉 `:tada:`',
-    'café notice Build-Bot: passed',
-    'café message visitor: [file: a.png] https://example.org/a',
-    'ann,bob action ann: nods',
-  ]);
-  expect(lines[0]?.time).toBe('2024-05-17T09:30:00.001Z');
-  expect(told).toEqual(['stray: left out, as the export lists no such channel']);
-  expect((await exported(folder)).filter(({ type }) => type === 'room')).toMatchObject([
-    { name: 'café', topic: 'Q&A', rules: [], members: ['ann'], operators: ['ann'] },
-    { name: 'staff', rules: ['invite-only'], members: ['bob'], operators: [] },
-  ]);
 });
 
 test('sorting on disk gives what a stable sort in memory gives', () => {
