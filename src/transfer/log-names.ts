@@ -49,7 +49,7 @@ export function logNames(files: readonly string[], named: readonly string[]): Re
  */
 function nameOf(file: string, shared: number, prefixes: readonly string[]): LogName {
   const { folders, name, whole, date, isInFolder } = withoutDate(file.split(path.sep));
-  const own = folders.slice(shared).filter((one) => !PLAIN_FOLDER.test(one) && !/^[\d._-]+$/.test(one));
+  const own = folders.slice(shared).filter((one) => !PLAIN_FOLDER.test(one));
   const isWeeChat = /\.weechatlog\b/.test(path.basename(file));
   const known = prefixes.filter((one) => name.startsWith(one)).sort();
   const prefix = known.at(-1) ?? (isWeeChat ? (/^[^#&]*\./.exec(name)?.[0] ?? '') : '');
@@ -73,13 +73,15 @@ function withoutDate(parts: readonly string[]) {
   const isDate = (part: string) => ONLY_DATE.test(part) || (year >= 0 && ONLY_REST_OF_DATE.test(part));
   const inFolders = year < 0 ? '' : folders.slice(year).filter(isDate).join('');
   const digits = (own: string) => (ONLY_DATE.test(own) ? own : inFolders + own).replace(/\D/g, '');
+  // They keep their places, as the caller counts them.
+  const undated = folders.map((one) => (isDate(one) ? '' : one));
   if (isDate(base)) {
     const at = folders.findLastIndex((one) => !isDate(one));
     const name = folders[at] ?? '';
-    return { folders: folders.slice(0, at), name, whole: name, date: digits(base), isInFolder: true };
+    return { folders: undated.slice(0, at), name, whole: name, date: digits(base), isInFolder: true };
   }
   const found =
     DATE_AT_END.exec(base) ?? DATE_AT_START.exec(base) ?? (year < 0 ? null : REST_OF_DATE_AT_END.exec(base));
   const name = found ? base.slice(0, found.index) + base.slice(found.index + found[0].length) : base;
-  return { folders, name, whole: base, date: digits(found?.[1] ?? ''), isInFolder: false };
+  return { folders: undated, name, whole: base, date: digits(found?.[1] ?? ''), isInFolder: false };
 }

@@ -152,7 +152,7 @@ export class NewChat {
     const ownerOf = (nick: string) =>
       entry.origin.kind === 'export' && nick === entry.name ? entry.origin.name : `${this.given.size}`;
     const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
-    this.given.set({ nick, key: ownerOf(nick), offered: '', since: 0, seen: 0 });
+    this.given.set({ nick, key: ownerOf(nick), offered: '' });
     return nick;
   }
 

@@ -55,14 +55,13 @@ export class Authors {
     this.learn(user, user_profile?.name);
   }
 
-  of({ user, comment, bot_id, username }: Signed): string {
+  of({ user, comment, bot_id, bot_profile, username }: Signed): string {
     const sender = user ?? comment?.user;
     if (sender !== undefined && this.humans.has(sender)) return sender;
     const isBot = bot_id !== undefined && !this.names.has(sender ?? '');
     const id = (isBot ? (this.apps.get(bot_id) ?? bot_id) : sender) ?? 'bot';
-    return username === undefined || username.toLowerCase() === this.nameOf(id)?.toLowerCase()
-      ? id
-      : id + AS + username;
+    const name = username ?? (id === bot_id ? bot_profile?.name : undefined);
+    return name === undefined || name.toLowerCase() === this.nameOf(id)?.toLowerCase() ? id : id + AS + name;
   }
 
   nameOf(author: string): string | undefined {

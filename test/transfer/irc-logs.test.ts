@@ -100,6 +100,7 @@ test.each([
   ['logs/irc.my.net.#node.js.weechatlog', 'my.net', '#node.js', ''],
   ['irc/libera/#dev.weechatlog', 'libera', '#dev', ''],
   ['irc.libera.bob.weechatlog', 'libera', 'bob', ''],
+  ['192/#dev.log', '192', '#dev', ''],
   ['libera/john.doe.log', 'libera', 'john.doe', ''],
   ['#dev/__.log', '#dev', '__', ''],
   ['irc.server.libera.weechatlog', 'server', '', ''],

@@ -67,6 +67,8 @@ test('each integration is an author, and each name under which it writes', async
       bot('B3', 'cron'),
       bot('B3', 'ann'),
       bot('B4'),
+      { bot_id: 'B6', bot_profile: { name: 'poll' } },
+      { bot_id: 'B6', bot_profile: { name: 'lunch' } },
       bot('B5'),
       { user: 'U1', bot_id: 'B5' },
       { user: 'U9' },
@@ -74,7 +76,7 @@ test('each integration is an author, and each name under which it writes', async
     ),
     'a/2024-05-18.json': day(added('B1'), added('B2')),
   });
-  expect(lines.map(({ nick }) => nick).join(' ')).toBe('git git git-2 ci cron ann-2 B4 app ann ann-3 ann-3');
+  expect(lines.map(({ nick }) => nick).join(' ')).toBe('git git git-2 ci cron ann-2 B4 poll lunch app ann ann-3 ann-3');
 });
 
 test('people and channels of one name stay apart, but two exports of a workspace are one', async () => {
