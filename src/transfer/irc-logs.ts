@@ -2,6 +2,7 @@
  * Reads the logs of irssi, WeeChat and ZNC, and decides who may read each line. None notes a time zone, so times are read in that
  * of this process.
  */
+import { isService } from '../chat/names';
 import type { Origin } from './catalogue';
 import { type Format, IRSSI_DAY, type Said, saidIn } from './irc-formats';
 import type { LogName } from './log-names';
@@ -10,8 +11,8 @@ import { badInput, type ChatRecord, type Reading, shown } from './records';
 const CHANNEL = /^(?:[#&]|[+!][a-z])/i;
 /** Those in a channel who have some rank. */
 const PART_OF_CHANNEL = /^[~&@%+][#&]/;
-/** People send their passwords to these. */
-const SERVICE = /^(?:nick|chan|auth|oper|host|user|sasl)serv$|^[*]|.@|^&bitlbee$/i;
+/** Modules of ZNC, and BitlBee. People send passwords to these, as to services. */
+const GATEWAY = /^\*|^&bitlbee$/i;
 /** Secret, private, invite-only, or with a key. */
 const CLOSING_MODE = /\+[a-zA-Z]*[spik]/;
 
@@ -73,7 +74,8 @@ export function* readIrcLog(log: Log, { me, leaveOut }: Reading): Iterable<ChatR
 function refuseLog(target: string, { owner }: LogName, me: string | undefined): string | undefined {
   if (target === '' || target === 'status') return "a line of a server's or the program's own window";
   if (PART_OF_CHANNEL.test(target)) return 'a line that was not for the whole channel';
-  if (SERVICE.test(target)) return `a line of the conversation with ${shown(target)}, which may have passwords`;
+  if (GATEWAY.test(target) || (!CHANNEL.test(target) && isService(target)))
+    return `a line of the conversation with ${shown(target)}, which may have passwords`;
   if (CHANNEL.test(target)) return undefined;
   if (me === undefined) return `a line of the conversation with ${shown(target)} (--me NICK imports yours)`;
   if (owner === undefined || idOf(owner) === idOf(me)) return undefined;
