@@ -55,6 +55,8 @@ const RUN_BYTES = 512;
 /** … and the length of each text. */
 const LENGTH_BYTES = 5;
 const ROW_BYTES = 64;
+/** A room's list should show everybody who reads it. So many rows fit in a message, with the longest nicks and away texts. */
+const MAX_MEMBER_ROWS = 7000;
 
 /**
  * The most commands in one request. They are proposed together, so this limits by how many a session can exceed its
@@ -364,7 +366,7 @@ export class ClientRequests {
         const room = chat.resolveRoom(client.person, request.name);
         if (room === undefined || !chat.canRead(client.person, room)) return undefined;
         const list = { names: listMembers, invited: listInvited, rules: listRules }[request.what];
-        return list(chat, room).slice(0, limit);
+        return list(chat, room).slice(0, MAX_MEMBER_ROWS);
       }
       case 'whois':
         return whois(chat, client.person, request.name);

@@ -82,3 +82,9 @@ test('lines beyond a limit are gone for every question, also if other rooms had 
   expect(answerTo(server, HISTORY)).toMatchObject({ more: false });
   expect(answerTo(server, { type: 'why', id: 1, room, index: 98, position: 0 })).toMatchObject({ type: 'error' });
 });
+
+test('a room lists more members than a page has lines', () => {
+  const server = withTwo({ pageEvents: 1 });
+  const answer = answerTo(server, { type: 'query', id: 1, what: 'names', name: room });
+  expect(answer).toMatchObject({ rows: [{ name: 'alice' }, { name: 'bob' }] });
+});
