@@ -75,7 +75,8 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
       if (copied) return copied;
     }
   }
-  const advice = 'see synod status, and use --without-majority if a majority is gone for good';
+  const advice =
+    'see synod status. Use --without-majority if a majority is gone for good, or --id N to copy a stopped server';
   throw new ExitError(EXIT.unreachable, `no backup was made: ${[...problems.values()].sort().join(', ')}; ${advice}`);
 }
 

@@ -31,7 +31,7 @@ export async function restoreServer(backup: Backup, dataDir: string, identity: S
 }
 
 /**
- * A restore may replace only what an earlier one left, if no log has begun with it. So it can be run again after it was killed.
+ * A restore replaces only a folder in which no log has begun, such as one that an earlier restore left. So it can be run again.
  * @throws StorageError
  */
 export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
@@ -45,7 +45,9 @@ async function isUnborn(dataDir: string, identity: StorageIdentity): Promise<boo
   try {
     storage = await openStorage(dataDir, identity);
     const { log, snapshot } = await loadStored(storage);
-    return log?.accepted.length === 0 && snapshot !== undefined && isRestored(snapshot.chat.birth);
+    if (log && log.accepted.length > 0) return false;
+    if (snapshot) return isRestored(snapshot.chat.birth);
+    return (await storage.list('snapshots')).length + (await storage.list('history')).length === 0;
   } catch (error) {
     if (error instanceof StorageError && error.code !== 'not-permitted') return false;
     throw error;

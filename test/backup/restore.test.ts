@@ -76,8 +76,9 @@ test('a server refuses what an interrupted restore left, and the next restore re
   expect(readdirSync(path.join(folder, 'snapshots'))).toEqual([path.basename(file.name)]);
 });
 
-test('a restore replaces a restored folder only until a log has begun with it', async () => {
+test('a restore replaces a folder only until a log has begun in it', async () => {
   const [backup, folder] = [await backupOf(talked()), newFolder()];
+  await (await openStorage(folder, identityOf(4))).close();
   await restore(backup, folder);
   const { round } = await restore(backup, folder);
   await expect(restore(backup, folder, 5)).rejects.toThrow('is not empty');

@@ -88,10 +88,10 @@ export class VirtualDisk {
     this.putBack({ files: EMPTY_FOLDER, durable: new Durable(), damaged: [], putBacks: 0 });
   }
 
-  /** Any part of what was not synced is gone. */
-  losePower(): void {
+  /** Any part of what was not synced is gone. @param share how much of it; by default by chance */
+  losePower(share?: number): void {
     if (this.journalIs === 'damaged') return;
-    this.files.losePower(this.random);
+    this.files.losePower(this.random, share);
     this.journalIs = 'without power';
   }
 

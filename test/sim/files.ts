@@ -208,9 +208,8 @@ export class VirtualFiles {
     };
   }
 
-  /** Any part of what was not synced is gone. */
-  losePower(random: Random): void {
-    const share = pick(random, [0, 0.1, 0.5, 0.9, 1]);
+  /** Any part of what was not synced is gone. @param share how much of it */
+  losePower(random: Random, share = pick(random, [0, 0.1, 0.5, 0.9, 1])): void {
     const undone: Renaming[] = [];
     const paths = new Set<string>();
     for (const renaming of this.renamings) {

@@ -24,7 +24,7 @@ const MOST_CALLS = 8;
 /** A host that dies loses its power in this share of cases; else only the process is killed. */
 const POWER_SHARE = 0.4;
 /** Of the crashes in a sync, those from this share on are followed by a loss of power at the next start. */
-const TWICE_FROM = 0.7;
+const TWICE_FROM = 0.6;
 /** How much of a folder is put back: all of it, the journal, else one file of that. */
 const ALL_SHARE = 0.6;
 const JOURNAL_SHARE = 0.8;
@@ -70,7 +70,7 @@ export class HostTrouble {
     const losePower = () => {
       if (cluster.servers.some(({ isOutdated }) => isOutdated)) return;
       cluster.killServer(slot);
-      slot.disk.losePower();
+      slot.disk.losePower(1);
       this.backAfter(slot, STOPPED_MS);
     };
     process.whenKilled(() => {
