@@ -109,6 +109,11 @@ export class Connection implements Reader {
   hasPassword = false;
   /** What it has sent with PASS to log in, until that is tried. */
   password = '';
+  /**
+   * Whether the client is irssi, which sends an empty JOIN before it is in. A second JOIN for a room makes irssi close the room's window,
+   * and the missed lines in it are gone.
+   */
+  private isIrssi = false;
   /** Whether the client is still choosing capabilities. */
   isNegotiating = false;
   /** The name with which the person has logged in; '' for none. */
@@ -301,6 +306,7 @@ export class Connection implements Reader {
       // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
       if (!this.isIn && !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
         return this.end('this is no web server');
+      if (!this.isIn && command === 'JOIN' && params[0] === '') this.isIrssi = true;
       if (!entry) reply.send(this.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command'));
       else if (!this.isIn && !entry.early)
         reply.send(this.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER'));
@@ -525,7 +531,7 @@ export class Connection implements Reader {
    */
   enterRoom(room: string, time: number, isAsked: boolean): void {
     this.rooms.set(fold(room), room);
-    if (isAsked) this.unasked.delete(fold(room));
+    if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
     else this.unasked.add(fold(room));
     this.unshown.add(room);
     const { account, realName } = this.here.profileOf(this.me);
@@ -703,6 +709,7 @@ export class Connection implements Reader {
       plain: {
         wantedNick,
         invalidNick,
+        isIrssi: this.isIrssi,
         password,
         person: this.me.author ?? 0,
         user,

@@ -39,6 +39,7 @@ const SavedConnection = record({
   plain: record({
     wantedNick: text,
     invalidNick: text,
+    isIrssi: flag,
     password: text,
     person: count,
     user: text,

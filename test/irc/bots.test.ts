@@ -25,6 +25,13 @@ describe('a program that returns', () => {
       expect(await bob.does(`JOIN ${room}`)).toEqual([]);
     }));
 
+  test('gets no second JOIN if it is irssi, which would close the window with the missed lines', () =>
+    withDoor([], async (door, enter, room) => {
+      await register(door, enter('bob'));
+      const got = await door.client().does('JOIN :', `PASS bob${runs}:sesame`, ...enter('bob'));
+      expect(got.filter((line) => line.includes(` JOIN ${room}`))).toHaveLength(1);
+    }));
+
   test('can tell old lines from new ones, and gets replies and reactions once', () =>
     withDoor([], async (door, enter, room) => {
       await register(door, enter('bob'));

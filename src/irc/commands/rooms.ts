@@ -91,7 +91,6 @@ export function prefixOf(count: number, all: boolean): string {
 }
 
 async function join(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
-  // irssi sends an empty one before it is in.
   for (const target of targetsIn(connection, reply, targets, MAX_ROOMS)) {
     const room = roomIn(target) && roomName(target, connection.door.names);
     if (!room) {
