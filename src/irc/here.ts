@@ -151,7 +151,7 @@ export class Here {
   }
 
   /** Several connections may report the same event. That does no harm. */
-  onPresence({ event, room, nick, author = 0, text, time, before }: PresenceEvent): void {
+  onPresence({ event, room, nick, author, text, time, before }: PresenceEvent): void {
     switch (event) {
       case 'join':
         this.members.get(fold(room))?.add(fold(nick));
@@ -163,8 +163,6 @@ export class Here {
         return;
       case 'quit':
         this.members.get(fold(room))?.delete(fold(nick));
-        this.profiles.delete(author);
-        this.isGuest.delete(author);
         this.awayTexts.delete(fold(nick));
         this.readTimes.delete(fold(nick));
         return;

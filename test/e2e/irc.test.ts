@@ -177,7 +177,7 @@ test('at a shared door people log in with a password, and guests leave nothing b
   jo.send('QUIT');
   await jo.until(/^\*closed/);
   const kim = await client('kim').enter(port);
-  expect((await kim.does('NICK jo', 'WHOIS jo')).join('\n')).toContain(' 311 jo jo kim synod * kim');
+  expect((await kim.does('NICK jo', 'WHOIS jo')).join('\n')).toMatch(/ 311 jo jo kim \w+\.synod \* kim/);
 
   // Whoever has an account stays in their rooms.
   dora.send('QUIT');

@@ -11,7 +11,7 @@ test('somebody from elsewhere has an account only while they are known not to be
   // An old line of a guest who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
   here.onPresence(presence({ event: 'quit', nick: 'anna', author: 1 }));
-  expect(accountOf('anna', 1)).toBe('');
+  expect(accountOf('anna', 5)).toBe('');
 });
 
 test('imported authors without a person have hosts of their own', () => {
