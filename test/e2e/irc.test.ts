@@ -227,7 +227,7 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
     return name === 'second';
   });
   socket.write('WHOIS ida\r\n');
-  await until('she is still there', () => got.includes(' 311 ida ida ida synod * Ida'));
+  await until('she is still there', () => / 311 ida ida ida \w+\.synod \* Ida/.test(got));
   socket.destroy();
 });
 
