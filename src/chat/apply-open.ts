@@ -85,7 +85,7 @@ function refuseOpen({ state, steady }: Application, open: Open): Refusal | undef
   }
   const refusal = refuseAccess(state, host, known?.guest ?? open.guest);
   if (refusal) return refusal;
-  if (session ? !isOwn(session, open) : resume) return SESSION_GONE;
+  if (session ? !isOwn(session, open) : resume || state.hasEnded(id)) return SESSION_GONE;
   if (session) return undefined;
   const full = refuseSession(state, host);
   if (full) return full;

@@ -6,7 +6,7 @@
 
 import { count, fromRow, listOf, type Of, oneOf, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
 import { ClusterRecord } from './cluster';
-import { ACCESS_MODES, AccessRules, PersonKey } from './commands';
+import { ACCESS_MODES, AccessRules, PersonKey, SessionId } from './commands';
 import { Epoch } from './epochs';
 import { PresentLimits } from './limits';
 import { fold } from './names';
@@ -42,6 +42,8 @@ export const ChatFacts = record({
   mode: oneOf(['', ...ACCESS_MODES]),
   cluster: ClusterRecord,
   lastNumber: count,
+  /** The latest sessions that ended after they had sent commands. */
+  ended: listOf(SessionId),
 });
 export type ChatFacts = Of<typeof ChatFacts>;
 

@@ -57,6 +57,8 @@ export type Editable<View> = { -readonly [Field in keyof View]: View[Field] } & 
 const EMPTY_CHAIN = new Digest().hex();
 /** How much of their key names a person who has no nick any more. */
 const KEY_CHARS = 8;
+/** How many ended sessions are remembered. Late copies of messages come within seconds. */
+const MAX_ENDED = 8192;
 
 export class ChatState {
   /** '' until the log has one. */
@@ -93,6 +95,8 @@ export class ChatState {
   private readonly sessionTable = new Map<SessionId, EditableSession>();
   /** The sessions of each person, in the order of opening. */
   private readonly sessionsByPerson = new Map<PersonKey, Set<SessionId>>();
+  /** The latest sessions that ended after they had sent commands, the oldest first. */
+  private readonly endedTable = new Set<SessionId>();
   private readonly roomTable = new Map<string, EditableRoom>();
   /** The conversations of each person, in the order of creation. An index of `roomTable`. */
   private readonly conversationTable = new Map<PersonKey, string[]>();
@@ -130,6 +134,7 @@ export class ChatState {
     this.cluster = image.cluster;
     for (const person of image.people) this.addPerson(person);
     for (const session of image.sessions) this.addSession(session);
+    for (const id of image.ended) this.endedTable.add(id);
     const members = membersOf(image.people);
     for (const room of image.rooms) this.addRoom({ ...room, members: members.get(room.key) ?? [] });
   }
@@ -154,6 +159,7 @@ export class ChatState {
       ...{ birth, position, time, steady, lastNumber, chain, limits, cluster },
       ...this.permissions.image(),
       epochs: [...this.epochs],
+      ended: [...this.endedTable],
       claims: [...this.claims],
       people: [...this.personTable.values()],
       sessions: [...this.sessionTable.values()],
@@ -297,6 +303,8 @@ export class ChatState {
     const session = this.sessionTable.get(id);
     invariant(session, 'a session that is not there is removed');
     this.sessionTable.delete(id);
+    if (session.lastSeq > 0) this.endedTable.add(id);
+    if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
     const own = this.sessionsByPerson.get(session.person);
     own?.delete(id);
     if (own?.size === 0) this.sessionsByPerson.delete(session.person);
@@ -404,6 +412,11 @@ export class ChatState {
   /** A person's nick. Whoever was forgotten is called by a part of their key, and `_` before it, as no nick begins. */
   nickOf(key: PersonKey): string {
     return this.people.get(key)?.nick ?? `_${key.slice(0, KEY_CHARS)}`;
+  }
+
+  /** Whether a session has ended lately. If it were opened again, late copies of its commands would be applied again. */
+  hasEnded(id: SessionId): boolean {
+    return this.endedTable.has(id);
   }
 
   /** The sessions of a person, in the order of opening. */

@@ -24,6 +24,8 @@ export interface ReplicaView {
   readonly servers: readonly ServerId[];
   readonly role: Role;
   readonly standing: Standing;
+  /** How often it has begun without memory; 0 until its peers have told it. */
+  readonly incarnation: number;
   /** The ballot that it stands for, leads in, or follows; NO_BALLOT: none. */
   readonly ballot: Ballot;
   /** The id of the leader; 0: none. */
@@ -51,6 +53,7 @@ export function viewOf(parts: Parts, election: Election, reachesLeader: boolean,
     servers: parts.membership.servers,
     role,
     standing: memory.standing,
+    incarnation: memory.incarnation,
     ballot: role === 'candidate' ? election.ballot : followed,
     leader: followed.server,
     committed: memory.committed,

@@ -130,7 +130,7 @@ export class PeerLogs {
   /** The first peer that answers may be left over from an earlier cluster. So this waits until it is clear which log counts. */
   private maybeChoose(birth: string, from: number): void {
     const { chat, view } = this.parts;
-    const { standing, leader } = view();
+    const { standing, incarnation, leader } = view();
     const having = this.peersWith((claim) => claim.birth === birth).length;
     const isOffered = isBorn(birth) && continues(birth, chat.birth);
     if (isOffered && 2 * having > this.peers.length + 1) return this.choose(birth);
@@ -138,7 +138,9 @@ export class PeerLogs {
     if (isRestored(chat.birth) && standing === 'starting') return;
     const others = this.peersWith((claim) => claim.birth !== '' && claim.birth !== birth).length;
     const leads = from === leader || (this.claims.get(from)?.leads === true && having >= others);
-    if (isOffered && leads) return this.choose(birth);
+    // A voter without a birth has founded the cluster, when no peer had a log. It has only missed the first round.
+    const isFounder = chat.birth === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
+    if (isOffered && (leads || (isFounder && others === 0))) return this.choose(birth);
     const [only = '', ...more] = new Set([...this.claims.values()].map((claim) => claim.birth).filter(Boolean));
     const isAlone = more.length === 0 && this.peers.every((id) => this.claims.has(id));
     if (isAlone && isBorn(only) && continues(only, chat.birth)) this.choose(only);

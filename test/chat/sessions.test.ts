@@ -1,7 +1,7 @@
 import { toGroupCommands } from '../../src/chat/commands';
 import { listMembers } from '../../src/chat/listings';
 import { keyFor } from '../people';
-import { ALICE, BOB, type Done, id, LIMITS, say, told, verdicts, World } from './world';
+import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, told, verdicts, World } from './world';
 
 /** Which of Alice and Bob came or went. */
 function goers({ changed }: Done): readonly string[] {
@@ -354,4 +354,14 @@ describe('time', () => {
     world.say(ALICE, 'lobby', 'a');
     expect(goers(world.sweep(200))).toEqual([BOB]);
   });
+});
+
+test('a late copy of its opening does not bring an ended session back, whose commands would be applied again', () => {
+  const world = new World();
+  const group = groupOf(ALICE, 1, 0, [{ type: 'join', room: 'lobby' }, say('lobby', 'once'), { type: 'close' }]);
+  for (let time = 0; time < 2; time += 1) {
+    world.open(ALICE, 'alice', { session: ALICE });
+    world.apply(group);
+  }
+  expect(world.history.filter(({ text }) => text === 'once')).toHaveLength(1);
 });

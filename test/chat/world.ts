@@ -44,7 +44,7 @@ export const ALICE = id(0xa);
 export const BOB = id(0xb);
 
 type OpenFields = Partial<
-  Pick<Open, 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'attachment' | keyof Seen>
+  Pick<Open, 'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'attachment' | keyof Seen>
 >;
 
 /** The results of a batch, with single events instead of runs. */
@@ -71,6 +71,8 @@ export class World {
   /** The people who get each event of the history. */
   readonly audiences: (readonly PersonKey[])[] = [];
   private readonly lastSeqs = new Map<SessionId, number>();
+  /** A client whose session has ended opens another one. Tests go on calling it by the id of the first. */
+  private readonly successors = new Map<SessionId, SessionId>();
 
   constructor(limits: Partial<ChatLimits> = {}) {
     this.state = new ChatState();
@@ -99,7 +101,9 @@ export class World {
   }
 
   open(session: SessionId, nick: string, more: OpenFields = {}) {
-    const who = { session, key: keyFor(session), nick, server: 1, attachment: `${session}-1` };
+    const isOver = !more.resume && this.state.hasEnded(this.latest(session));
+    if (isOver) this.successors.set(session, id(0x1_0000_0000 + this.round));
+    const who = { session: this.latest(session), key: keyFor(session), nick, server: 1, attachment: `${session}-1` };
     const device = { device: 'laptop', code: '', named: false, guest: false };
     return this.apply({ type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more });
   }
@@ -112,7 +116,8 @@ export class World {
   }
 
   /** Applies the next commands of the session. */
-  does(session: SessionId, ...commands: readonly Command[]): Done {
+  does(first: SessionId, ...commands: readonly Command[]): Done {
+    const session = this.latest(first);
     const firstSeq = (this.lastSeqs.get(session) ?? 0) + 1;
     this.lastSeqs.set(session, firstSeq + commands.length - 1);
     return this.apply({ type: 'group', session, firstSeq, settled: 0, commands: toGroupCommands(commands) });
@@ -127,13 +132,17 @@ export class World {
   }
 
   detach(session: SessionId, attachment = `${session}-1`): Done {
-    return this.apply({ type: 'detach', session, attachment });
+    return this.apply({ type: 'detach', session: this.latest(session), attachment });
   }
 
   /** Lets time pass, then applies a sweep. */
   sweep(afterMs: number): Done {
     this.timeMs += afterMs;
     return this.apply({ type: 'sweep' });
+  }
+
+  private latest(session: SessionId): SessionId {
+    return this.successors.get(session) ?? session;
   }
 }
 

@@ -17,6 +17,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   return {
     'head.birth': 16,
     'head.chain': 16,
+    'head.ended': 8192,
     'head.epochs': 256,
     'head.epochs.id': 8,
     'head.cluster.used': 65_535,

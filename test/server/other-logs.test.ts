@@ -174,3 +174,16 @@ test('a state continues another only if they have the same birth, and the same e
   ] as const;
   for (const [other, is] of others) expect([areOfOneLog(own, other), areOfOneLog(other, own)]).toEqual([is, is]);
 });
+
+test('a founder that missed the first round gets the log from the one other server that is left', async () => {
+  let isDeaf = true;
+  const loses = (_: number, to: number, { type }: { type: string }) => isDeaf && to === 3 && !/Recover/.test(type);
+  const cluster = new VirtualCluster({ limits: LIMITS, loses });
+  await start(cluster, cluster.ids);
+  await cluster.until('a birth', () => [1, 2].every((id) => isBorn(cluster.core(id).birth)));
+  for (const id of cluster.ids) cluster.kill(id);
+  isDeaf = false;
+  await start(cluster, [2, 3]);
+  await cluster.until('a leader', () => cluster.leader() !== 0);
+  expect(cluster.core(3).birth).toBe(cluster.core(2).birth);
+});

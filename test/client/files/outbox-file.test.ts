@@ -190,7 +190,7 @@ test.each([
   ['[]', 'it has no version'],
   [KEPT_TEXT.replace('"version":3', '"version":1'), 'an earlier synod wrote it'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers do not fit'],
-  [encodeFile(OUTBOX_FILE, { ...KEPT, birth: 'x'.repeat(16) }), 'birth: not the id of a log'],
+  [encodeFile(OUTBOX_FILE, { ...KEPT, birth: 'x'.repeat(16) }), 'birth: not a birth id'],
   [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
   [KEPT_TEXT.replace('1,"bob"', '9,"bob"'), 'ruling: unknown kind'],
   [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],
