@@ -66,7 +66,8 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
       readings: 6,
       readingsAtOnce: 2,
       questionsOfClient: 3,
-      answerBytesPerSec: 4_000_000,
+      // A person's devices share this, and may all have to catch up in tiny pages.
+      answerBytesPerSec: 20_000_000,
       answerBytesAtOnce: 200_000,
       waitingBytes: 300_000,
     },

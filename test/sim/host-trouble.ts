@@ -4,7 +4,7 @@ import type { Random } from '../../src/lib/prng';
 import type { ServerSlot, VirtualCluster } from './cluster';
 import type { Copy } from './disk';
 import type { Fault } from './plan';
-import type { VirtualProcess } from './process';
+import type { Host, VirtualProcess } from './process';
 import { pick, type Scene } from './scene';
 
 /** A slow sync takes up to so long, and up to so much longer. Milliseconds. */
@@ -33,6 +33,9 @@ const PAUSED_SERVERS = 0.7;
 const PAUSED_BALANCER = 0.15;
 
 export class HostTrouble {
+  /** The one host whose clock may be days off. Servers remember its readings for a minute, also after it was set right. */
+  private farOff: Host | undefined;
+
   constructor(private readonly scene: Scene) {}
 
   crash(fault: Fault): string | undefined {
@@ -183,9 +186,10 @@ export class HostTrouble {
   /** One clock is days away from all others, until all is mended. The log has a time by then: of two clocks nobody else could tell. */
   turnClockByDays(fault: Fault): string | undefined {
     const { host } = this.scene.victim(fault);
-    const { slots, isEstablished, checks } = this.cluster;
-    const isOther = slots.some((one) => one.host !== host && Math.abs(one.host.wallShiftMs) > CLOCK_SHIFT_MS);
+    const { isEstablished, checks } = this.cluster;
+    const isOther = this.farOff !== undefined && this.farOff !== host;
     if (!isEstablished || checks.chosen.length === 0 || this.cluster.f < 1 || isOther) return undefined;
+    this.farOff = host;
     host.wallShiftMs = (fault.how < 0.5 ? 1 : -1) * (2 + 60 * fault.much) * DAY_MS;
     return `${host.name} is ${(host.wallShiftMs / DAY_MS).toFixed(0)} days off`;
   }
