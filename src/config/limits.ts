@@ -58,7 +58,7 @@ export const LIMIT_SETTINGS = {
   framesPerSecond: [1000, 1_000_000, 2000],
   /** How long a new connection may take to identify itself, milliseconds. */
   handshakeMs: [500, 60_000, 5000],
-  /** After this many bytes of values, a snapshot is taken. The log in memory and on disk gets about twice as large. */
+  /** A snapshot is taken after this many bytes of values or work. The log in memory and on disk gets up to twice as large. */
   snapshotBytes: [64 * 1024, 1024 * 1024 * 1024, 8 * 1024 * 1024],
 } as const satisfies Readonly<Record<string, Setting>>;
 
