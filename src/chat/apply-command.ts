@@ -19,7 +19,7 @@ import {
 } from './people';
 import { forecast, keepsLess, type Retention, retentionText } from './retention';
 import { askIn, changeList, dismiss, mayEnter, refuseOthers, refuseQuiet, setRule } from './room-rules';
-import { type EditableRoom, newRoom } from './rooms';
+import { type EditableRoom, newRoom, shareOf } from './rooms';
 import type { EditableSession } from './sessions';
 import type { ChatState } from './state';
 import { excerpt, refuseNote, refuseText } from './text';
@@ -123,7 +123,7 @@ function direct(
   if (key === undefined || !state.claims.of(name)) return noSuchNick(name);
   const full = refuseRoom(state, key, person);
   if (full) return full;
-  application.addEvent(roomOfKey(state, key, key, person.key), { kind, author, seq, text });
+  application.addEvent(roomOfKey(state, key, key, person), { kind, author, seq, text });
   return undefined;
 }
 
@@ -145,7 +145,7 @@ function join(
   }
   const full = refuseRoom(state, key, person);
   if (full) return full;
-  const room = roomOfKey(state, key, name, person.key);
+  const room = roomOfKey(state, key, name, person);
   if (room.shut) return { code: 'room-shut', message: `#${room.name} was closed by an operator` };
   if (!mayEnter(state, room, person.key)) {
     return { code: 'invite-only', message: `#${room.name} is only for people who were invited` };
@@ -230,7 +230,7 @@ function tags(
   const refusal =
     refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
   if (refusal) return refusal;
-  const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person.key);
+  const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
   if (!room) return notInRoom(name);
   // In slow mode only the line counts.
   const blocked = next ? refuseQuiet(state, room, person.key) : refuseInRoom(application, person.key, room);
@@ -400,7 +400,7 @@ export function roomOf(state: ChatState, { rooms }: Person, name: string): Edita
 }
 
 /** The room with this key. Creates it if necessary. */
-export function roomOfKey(state: ChatState, key: string, name: string, founder?: PersonKey): EditableRoom {
+export function roomOfKey(state: ChatState, key: string, name: string, founder?: Person): EditableRoom {
   if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state, founder));
   return state.editRoom(key);
 }
@@ -410,8 +410,9 @@ export function refuseRoom(state: ChatState, key: string, founder: Person): Refu
   const { roomsByKey, permissions, limits } = state;
   if (roomsByKey.has(key)) return undefined;
   const raise = 'an operator can raise limits.rooms';
-  if (state.foundedBy(founder.key) >= limits.foundedPerPerson && !permissions.isUnlimited(founder.key)) {
-    const message = `you have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
+  if (state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson && !permissions.isUnlimited(founder.key)) {
+    const who = shareOf(founder, key) === founder.key ? 'you' : 'guests';
+    const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
   // Anybody can be many guests, so all of them together get only half. Operators can always reach people.

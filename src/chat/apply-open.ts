@@ -83,20 +83,22 @@ function refuseOpen({ state, steady }: Application, open: Open): Refusal | undef
     if (!isNamed) return otherPerson;
     return { code: 'device-removed', message: `${known.nick} has removed this device; /devices add lets it in again` };
   }
-  const refusal = refuseAccess(state, host, known?.guest ?? open.guest);
+  const isGuest = state.people.get(host)?.guest ?? open.guest;
+  const refusal = refuseAccess(state, host, isGuest);
   if (refusal) return refusal;
   if (session ? !isOwn(session, open) : resume || state.hasEnded(id)) return SESSION_GONE;
   if (session) return undefined;
-  const full = refuseSession(state, host);
+  const full = (isGuest ? refuseGuest(state, host) : undefined) ?? refuseSession(state, host);
   if (full) return full;
-  if (!state.people.has(host)) return (open.guest ? refuseGuest(state) : undefined) ?? refuseNick(state, nick, host);
+  if (!state.people.has(host)) return refuseNick(state, nick, host);
   return isNamed ? undefined : otherPerson;
 }
 
-/** Anybody can be many guests, so they get no nick once half of all nicks are taken. */
-function refuseGuest({ claims, limits }: ChatState): Refusal | undefined {
-  if (claims.size < limits.nicks / 2) return undefined;
-  return { code: 'too-many-nicks', message: 'the cluster is too full for guests; an operator can raise limits.nicks' };
+/** Anybody can be many guests, so they get no session or nick once half of all are taken. */
+function refuseGuest({ people, sessions, claims, limits }: ChatState, key: PersonKey): Refusal | undefined {
+  const message = 'the cluster is too full for guests; an operator can raise limits.clients';
+  if (!people.has(key) && claims.size >= limits.nicks / 2) return { code: 'too-many-nicks', message };
+  return sessions.size >= limits.sessions / 2 ? { code: 'too-many-sessions', message } : undefined;
 }
 
 /** Refuses another session if the cluster or the person has as many as allowed. */

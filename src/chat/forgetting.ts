@@ -12,8 +12,8 @@ import type { ChatState } from './state';
 export const GUEST_MS = 60_000;
 /** How many conversations with forgotten people somebody keeps: the latest ones. */
 export const MAX_ORPHANED = 256;
-/** How many people a sweep forgets, at most. Each may leave hundreds of rooms. */
-const MAX_FORGOTTEN = 100;
+/** How many people a sweep forgets, at most. The round's budget may allow fewer. */
+const MAX_FORGOTTEN = 2000;
 
 /** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
 export function madeUpKey(kind: 'guest' | 'link', session: SessionId, round: number, step: number): PersonKey {

@@ -35,6 +35,8 @@ export function invitePerson(
     refuseInviter(state, inviter) ?? refuseLink(state, inviter.key, key) ?? refuseNick(state, command.nick, key);
   if (refusal) return refusal;
   if (code === '' || code.length > MAX_CODE_UNITS || state.invitedBy(code, 0) !== undefined) return BAD_CODE;
+  // An import keeps the keys of people, and counts rounds anew.
+  if (!isAgain && state.people.has(key)) return BAD_CODE;
   if (state.permissions.mode === 'listed' && !state.permissions.isListed(key)) {
     const full = moderate(application, request, { type: 'rule', ruling: 'admit', who: key, text: command.nick });
     if (full) return full;

@@ -210,7 +210,7 @@ function refuseNewClaim({ claims, permissions, limits }: ChatState, key: PersonK
   if (claims.size >= limits.nicks && !claims.of(nick) && !permissions.isListed(key)) {
     return {
       code: 'too-many-nicks',
-      message: `the cluster is full: it allows ${limits.nicks} nicks; an operator can raise limits.nicks`,
+      message: `the cluster is full: it allows ${limits.nicks} nicks; an operator can raise limits.clients`,
     };
   }
   if (permissions.isUnlimited(key) || claims.countOf(key) < limits.nicksPerPerson) return undefined;

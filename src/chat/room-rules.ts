@@ -125,7 +125,7 @@ export function askIn(
     if (room.invited.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'open invitations');
     room.invited = [...room.invited, key];
   }
-  const place = roomOfKey(state, conversation, conversation, person.key);
+  const place = roomOfKey(state, conversation, conversation, person);
   application.addEvent(place, { kind: 'invitation', author, seq, text: room.name });
   return undefined;
 }

@@ -3,6 +3,7 @@ import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { PersonKey, ROOM_RULES, RoomRule } from './commands';
 import { emptyRoomDigest, RoomDigest } from './digest';
 import { isConversation } from './names';
+import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
 import type { ChatState, Editable } from './state';
 
@@ -39,7 +40,7 @@ const facts = {
   pauseMs: count,
   /** The rules that are on, in the order of `ROOM_RULES`. */
   rules: listOf(RoomRule, ROOM_RULES.length),
-  /** The key of whoever made it, against whose share it counts; '' for nobody. */
+  /** Against whose share it counts (`shareOf`); '' for nobody's. */
   founder: text,
   /** The log's last position when it was made. Events up to there are those of an earlier room with this name. */
   since: count,
@@ -78,11 +79,11 @@ export type EditableRoom = Editable<Room>;
 const ABANDONED_MS = 10 * 60 * 1000;
 
 /** @param founder becomes its operator, unless it is a conversation */
-export function newRoom(key: string, name: string, log: Pick<ChatState, 'birth' | 'position'>, founder = ''): Room {
+export function newRoom(key: string, name: string, log: Pick<ChatState, 'birth' | 'position'>, founder?: Person): Room {
   return {
     key,
     name,
-    founder,
+    founder: founder ? shareOf(founder, key) : '',
     since: log.position,
     topic: '',
     lines: 0,
@@ -97,12 +98,17 @@ export function newRoom(key: string, name: string, log: Pick<ChatState, 'birth' 
     shut: false,
     pauseMs: 0,
     recentPosts: [],
-    operators: founder === '' || isConversation(key) ? [] : [founder],
+    operators: founder && !isConversation(key) ? [founder.key] : [],
     quiet: [],
     rules: [],
     speakers: [],
     invited: [],
   };
+}
+
+/** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
+export function shareOf({ key, guest }: Person, room: string): string {
+  return guest && !isConversation(room) ? 'guests' : key;
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */

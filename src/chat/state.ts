@@ -55,7 +55,7 @@ export type Editable<View> = { -readonly [Field in keyof View]: View[Field] } & 
 
 /** The chain before the first batch. */
 const EMPTY_CHAIN = new Digest().hex();
-/** How much of their key names a person who has no nick any more. */
+/** How much of the hash of their key names a person who has no nick any more. */
 const KEY_CHARS = 8;
 /** How many ended sessions are remembered. Late copies of messages come within seconds. */
 const MAX_ENDED = 8192;
@@ -409,9 +409,9 @@ export class ChatState {
     return [...(this.linkTable.get(inviter) ?? [])].sort();
   }
 
-  /** A person's nick. Whoever was forgotten is called by a part of their key, and `_` before it, as no nick begins. */
+  /** A person's nick. Whoever was forgotten is called by a hash of their key, and `_` before it, as no nick begins. */
   nickOf(key: PersonKey): string {
-    return this.people.get(key)?.nick ?? `_${key.slice(0, KEY_CHARS)}`;
+    return this.people.get(key)?.nick ?? `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
   }
 
   /** Whether a session has ended lately. If it were opened again, late copies of its commands would be applied again. */

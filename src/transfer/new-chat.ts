@@ -250,7 +250,7 @@ export class NewChat {
   private note(text: string, what: string): string {
     const whole = clean(text);
     const note = shorten(whole, this.state.limits.topicBytes);
-    if (note !== whole) this.options.tell(`left out the end of ${what}, as limits.topicBytes allows no more`);
+    if (note !== whole) this.options.tell(`left out the end of ${what}, as it is too long`);
     return note;
   }
 }

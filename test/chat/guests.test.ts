@@ -50,8 +50,8 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   expect([state.conversations(now), state.readableRanges(now, 0)]).toEqual([[], []]);
   expect(verdicts(world.join(GUEST, room))).toEqual(['invite-only']);
   // Bob can still read what was written to him.
-  expect(listConversations(state, keyFor(BOB))).toEqual([{ name: `@_${before.slice(0, 8)}`, text: '', count: 1 }]);
-  expect(verdicts(world.does(BOB, direct(`_${before.slice(0, 8)}`)))).toEqual(['no-such-nick']);
+  expect(listConversations(state, keyFor(BOB))).toEqual([{ name: `@${state.nickOf(before)}`, text: '', count: 1 }]);
+  expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
 });
 
 test.each([
@@ -108,9 +108,10 @@ test('a backup with lines of a conversation that has ended is whole, and does no
   expect((await linesIn(await backupOf(world))).filter(({ text }) => text === 'psst')).toEqual([]);
 });
 
-test('a sweep forgets at most 100 guests, and the next ones the others', () => {
+test('a sweep forgets at most 2,000 guests, and the next ones the others', () => {
   const world = withGuests();
-  for (let number = 101; number <= 350; number += 1) {
+  world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, nicks: 10_000 } });
+  for (let number = 101; number <= 4150; number += 1) {
     enter(world, id(number), `n${number}`);
     world.detach(id(number));
   }
@@ -118,5 +119,5 @@ test('a sweep forgets at most 100 guests, and the next ones the others', () => {
     world.sweep(ms);
     return world.state.people.size - 2;
   });
-  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[150, 50, 0], false]);
+  expect([left, world.state.sweepDue(world.timeMs)]).toEqual([[2050, 50, 0], false]);
 });

@@ -1,5 +1,8 @@
 /** What one person may take of a round and of the state, and what gives it back. */
 import type { Command, Entry } from '../../src/chat/commands';
+import { madeUpKey } from '../../src/chat/forgetting';
+import type { ChatLimits } from '../../src/chat/limits';
+import { newPerson } from '../../src/chat/people';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { ALICE, BOB, groupOf, id, say, told, verdicts, World } from './world';
@@ -63,7 +66,7 @@ describe('rooms and conversations', () => {
   });
 
   test('are begun by guests only while the cluster is half empty, and by operators even when it is full', () => {
-    const world = World.withTwo({ rooms: 4 });
+    const world = World.withTwo({ rooms: 4, sessions: 100 });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, operators: [keyFor(ALICE)], guests: true } });
     world.open(id(1), 'guest', { guest: true });
     expect(verdicts(world.join(id(1), 'third'))).toEqual(['too-many-rooms']);
@@ -122,4 +125,49 @@ test('a long code is refused, and old drafts make room for new ones', () => {
   const done = world.does(ALICE, { type: 'invite', code: 'x'.repeat(65) }, ...drafts);
   expect(verdicts(done)).toEqual(['bad-code', 'ok', 'ok']);
   expect(world.state.people.get(keyFor(ALICE))?.drafts.map(({ room }) => room[0])).toEqual(['@']);
+});
+
+describe('guests, of whom anybody can be many,', () => {
+  const withGuests = (limits: Partial<ChatLimits>) => {
+    const world = World.withTwo({ nicks: 100, ...limits });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+    return world;
+  };
+
+  test('have one share of rooms together', () => {
+    const world = withGuests({ foundedPerPerson: 2, sessions: 100 });
+    const joins = [1, 2, 3].map((number) => {
+      world.open(id(number), `guest${number}`, { guest: true });
+      return verdicts(world.join(id(number), `room${number}`))[0];
+    });
+    expect(joins).toEqual(['ok', 'ok', 'too-many-rooms']);
+    expect(verdicts(world.does(id(3), direct('bob')))).toEqual(['ok']);
+  });
+
+  test('leave half of the sessions to members', () => {
+    const world = withGuests({ sessions: 6 });
+    const opens = [true, true, false].map((guest, at) => world.open(id(at + 1), `new${at}`, { guest }).opened[0]);
+    expect(opens.map((opened) => opened?.refusal?.code)).toEqual([undefined, 'too-many-sessions', undefined]);
+  });
+
+  test('cannot be pretended by a new device of a member who is not on the list', () => {
+    const world = World.withTwo();
+    world.does(BOB, { type: 'invite', code: 'code' });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, mode: 'listed', guests: true } });
+    expect(world.open(id(1), '', { code: 'code', guest: true }).opened[0]?.refusal?.code).toBe('not-listed');
+  });
+});
+
+test('an invitation never replaces a person who has its key from an earlier log', () => {
+  const world = World.withTwo();
+  const key = madeUpKey('link', ALICE, world.round, 2);
+  world.state.setClaim({ nick: 'carol', key, offered: '' });
+  world.state.addPerson({ ...newPerson({ key: keyFor(id(1)), name: '', since: 0 }, 'carol'), key });
+  const invite: Command = { type: 'invite-person', nick: 'dave', code: 'code', forDay: false };
+  expect([verdicts(world.does(ALICE, invite)), world.state.nickOf(key)]).toEqual([['bad-code'], 'carol']);
+});
+
+test('people whom one session invited have different names when they are forgotten', () => {
+  const { state } = new World();
+  expect(state.nickOf(madeUpKey('link', ALICE, 1, 1))).not.toBe(state.nickOf(madeUpKey('link', ALICE, 1, 2)));
 });

@@ -296,7 +296,7 @@ test('a client without a key is told what it needs', async () => {
   const wrong = await synod(['chat', '--plain', '--key', keyFileOf(loadConfig(cluster.config, {}, {}), 'server-1')]);
   expect([wrong.status, wrong.stderr]).toEqual([
     78,
-    expect.stringMatching(/found the key of server-1; a client's key is needed\n$/),
+    expect.stringMatching(/found the key of server-1; a client's key is needed, such as client.key\n$/),
   ]);
 });
 

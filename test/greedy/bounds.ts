@@ -53,7 +53,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.operators': 64,
     'rooms.quiet': 64,
     'rooms.speakers': 64,
-    'rooms.invited': 10_000,
+    'rooms.invited': 500,
     'markers.markers': 256,
     'markers.markers.room': roomKey,
   };

@@ -60,15 +60,27 @@ async function chaos({ seed, forMs, signal }: Turn): Promise<readonly Finding[]>
 
 /** With the same seeds each time: a bug that is missed then says that the simulator has got worse. */
 async function planted({ seed, signal }: Turn): Promise<readonly Finding[]> {
+  const shrinking = await shrinks(signal);
   const names = shuffled(mutants, seed).map(({ name }) => name);
   const { found, missed } = await hunt(names, { from: 1, count: MOST_SEEDS, signal });
   const untried = names.length - found.length - missed.length;
   console.log(`${found.length} planted bugs found, ${missed.length} missed, no time for ${untried}`);
-  return missed.map((name) => ({
+  const findings = missed.map((name) => ({
     what: `The simulator misses the planted bug ${name}.`,
     again: `npm run simulate -- --mutant ${name} --seeds ${MOST_SEEDS}`,
     keep: 'give the simulator the fault or the check that it lacks',
   }));
+  return [...shrinking, ...findings];
+}
+
+/** The run that shows a planted bug has to become a short one. */
+async function shrinks(signal: AbortSignal): Promise<readonly Finding[]> {
+  const pattern = '**/search/shrinking.ts';
+  const { status, output } = await node([JEST, '--testMatch', pattern], signal);
+  if (!status) return [];
+  console.log(output);
+  const again = `npx jest --testMatch '${pattern}'`;
+  return [{ what: 'The simulator does not shorten a run that fails.', again, keep: 'mend test/sim/shrink.ts' }];
 }
 
 /** Each test file with random cases, and all of them again with the next seeds. */

@@ -30,7 +30,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('rooms-without-a-share', {
     path: 'src/chat/apply-command.ts',
-    from: 'state.foundedBy(founder.key) >= limits.foundedPerPerson',
+    from: 'state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson',
     to: 'false',
   }),
   mutant('accepted-not-durable', {

@@ -138,7 +138,7 @@ describe('JSON Lines', () => {
   test('a topic that is cut is named, and a lone carriage return stays a line break', async () => {
     const all = jsonl({ type: 'room', name: 'lobby', topic: 'a'.repeat(600) }, line({ text: 'a\rb\r\nc' }));
     const { told, lines } = await imported({ all });
-    expect(told).toEqual(['left out the end of the topic of #lobby, as limits.topicBytes allows no more']);
+    expect(told).toEqual(['left out the end of the topic of #lobby, as it is too long']);
     expect(lines[0]?.text).toBe('a\nb\nc');
   });
 

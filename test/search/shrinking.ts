@@ -1,6 +1,6 @@
-/** A run that fails is shown as one that is as short as can be and fails in the same way. */
-import { planOf } from './plan';
-import { runAlone, runSeeds } from './pool';
+/** A run that fails is shown as one that is as short as can be and fails in the same way. `npm run search` runs this. */
+import { planOf } from '../sim/plan';
+import { runAlone, runSeeds } from '../sim/pool';
 
 const MUTANT = 'proposes-beyond-phase-1';
 const MOST_SEEDS = 1000;
