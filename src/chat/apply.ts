@@ -348,6 +348,8 @@ function applyNewCommand(
     const first = runs.length;
     const refusal = applyCommand(application, session, session.lastSeq + 1, command);
     work.charge(session.person, runs, first);
+    // The session may have ended by its first command, which is counted only now.
+    if (!state.sessions.has(id)) state.rememberEnded(id);
     addOutcome(1, state.position > position ? position + 1 : position, refusal);
   }
 }

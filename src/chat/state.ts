@@ -303,11 +303,16 @@ export class ChatState {
     const session = this.sessionTable.get(id);
     invariant(session, 'a session that is not there is removed');
     this.sessionTable.delete(id);
-    if (session.lastSeq > 0) this.endedTable.add(id);
-    if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
+    if (session.lastSeq > 0) this.rememberEnded(id);
     const own = this.sessionsByPerson.get(session.person);
     own?.delete(id);
     if (own?.size === 0) this.sessionsByPerson.delete(session.person);
+  }
+
+  /** @see hasEnded */
+  rememberEnded(id: SessionId): void {
+    this.endedTable.add(id);
+    if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
   }
 
   /** Adds a claim, or replaces the one on the same nick. */

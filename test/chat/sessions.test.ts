@@ -365,3 +365,10 @@ test('a late copy of its opening does not bring an ended session back, whose com
   }
   expect(world.history.filter(({ text }) => text === 'once')).toHaveLength(1);
 });
+
+test('nor does one come back that ended by its very first command', () => {
+  const world = new World();
+  world.open(ALICE, 'alice');
+  world.does(ALICE, { type: 'close' });
+  expect(world.open(ALICE, 'alice', { session: ALICE }).opened[0]?.refusal?.code).toBe('session-gone');
+});

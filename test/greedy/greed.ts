@@ -25,6 +25,8 @@ const ROOM_FIELD = /room/i;
 const PERSON_FIELD = /nick|who|^to$|device/i;
 /** A letter of three bytes. */
 const WIDE = '語';
+/** A burst ends after so many characters. Otherwise the longest commands would use up all of its rate. */
+const BURST_UNITS = 200_000;
 
 /** The rooms that it is in, and the nicks that it owns or whose people it has invited. */
 export interface Holdings {
@@ -34,6 +36,7 @@ export interface Holdings {
 
 export class Greed {
   private made = 0;
+  private firstRooms: readonly string[] = [];
   private holdings: Holdings = { rooms: [], nicks: [] };
 
   /** @param name makes its names and texts differ from those of everybody else */
@@ -48,19 +51,32 @@ export class Greed {
     return start + WIDE.repeat(this.options.limits.nameChars - start.length);
   }
 
-  /** So many commands: of one kind, or of a few kinds in turns. */
+  /** Up to so many commands: of one kind, or of a few kinds in turns. */
   burst(count: number, holdings: Holdings): readonly Command[] {
     const { random, limits } = this.options;
     this.holdings = holdings;
+    if (this.firstRooms.length < limits.roomsPerPerson)
+      this.firstRooms = [...new Set([...this.firstRooms, ...holdings.rooms])];
     const fresh = Array.from({ length: count }, () => this.newName());
     // Most commands need a room, and many rooms make others expensive.
     const isRoomy = 2 * holdings.rooms.length >= limits.roomsPerPerson;
-    if (!isRoomy && random.next() < 0.3) return fresh.map((room) => ({ type: 'join', room }));
+    if (!isRoomy && random.next() < 0.3) return this.joins(fresh);
     const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(GroupCommand.members));
     const makers = kinds.map((kind) => this.makerOf(kind, '', fresh));
-    return Array.from({ length: count }, (_, at) => {
-      return singleOf((makers[at % makers.length] as Maker)(Math.floor(at / makers.length)) as GroupCommand);
-    });
+    const commands: Command[] = [];
+    for (let [at, units] = [0, 0]; at < count && units < BURST_UNITS; at += 1) {
+      const command = singleOf((makers[at % makers.length] as Maker)(Math.floor(at / makers.length)) as GroupCommand);
+      commands.push(command);
+      units += JSON.stringify(command).length;
+    }
+    return commands;
+  }
+
+  /** New rooms, or its first ones again: those it may join when its share of new ones is used up. */
+  private joins(fresh: readonly string[]): readonly Command[] {
+    const { random } = this.options;
+    const rooms = this.firstRooms.length > 0 && random.next() < 0.5 ? this.firstRooms.slice(0, fresh.length) : fresh;
+    return rooms.map((room) => ({ type: 'join', room }));
   }
 
   /** @param fresh names that all kinds of a burst share, so that one command can undo what another did */

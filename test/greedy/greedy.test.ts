@@ -27,7 +27,7 @@ const SMALL: ChatLimits = {
   rulings: 20,
   sessionWindow: 64,
   outcomesPerPerson: 48,
-  roundWork: 16_384,
+  roundWork: 4096,
 };
 /** The most work of one command or opening: an event in each room and conversation of a person. */
 const COMMAND_WORK = 8192;
