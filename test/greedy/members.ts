@@ -60,7 +60,11 @@ export class GreedyMember {
         client.ask({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.ask({ type: 'query', what: 'rooms', name: '' });
       }
-      for (const command of this.greed.burst(randomInt(random, 1, burst + 1), holdings)) client.post(command, 'greedy');
+      const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
+      // A client that posted these like other commands would repeat them in each new session, and do nothing else.
+      const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
+      for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
+      if (end >= 0) client.close();
     }
   }
 

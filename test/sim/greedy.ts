@@ -26,7 +26,8 @@ export class Greedy {
     this.calmProcess = cluster.process(new Host('calm'));
     const appetite = { random: streamOf(seed, 33), sessions: 2, burst: 16, mostBytes: 1500, others: ['calm'] };
     const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
-    this.greedyProcess.timers.every(BURST_MS, () => greedy.act());
+    // It waits for the calm one, whose nick it could take otherwise.
+    this.greedyProcess.timers.every(BURST_MS, () => this.calm.waitsMs.length > 0 && greedy.act());
     this.calm = new CalmMember(this.seatOf(this.calmProcess, CALM), (what) => {
       throw new Violation('shares', what);
     });
