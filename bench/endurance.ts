@@ -10,7 +10,7 @@ import { Command } from 'commander';
 import { openFolderOf } from '../src/cli/folders';
 import { synod } from '../src/cli/supervise';
 import type { ServerConfig } from '../src/config/schema';
-import { loadStored } from '../src/server/stored';
+import { loadStored } from '../src/data-folder/stored';
 import { BenchCluster } from './cluster';
 import { endWith } from './command';
 import { Load } from './load';

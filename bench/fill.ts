@@ -5,10 +5,10 @@ import { type Command, type Entry, toGroupCommands } from '../src/chat/commands'
 import { ChatState } from '../src/chat/state';
 import { identityOf } from '../src/cli/folders';
 import type { ClusterConfig } from '../src/config/schema';
+import { snapshotChunks } from '../src/data-folder/snapshot-file';
 import { History } from '../src/history/history';
 import { writeVolume } from '../src/history/volume';
 import { type Random, randomInt, seededRandom } from '../src/lib/prng';
-import { snapshotChunks } from '../src/server/snapshot-file';
 import { KINDS } from '../src/storage/files';
 import { openStorage } from '../src/storage/server-storage';
 import type { Storage } from '../src/storage/storage';

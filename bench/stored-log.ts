@@ -5,9 +5,9 @@ import { eventsOf } from '../src/chat/events';
 import { ChatState } from '../src/chat/state';
 import { openFolderOf } from '../src/cli/folders';
 import type { ClusterConfig, ServerConfig } from '../src/config/schema';
+import { loadStored, type StoredServer } from '../src/data-folder/stored';
 import { runsOf } from '../src/history/block';
 import { readVolume } from '../src/history/volume';
-import { loadStored, type StoredServer } from '../src/server/stored';
 import { finish } from '../src/storage/work';
 import { decodeBatch } from '../src/wire/batch';
 

@@ -19,7 +19,8 @@ const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   lib: {},
   paxos: { lib: 'all' },
-  chat: { lib: 'all' },
+  generated: {},
+  chat: { lib: 'all', generated: ['name-data'] },
   wire: { lib: 'all', paxos: ['ballot', 'messages'], chat: WHAT_IS_SAID },
   transport: { lib: 'all' },
   storage: { lib: 'all', paxos: ['ballot', 'messages'] },
@@ -37,8 +38,17 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   keys: { lib: 'all', config: 'all', transport: ['security'] },
   history: { lib: 'all', chat: WHAT_IS_SAID, storage: ['storage', 'work'] },
   balancer: { lib: 'all', wire: ['frames'], transport: 'types', config: 'types' },
+  'data-folder': {
+    lib: 'all',
+    paxos: ['ballot'],
+    chat: 'all',
+    wire: 'all',
+    history: 'all',
+    storage: ['storage', 'work'],
+  },
   server: {
     lib: 'all',
+    'data-folder': 'all',
     paxos: 'all',
     chat: 'all',
     wire: 'all',
@@ -57,10 +67,11 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: NAMES_AND_SAID,
   },
   // A door for the clients of another protocol: each of its people is a client.
-  irc: {
+  doors: {
     lib: 'all',
     client: [
       'session/balancers',
+      'session/chat-session',
       'session/client',
       'session/events',
       'session/questions',
@@ -72,7 +83,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     transport: 'types',
     chat: NAMES_AND_SAID,
   },
-  page: { lib: 'all', client: 'all', chat: ['names'], config: ['preferences'], transport: 'types', irc: 'types' },
+  page: { lib: 'all', client: 'all', chat: ['names'], config: ['preferences'], transport: 'types', doors: 'types' },
   // Looks at the other parts from outside.
   monitor: {
     lib: 'all',
@@ -93,7 +104,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     storage: 'all',
     transport: 'types',
     config: ['json'],
-    server: ['backup-questions', 'examine', 'perform', 'round-error', 'snapshot-file', 'stored'],
+    'data-folder': 'all',
+    server: ['reports/backup-questions', 'perform', 'round-error'],
   },
   transfer: {
     lib: 'all',
@@ -102,8 +114,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     backup: 'all',
     storage: ['work'],
     config: ['problems'],
-    server: 'types',
-    irc: ['message', 'text'],
+    'data-folder': 'types',
+    doors: ['irc/message', 'irc/text'],
     client: ['window/emoji'],
   },
   cli: {
@@ -111,7 +123,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     transfer: 'all',
     lib: 'all',
     monitor: 'all',
-    irc: 'all',
+    doors: 'all',
+    'data-folder': 'all',
     config: 'all',
     keys: 'all',
     wire: 'all',
@@ -147,7 +160,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   preact: ['page/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],
-  ws: ['irc/'],
+  ws: ['doors/'],
   commander: ['cli/', 'main.ts'],
 };
 
@@ -169,21 +182,22 @@ const PURE = [
   'balancer/',
   'client/',
   'server/',
-  'irc/',
+  'data-folder/',
+  'doors/',
   'monitor/diagnosis.ts',
   'monitor/metrics.ts',
   'monitor/plots.ts',
 ];
 const SHELLS = [
-  'irc/accounts.ts',
-  'irc/listen.ts',
+  'doors/accounts.ts',
+  'doors/listen.ts',
   'balancer/process.ts',
   'client/files/window-files.ts',
   'client/files/room-logs.ts',
   'client/lines/',
   'client/session/client.ts',
   'client/terminal/',
-  'server/group-commit.ts',
+  'server/disk/group-commit.ts',
   'server/perform.ts',
   'server/process.ts',
 ];
@@ -326,7 +340,7 @@ function globals(file: SourceFile, source: ts.SourceFile): readonly string[] {
 /** A client may show a time that it was given in its reader's time zone: that reads no clock. */
 function showsTime(file: SourceFile, { text, parent }: ts.Identifier): boolean {
   return (
-    isIn(file, ['client/', 'irc/']) && text === 'Date' && ts.isNewExpression(parent) && parent.arguments?.length === 1
+    isIn(file, ['client/', 'doors/']) && text === 'Date' && ts.isNewExpression(parent) && parent.arguments?.length === 1
   );
 }
 

@@ -12,15 +12,15 @@
 import { isBorn } from '../chat/birth';
 import { NO_SESSION } from '../chat/commands';
 import { ChatState } from '../chat/state';
+import type { Snapshot } from '../data-folder/snapshot-file';
+import { openStored } from '../data-folder/stored';
 import { History } from '../history/history';
 import { EXIT, ExitError } from '../lib/exit';
 import { hexOf } from '../lib/format';
 import { freshRandom, type Machine } from '../lib/machine';
 import { randomInt } from '../lib/prng';
-import { BACKUP } from '../server/backup-questions';
 import { MAX_QUESTION } from '../server/perform';
-import type { Snapshot } from '../server/snapshot-file';
-import { openStored } from '../server/stored';
+import { BACKUP } from '../server/reports/backup-questions';
 import type { KeptFile } from '../storage/storage';
 import type { Requester } from '../transport/transport';
 import { decodeBatch, encodeEntry } from '../wire/batch';
@@ -28,7 +28,7 @@ import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus }
 import type { Backup } from './folder';
 
 const ANSWER_MS = 3000;
-/** How often a question is asked while the server answers with nothing (server/peer-questions.ts). */
+/** How often a question is asked while the server answers with nothing (server/peers/peer-questions.ts). */
 const MOST_REPEATS = 10;
 /** How often each server is tried, and the pause in between, in which they can elect a leader. */
 const PASSES = 4;

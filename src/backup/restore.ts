@@ -3,7 +3,7 @@
  *
  * All files follow from the backup and the ids of the servers, so each host can restore by itself. The log gets the first half
  * of a new birth id here, so hosts that were given different backups do not mix them. The servers add the second half when they
- * start (server/founding.ts), so no two restores have the same one.
+ * start (server/peers/founding.ts), so no two restores have the same one.
  */
 
 import { Application } from '../chat/apply';
@@ -12,12 +12,12 @@ import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest, digestAfter, emptyRoomDigest, type RoomDigest } from '../chat/digest';
 import { LINES } from '../chat/events';
 import type { ChatState } from '../chat/state';
+import type { Snapshot } from '../data-folder/snapshot-file';
+import { loadStored } from '../data-folder/stored';
 import { type Block, runsOf } from '../history/block';
 import { keepVolume, readVolume, type VolumeInfo } from '../history/volume';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
-import type { Snapshot } from '../server/snapshot-file';
-import { loadStored } from '../server/stored';
 import { createStorage, isFree, openStorage } from '../storage/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../storage/storage';
 import { finish } from '../storage/work';

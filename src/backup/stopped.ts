@@ -9,12 +9,12 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from
 import path from 'node:path';
 import { isBorn } from '../chat/birth';
 import { ChatState } from '../chat/state';
+import type { Snapshot } from '../data-folder/snapshot-file';
+import { openStored } from '../data-folder/stored';
 import { History } from '../history/history';
 import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';
 import { RoundError } from '../server/round-error';
-import type { Snapshot } from '../server/snapshot-file';
-import { openStored } from '../server/stored';
 import { isDamagedFile, type KeptFile, type Storage } from '../storage/storage';
 import { decodeBatch } from '../wire/batch';
 import { APPLYING, type Backup, inFolder } from './folder';

@@ -10,9 +10,10 @@
  * guarantees that those never change. Node also decides which characters are marks: the same in Unicode 15.0 to 17.0.
  * A changed table changes what existing logs mean.
  */
+
+import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../generated/name-data';
 import type { Refusal } from './events';
 import type { ChatLimits } from './limits';
-import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from './name-data';
 
 const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;

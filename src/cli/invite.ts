@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Command } from '../chat/commands';
 import { badRoom, DEFAULT_ROOM, fold, roomName } from '../chat/names';
-import { ChatSession } from '../irc/chat-session';
+import { ChatSession } from '../client/session/chat-session';
 import { EXIT, ExitError } from '../lib/exit';
 import { hashOfCode } from '../wire/proof';
 import { tell } from './context';

@@ -1,13 +1,13 @@
 /**
- * `synod irc`: a door for IRC clients. This process is its front (irc/front.ts), and keeps a worker running (irc-worker.ts). It loads
+ * `synod irc`: a door for IRC clients. This process is its front (doors/front.ts), and keeps a worker running (irc-worker.ts). It loads
  * neither the configuration nor ZeroMQ, so that it stays small and need not be updated with them.
  */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Front, type Step } from '../irc/front';
-import { type Listener, listenForLines, listenForWebSockets, type OnClient, type Place } from '../irc/listen';
+import { Front, type Step } from '../doors/front';
+import { type Listener, listenForLines, listenForWebSockets, type OnClient, type Place } from '../doors/listen';
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
 import { thisMachine } from '../lib/machine';

@@ -1,6 +1,6 @@
 /**
  * `synod members`: shows which servers vote, and adds, removes or replaces some while the cluster runs. The log decides who
- * votes (server/member-change.ts). This command also keeps the configuration, which says who may connect:
+ * votes (server/peers/member-change.ts). This command also keeps the configuration, which says who may connect:
  *
  *   newcomers go into the file ─▶ the members change through the log ─▶ those who left go out of the file
  */
@@ -18,7 +18,7 @@ import { writeWhole } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { shellWord } from '../lib/format';
 import { freshRandom } from '../lib/machine';
-import { ChangeOfMembers, latestOf } from '../server/member-change';
+import { ChangeOfMembers, latestOf } from '../server/peers/member-change';
 import type { Transport } from '../transport/transport';
 import type { MemberReport } from '../wire/peer';
 import { askMembers } from './ask';

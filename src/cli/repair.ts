@@ -2,8 +2,8 @@
 import { isConversation } from '../chat/names';
 import { clockOf, dateOf } from '../client/text/dates';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
-import type { LostLines } from '../server/examine';
-import { planRepair } from '../server/repair';
+import type { LostLines } from '../data-folder/examine';
+import { planRepair } from '../data-folder/repair';
 import { ownerOf } from '../storage/folder';
 import { FolderDisk } from '../storage/folder-disk';
 import { JOURNAL } from '../storage/journal';

@@ -8,7 +8,7 @@ import { EXIT, ExitError } from '../lib/exit';
 import { balancerName, formatDuration } from '../lib/format';
 import { freshRandom } from '../lib/machine';
 import { type Look, Plots, type Rates } from '../monitor/plots';
-import { latestOf } from '../server/member-change';
+import { latestOf } from '../server/peers/member-change';
 import type { Transport } from '../transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../wire/frames';
 import type { ServerStatus } from '../wire/peer';

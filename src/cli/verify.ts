@@ -1,9 +1,9 @@
 /** `synod verify`: checks whether the data folders of stopped servers are intact and agree with each other. */
 import { hostname, networkInterfaces } from 'node:os';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
+import { comparedThrough, disagreements, type ExaminedServer } from '../data-folder/compare';
+import { examine, NOTHING_EXAMINED } from '../data-folder/examine';
 import { EXIT } from '../lib/exit';
-import { comparedThrough, disagreements, type ExaminedServer } from '../server/compare';
-import { examine, NOTHING_EXAMINED } from '../server/examine';
 import { StorageError, type StorageErrorCode } from '../storage/storage';
 import { type ConfigFlags, configOf } from './context';
 import { toExitError } from './errors';

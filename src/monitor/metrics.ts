@@ -2,7 +2,7 @@
 import type { BalancerFigures } from '../balancer/core';
 import { votes } from '../client/text/cluster';
 import type { Durations } from '../lib/durations';
-import type { ServerFigures } from '../server/figures';
+import type { ServerFigures } from '../server/reports/figures';
 import { SERVER_STATES } from '../wire/client';
 
 export interface Sample {

@@ -25,7 +25,7 @@ import { onFoundInOne } from '../client/window/search-all';
 import { passToSession } from '../client/window/to-session';
 import { onFocus, onTick, opening, updateBy } from '../client/window/update';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
-import type { Greeting } from '../irc/page-link';
+import type { Greeting } from '../doors/web/page-link';
 import { systemClock } from '../lib/machine';
 import { DoorSocket } from './socket';
 import { load, save } from './storage';

@@ -1,6 +1,6 @@
 /** The page: the chat in a browser. It has the session and the logic of the terminal's window, and draws with Preact. */
 import { render } from 'preact';
-import type { Greeting } from '../irc/page-link';
+import type { Greeting } from '../doors/web/page-link';
 import { Chat } from './chat';
 import { DoorSocket } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';

@@ -13,11 +13,11 @@ import { decodeBatch } from '../wire/batch';
 import type { ServerMessage, WireRun } from '../wire/client';
 import { PROTOCOL_VERSION } from '../wire/frames';
 import type { Bad } from '../wire/msgpack';
-import { type AttachedClient, address } from './attached';
-import type { Checkpoints } from './checkpoints';
-import { deliveriesOf, messagesOf } from './delivery';
+import { type AttachedClient, address } from './clients/attached';
+import { deliveriesOf, messagesOf } from './clients/delivery';
+import type { PresenceNews } from './clients/presence-news';
+import type { Checkpoints } from './disk/checkpoints';
 import type { ServerParts } from './parts';
-import type { PresenceNews } from './presence-news';
 
 export class Applier {
   private isTooOld = false;

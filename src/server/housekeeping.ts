@@ -11,7 +11,7 @@ import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../wire/batch';
 import type { ServerMessage } from '../wire/client';
 import type { Attachment } from '../wire/frames';
-import { address } from './attached';
+import { address } from './clients/attached';
 import type { ServerParts } from './parts';
 
 /** The most sessions in one `touch` entry. */

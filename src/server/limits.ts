@@ -1,7 +1,7 @@
 /** The limits and intervals of a server: for its clients, the balancer, the store, and peers that restore. */
 
-import type { PendingLimits } from './pending';
-import type { RateLimits } from './rate-limiter';
+import type { PendingLimits } from './clients/pending';
+import type { RateLimits } from './clients/rate-limiter';
 
 export interface ServerLimits extends RateLimits, PendingLimits {
   /** Time between two signs of life to the balancer, milliseconds. */

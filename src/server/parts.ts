@@ -3,6 +3,7 @@
 import type { AccessRules } from '../chat/commands';
 import type { ChatLimits } from '../chat/limits';
 import type { ChatState } from '../chat/state';
+import type { Snapshot } from '../data-folder/snapshot-file';
 import type { History } from '../history/history';
 import type { Clock } from '../lib/machine';
 import type { Random } from '../lib/prng';
@@ -15,16 +16,15 @@ import type { FileTask } from '../storage/work';
 import type { ServerMessage } from '../wire/client';
 import type { Addressee, ServerFrame } from '../wire/frames';
 import type { Declined, RestoreMessage, ServerStatus, StateDigest, Unborn } from '../wire/peer';
-import type { AttachedClients } from './attached';
-import type { Counters } from './figures';
-import type { FileWork } from './file-work';
+import type { AttachedClients } from './clients/attached';
+import type { Pending } from './clients/pending';
+import type { QuestionQueue } from './clients/question-queue';
+import type { RateLimiter } from './clients/rate-limiter';
+import type { FileWork } from './disk/file-work';
 import type { ServerLimits } from './limits';
 import type { LogClock } from './log-clock';
-import type { Pending } from './pending';
-import type { QuestionQueue } from './question-queue';
-import type { RateLimiter } from './rate-limiter';
-import type { RoundTrace } from './round-trace';
-import type { Snapshot } from './snapshot-file';
+import type { Counters } from './reports/figures';
+import type { RoundTrace } from './reports/round-trace';
 
 export interface ServerCoreOptions {
   readonly id: number;

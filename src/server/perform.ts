@@ -7,11 +7,11 @@ import type { Dealer, Publisher, Requester } from '../transport/transport';
 import type { ClientCodec } from '../wire/client';
 import { type Addressee, encodeServer, type ServerFrame } from '../wire/frames';
 import type { PeerCodec, PeerEnvelope } from '../wire/peer';
-import { balancerOf, onWire } from './attached';
+import { balancerOf, onWire } from './clients/attached';
 import type { ServerCore } from './core';
-import type { GroupCommit } from './group-commit';
+import type { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import type { PeerQuestions } from './peer-questions';
+import type { PeerQuestions } from './peers/peer-questions';
 
 const NO_PAYLOAD = new Uint8Array(0);
 /** The highest number of a question. The next one is 1 again. */

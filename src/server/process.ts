@@ -1,5 +1,6 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
+import { loadStored, type StoredServer } from '../data-folder/stored';
 import { HistoryError } from '../history/bytes';
 import { invariant } from '../lib/assert';
 import type { Durations } from '../lib/durations';
@@ -17,16 +18,15 @@ import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '
 import { createClientCodec } from '../wire/client';
 import { decodeToServer } from '../wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope } from '../wire/peer';
-import { attachmentOf } from './attached';
-import { isOfBackup } from './backup-questions';
+import { attachmentOf } from './clients/attached';
 import { ServerCore } from './core';
-import type { ServerFigures } from './figures';
-import { GroupCommit } from './group-commit';
+import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import { NO_ANSWER, PeerQuestions } from './peer-questions';
+import { NO_ANSWER, PeerQuestions } from './peers/peer-questions';
 import { MAX_QUESTION, Performer } from './perform';
-import { loadStored, type StoredServer } from './stored';
-import { isOfTools, ToolQuestions } from './tool-questions';
+import { isOfBackup } from './reports/backup-questions';
+import type { ServerFigures } from './reports/figures';
+import { isOfTools, ToolQuestions } from './reports/tool-questions';
 
 /** How often the core's `tick` is called, milliseconds. */
 const TICK_MS = 10;

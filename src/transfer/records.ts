@@ -5,7 +5,7 @@ import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
 import { excerpt } from '../chat/text';
 import { showPath } from '../config/problems';
-import { plain } from '../irc/text';
+import { plain } from '../doors/irc/text';
 import { EXIT, ExitError } from '../lib/exit';
 import { PERSON_KEY } from '../lib/signer';
 

@@ -200,11 +200,11 @@ export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchPie
 
 // ---- Between servers that do not have the same log ----------------------------------------------------------------
 
-/** The sender has no log yet. `disk` is the name of its folder if that was restored, else '' (server/founding.ts). */
+/** The sender has no log yet. `disk` is the name of its folder if that was restored, else '' (server/peers/founding.ts). */
 const Unborn = typed('Unborn', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
 export type Unborn = Of<typeof Unborn>;
 
-/** The answer to any question of a server that is not known to have the same log (server/peer-logs.ts). */
+/** The answer to any question of a server that is not known to have the same log (server/peers/peer-logs.ts). */
 const Declined = typed('Declined', { isForked: flag });
 export type Declined = Of<typeof Declined>;
 

@@ -1,9 +1,9 @@
 /** Backups from the data folder of a stopped server. */
 import { withBackup } from '../../src/backup/folder';
 import { copyStopped } from '../../src/backup/stopped';
+import { snapshotChunks } from '../../src/data-folder/snapshot-file';
 import { History } from '../../src/history/history';
 import { type Events, writeVolume } from '../../src/history/volume';
-import { snapshotChunks } from '../../src/server/snapshot-file';
 import { finish } from '../../src/storage/work';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 import { storageOn } from '../server/storage';

@@ -4,9 +4,9 @@ import { type Command, type Entry, GroupCommand, type PersonKey } from '../../sr
 import type { ChatLimits } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import type { ChatState } from '../../src/chat/state';
+import { openSnapshot, snapshotChunks } from '../../src/data-folder/snapshot-file';
 import { History } from '../../src/history/history';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
-import { openSnapshot, snapshotChunks } from '../../src/server/snapshot-file';
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage } from '../../src/storage/server-storage';
 import { finish } from '../../src/storage/work';

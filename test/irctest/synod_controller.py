@@ -38,7 +38,7 @@ REGISTER = "irc --config {config} --secret {secret} --register {name}"
 # The tests log in as this operator. Its key follows from its password and the secret of the door.
 SECRET = "ab" * 32
 OPERATOR_KEY = """
-const { keyOfPassword, signerOfKey } = require(process.argv[1] + '/dist/irc/accounts');
+const { keyOfPassword, signerOfKey } = require(process.argv[1] + '/dist/doors/accounts');
 keyOfPassword(Buffer.from(process.argv[2], 'hex'), 'operuser', 'operpassword')
   .then(signerOfKey)
   .then(({ key }) => console.log(Buffer.from(key).toString('base64url')));

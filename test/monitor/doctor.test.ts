@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { diagnose, type Host } from '../../src/monitor/diagnosis';
 import { DiskProbe } from '../../src/monitor/disk';
-import { ToolQuestions } from '../../src/server/tool-questions';
+import { ToolQuestions } from '../../src/server/reports/tool-questions';
 import type { Checkup } from '../../src/wire/peer';
 import { ServerHarness } from '../server/harness';
 import { until } from '../transport/until';

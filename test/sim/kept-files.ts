@@ -8,7 +8,7 @@ import type { ChatState } from '../../src/chat/state';
 import type { History } from '../../src/history/history';
 import { readPage } from '../../src/history/reading';
 import type { VolumeInfo } from '../../src/history/volume';
-import type { Checkpoints } from '../../src/server/checkpoints';
+import type { Checkpoints } from '../../src/server/disk/checkpoints';
 import type { Work } from '../../src/storage/work';
 import { beyondBounds } from '../greedy/bounds';
 import type { Opened, Watched } from './checks';

@@ -216,7 +216,7 @@ export const mutants: readonly Mutant[] = [
     to: 'this.applier.applied = effect.first; this.carry(this.replica.install(effect.first, this.nowMs()));',
   }),
   mutant('acknowledges-before-the-commit', {
-    path: 'src/server/client-requests.ts',
+    path: 'src/server/clients/client-requests.ts',
     from: 'pending.add(client.session, logged, firstSeq, count, request.group, this.nowMs());',
     to: 'pending.add(client.session, logged, firstSeq, count, request.group, this.nowMs());\n    const firstPosition = chat.position + 1;\n    this.tell(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
   }),
@@ -246,7 +246,7 @@ export const mutants: readonly Mutant[] = [
     to: 'sum < 0',
   }),
   mutant('snapshots-counted-from-the-start-of-the-process', {
-    path: 'src/server/checkpoints.ts',
+    path: 'src/server/disk/checkpoints.ts',
     from: 'this.size = latest?.size ?? 0;',
     to: 'this.size = 0;',
   }),
@@ -271,7 +271,7 @@ export const mutants: readonly Mutant[] = [
     to: 'this.parts.pending.settle(session, firstSeq + count, now);',
   }),
   mutant('restores-without-the-first-volume', {
-    path: 'src/server/restoring.ts',
+    path: 'src/server/peers/restoring.ts',
     from: 'for (const { name } of snapshot.volumes) job.missing.add(name);\n        this.fetching.add(snapshot.volumes);',
     to: 'for (const { name } of snapshot.volumes.slice(1)) job.missing.add(name);\n        this.fetching.add(snapshot.volumes.slice(1));',
   }),
@@ -331,22 +331,22 @@ export const mutants: readonly Mutant[] = [
     to: 'if (!again) memory.hold(entry);',
   }),
   mutant('two-restores-have-one-birth', {
-    path: 'src/server/founding.ts',
+    path: 'src/server/peers/founding.ts',
     from: 'new Digest().row(disks).hex()',
     to: 'new Digest().hex()',
   }),
   mutant('a-restored-server-joins-an-earlier-restore', {
-    path: 'src/server/founding.ts',
+    path: 'src/server/peers/founding.ts',
     from: ' && entry.disks?.includes(this.offer)',
     to: '',
   }),
   mutant('a-server-without-data-takes-the-first-log', {
-    path: 'src/server/peer-logs.ts',
+    path: 'src/server/peers/peer-logs.ts',
     from: 'isOffered && 2 * having > this.peers.length + 1',
     to: "isOffered && (chat.birth === '' || 2 * having > this.peers.length + 1)",
   }),
   mutant('a-version-is-switched-on-without-the-silent', {
-    path: 'src/server/members.ts',
+    path: 'src/server/peers/members.ts',
     from: 'this.spokenBy.get(id) ?? 0',
     to: 'this.spokenBy.get(id) ?? this.speaks',
   }),

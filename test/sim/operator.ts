@@ -1,6 +1,6 @@
 /** Somebody who runs `synod members` while the faults come. More of them come just when a change is proposed. */
 import { type Random, randomInt } from '../../src/lib/prng';
-import { ChangeOfMembers } from '../../src/server/member-change';
+import { ChangeOfMembers } from '../../src/server/peers/member-change';
 import type { VirtualCluster } from './cluster';
 import { type Plan, streamOf } from './plan';
 import { pick } from './scene';

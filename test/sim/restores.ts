@@ -5,11 +5,11 @@
 import { keepSnapshot } from '../../src/backup/folder';
 import { restoreInto } from '../../src/backup/restore';
 import { ChatState } from '../../src/chat/state';
+import type { Snapshot } from '../../src/data-folder/snapshot-file';
+import { openStored } from '../../src/data-folder/stored';
 import { History } from '../../src/history/history';
 import { writeVolume } from '../../src/history/volume';
 import { type Random, randomInt } from '../../src/lib/prng';
-import type { Snapshot } from '../../src/server/snapshot-file';
-import { openStored } from '../../src/server/stored';
 import { memoryStorage } from '../../src/storage/server-storage';
 import type { KeptFile } from '../../src/storage/storage';
 import { finish } from '../../src/storage/work';

@@ -13,7 +13,7 @@ import { ChatState } from '../../../src/chat/state';
 import { lastLines } from '../../../src/history/reading';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { keyText } from '../../../src/lib/signer';
-import { viewOf } from '../../../src/server/delivery';
+import { viewOf } from '../../../src/server/clients/delivery';
 import { decodeGroup } from '../../../src/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../../src/wire/client';
 import type { ClientFrame, ToClientFrame } from '../../../src/wire/frames';

@@ -1,0 +1,179 @@
+/** One person's session of the chat: each command and question gives a promise of its outcome. */
+import type { Command } from '../../chat/commands';
+import type { Client, ConnectOptions } from './client';
+import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent, MessageEvent, WelcomeEvent } from './events';
+import type { Question } from './questions';
+import type { SavedSession } from './saved-session';
+
+export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
+
+type AnswerTo<Asked extends Question> = Extract<
+  ClientEvent,
+  { readonly type: Asked['type'] extends 'query' ? 'answer' | 'markers' : Asked['type'] }
+>;
+
+type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
+
+const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session has ended' };
+
+export class ChatSession {
+  /** The session is open, or why it cannot be. */
+  readonly opened: Promise<WelcomeEvent | ErrorEvent>;
+  /** It has read all that it missed, and the posts of an earlier worker have their outcome; or it has ended. */
+  readonly caughtUp: Promise<void>;
+  /** The last `markRead` has its outcome. */
+  marked: Promise<void> = Promise.resolve();
+  private onCaughtUp: () => void = () => {};
+  private wasOnline = false;
+  private hasEnded = false;
+  private readonly client: Client;
+  /** What waits for an event with this id. */
+  private readonly waiting = new Map<string, (event: ClientEvent) => void>();
+  /** Who wants to know own lines when they are read from the log: first by the id of the post, then by position. */
+  private readonly posted = new Map<string, OnOwnLine>();
+  private readonly awaited = new Map<number, (line: MessageEvent) => void>();
+  private lastId = 0;
+  private sessionId = '';
+  private onOpened: (how: WelcomeEvent | ErrorEvent) => void = () => {};
+  private onEnded: () => void = () => {};
+  private readonly ended: Promise<void>;
+  /** The last error that no command or question caused. */
+  private problem: ErrorEvent = ENDED;
+
+  /** @param hooks `onEvent` gets everything that is not an outcome, and no own lines that `say` posted */
+  constructor(
+    connect: (hooks: SessionHooks) => Client,
+    private readonly hooks: SessionHooks,
+  ) {
+    this.caughtUp = new Promise((resolve) => {
+      this.onCaughtUp = resolve;
+    });
+    this.opened = new Promise((resolve) => {
+      this.onOpened = resolve;
+    });
+    this.ended = new Promise((resolve) => {
+      this.onEnded = resolve;
+    });
+    this.client = connect({ ...hooks, onEvent: (event) => this.take(event) });
+  }
+
+  /** Identifies the session in events; '' until it is open. */
+  get id(): string {
+    return this.sessionId;
+  }
+
+  get nick(): string {
+    return this.client.nick;
+  }
+
+  /** The number of the person; 0 until the session is open. */
+  get person(): number {
+    return this.client.person;
+  }
+
+  /** The log's time, as far as the session has read it. */
+  get time(): number {
+    return this.client.time;
+  }
+
+  get snapshot(): SavedSession {
+    return this.client.snapshot();
+  }
+
+  /** Posts a command. */
+  post(command: Command): Promise<AckEvent | ErrorEvent> {
+    return this.withId((id) => this.client.post(command, id));
+  }
+
+  /** Posts a line, and resolves when it was read from the log. @param onLine gets it in its place between the lines of others */
+  say(command: Command, onLine: OnOwnLine): Promise<AckEvent | ErrorEvent> {
+    return this.withId((id) => {
+      this.posted.set(id, onLine);
+      this.client.post(command, id);
+    });
+  }
+
+  /** Lets a new device join the person. */
+  invite(): Promise<InvitedEvent | ErrorEvent> {
+    return this.withId((id) => this.client.invite({ id, line: 0 }));
+  }
+
+  ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked> | ErrorEvent> {
+    return this.withId((id) => this.client.ask(question, { id, line: 0 }));
+  }
+
+  /** Notes how far the person has read, and does not wait for the outcome. */
+  markRead(room: string, index: number): void {
+    this.marked = this.post({ type: 'read', room, index }).then(() => {});
+  }
+
+  /** Ends the session. @param text what a guest says to their rooms */
+  async close(text = ''): Promise<void> {
+    // Without a server, it would wait for ever to open a session that nobody wants.
+    if (this.sessionId === '' && !this.hooks.resumed) this.drop();
+    else this.client.close(text);
+    await this.ended;
+  }
+
+  /** Ends without telling the servers. They notice it, and a guest may come back for a minute. */
+  drop(): void {
+    this.client.giveUp();
+  }
+
+  private withId<Event extends ClientEvent>(send: (id: string) => void): Promise<Event> {
+    if (this.hasEnded) return Promise.resolve(this.problem as Event);
+    this.lastId += 1;
+    const id = String(this.lastId);
+    return new Promise((resolve) => {
+      this.waiting.set(id, resolve as (event: ClientEvent) => void);
+      send(id);
+    });
+  }
+
+  private take(event: ClientEvent): void {
+    const id = 'id' in event ? event.id : undefined;
+    const resolve = id === undefined ? undefined : this.waiting.get(id);
+    if (id !== undefined && resolve) {
+      const onLine = this.posted.get(id);
+      this.posted.delete(id);
+      const settle = () => {
+        this.waiting.delete(id);
+        resolve(event);
+      };
+      if (!onLine || event.type !== 'ack') return settle();
+      this.awaited.set(event.position, (line) => {
+        onLine(line, event);
+        settle();
+      });
+      return;
+    }
+    switch (event.type) {
+      case 'welcome':
+        this.sessionId = event.session;
+        this.onOpened(event);
+        break;
+      case 'error':
+        this.problem = event;
+        break;
+      case 'message': {
+        const onLine = this.awaited.get(event.position);
+        if (!onLine) break;
+        this.awaited.delete(event.position);
+        return onLine(event);
+      }
+      case 'status':
+        this.wasOnline ||= event.state === 'online';
+        break;
+      case 'ended':
+        this.hasEnded = true;
+        this.onOpened(this.problem);
+        for (const give of this.waiting.values()) give(this.problem);
+        this.waiting.clear();
+        this.client.dispose();
+        this.onEnded();
+        break;
+    }
+    if (this.hasEnded || (this.wasOnline && this.client.unconfirmedLines === 0)) this.onCaughtUp();
+    this.hooks.onEvent(event);
+  }
+}

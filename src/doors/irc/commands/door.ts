@@ -1,0 +1,140 @@
+/** The door itself: its greeting, and what it tells about itself. */
+import { IS_OPERATOR } from '../../../chat/events';
+import { matches } from '../../../chat/names';
+import type { Connection } from '../connection';
+import { whoOf } from '../here';
+import { ERR, RPL } from '../numerics';
+import type { Call, Commands } from './entry';
+import { MAX_LINES } from './history';
+import { MAX_MONITORED } from './people';
+import { MAX_ROOMS } from './rooms';
+import { MAX_TARGETS } from './talk';
+
+/** How many tokens fit into one line of ISUPPORT. */
+const TOKENS = 12;
+const ABOUT = [
+  'Synod: what is said here is in a log that several servers agree on, so a server may die',
+  'and nothing is lost. Your rooms are yours: you stay in them when you leave.',
+  'HELP lists the commands.',
+];
+
+export const DOOR_COMMANDS: Commands = {
+  PING: {
+    help: 'PING token: answered when everything before it is done',
+    early: true,
+    run: (connection, { params: [token], reply }) => {
+      const { server } = connection;
+      if (token === undefined) reply.send(connection.numeric(ERR.NOORIGIN, 'No token given'));
+      else reply.send({ source: server, command: 'PONG', params: [server, token] });
+    },
+  },
+  PONG: {
+    help: 'PONG token: the answer to a PING',
+    early: true,
+    run: (connection, { params }) => connection.receipts.onPong(params),
+  },
+  MOTD: { help: 'MOTD: the greeting', run: (connection) => showMotd(connection) },
+  LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },
+  VERSION: {
+    help: 'VERSION: what this is',
+    run: (connection, { reply }) => {
+      reply.send(connection.numeric(RPL.VERSION, 'synod', connection.server, 'https://modern.ircdocs.horse'));
+    },
+  },
+  TIME: {
+    help: 'TIME: the time here',
+    run: (connection, { reply }) => {
+      const now = connection.door.machine.clock.wallMs();
+      const seconds = String(Math.floor(now / 1000));
+      reply.send(connection.numeric(RPL.TIME, connection.server, seconds, '0', new Date(now).toUTCString()));
+    },
+  },
+  INFO: { help: 'INFO: about this server', run: (...call) => aboutServer(...call) },
+  LINKS: {
+    help: 'LINKS: other servers of a network; there are none, because a cluster looks like one',
+    run: (connection, { reply }) => reply.send(connection.numeric(RPL.ENDOFLINKS, '*', 'End of LINKS')),
+  },
+};
+
+/** What a client gets once it is in. */
+export function showWelcome(connection: Connection): void {
+  const { door, source, server } = connection;
+  const say = (code: string, ...params: string[]) => connection.write(connection.numeric(code, ...params));
+  say(RPL.WELCOME, `Welcome to ${door.network}, ${source}`);
+  say(RPL.YOURHOST, `Your host is ${server}, a door to the Synod cluster ${door.network}`);
+  say(RPL.CREATED, `This door was opened ${new Date(door.since).toUTCString()}`);
+  say(RPL.MYINFO, server, 'synod', 'i', 'imnotv', 'ov');
+  const tokens = supportOf(connection);
+  for (let at = 0; at < tokens.length; at += TOKENS) {
+    say(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
+  }
+  showMotd(connection);
+}
+
+function supportOf({ door }: Connection): readonly string[] {
+  const { nameChars, topicBytes } = door.names;
+  return [
+    `NETWORK=${door.network}`,
+    'CASEMAPPING=ascii',
+    'CHANTYPES=#',
+    'PREFIX=(ov)@+',
+    'CHANMODES=b,,,imnt',
+    'MODES',
+    `NICKLEN=${nameChars}`,
+    `CHANNELLEN=${nameChars + 1}`,
+    `TOPICLEN=${topicBytes}`,
+    `AWAYLEN=${topicBytes}`,
+    `KICKLEN=${topicBytes}`,
+    `TARGMAX=PRIVMSG:${MAX_TARGETS},NOTICE:${MAX_TARGETS},TAGMSG:${MAX_TARGETS},JOIN:${MAX_ROOMS},PART:${MAX_ROOMS},KICK:${MAX_ROOMS},NAMES:${MAX_ROOMS},MONITOR:`,
+    'ELIST=MNU',
+    'SAFELIST',
+    'UTF8ONLY',
+    'WHOX',
+    `MONITOR=${MAX_MONITORED}`,
+    `CHATHISTORY=${MAX_LINES}`,
+    'MSGREFTYPES=msgid,timestamp',
+    // Who is typing is no event for the log.
+    'CLIENTTAGDENY=typing',
+  ];
+}
+
+function showMotd(connection: Connection): void {
+  const say = (code: string, text: string) => connection.write(connection.numeric(code, text));
+  say(RPL.MOTDSTART, `- ${connection.server} -`);
+  for (const line of ABOUT) say(RPL.MOTD, `- ${line}`);
+  say(RPL.ENDOFMOTD, 'End of MOTD');
+}
+
+async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
+  const { session, door, here } = connection;
+  const [people, rooms] = await Promise.all([
+    session.ask({ type: 'query', what: 'people', name: '' }),
+    session.ask({ type: 'query', what: 'rooms', name: '' }),
+  ]);
+  const rows = people.type === 'answer' ? people.rows : [];
+  const total = rows.length;
+  const most = here.mostPeople(total);
+  const hidden = rows.filter((row) => here.profileOf(whoOf(row)).isInvisible).length;
+  const newcomers = [...door.connections].filter(({ isIn }) => !isIn).length;
+  const say = (code: string, ...params: string[]) => reply.send(connection.numeric(code, ...params));
+  say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
+  say(
+    RPL.LUSEROP,
+    String(rows.filter((row) => row.count & IS_OPERATOR || here.profileOf(whoOf(row)).isOperator).length),
+    'operators online',
+  );
+  say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
+  say(RPL.LUSERCHANNELS, String(rooms.type === 'answer' ? rooms.rows.length : 0), 'rooms');
+  say(RPL.LUSERME, `I have ${total} clients and 1 servers`);
+  say(RPL.LOCALUSERS, String(total), String(most), `Current local users ${total}, max ${most}`);
+  say(RPL.GLOBALUSERS, String(total), String(most), `Current global users ${total}, max ${most}`);
+}
+
+async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
+  const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
+  const person = isMe ? undefined : await connection.session.ask({ type: 'query', what: 'whois', name: target });
+  if (person && person.type !== 'answer')
+    return reply.send(connection.numeric(ERR.NOSUCHSERVER, target ?? '', 'There is no such server'));
+  for (const line of ABOUT) reply.send(connection.numeric(RPL.INFO, line));
+  reply.send(connection.numeric(RPL.ENDOFINFO, 'End of INFO'));
+}

@@ -1,0 +1,76 @@
+/** What a command of IRC is. */
+import type { Refusal } from '../../../chat/events';
+import type { Connection } from '../connection';
+import type { Answer, Tags } from '../message';
+import { ERR } from '../numerics';
+import type { Reply } from '../reply';
+
+/** A command as a client sent it. */
+export interface Call {
+  readonly params: readonly string[];
+  readonly tags: Tags;
+  readonly reply: Reply;
+}
+
+export interface CommandEntry {
+  /** How it is used, in a line, for HELP. */
+  readonly help: string;
+  /** How many parameters it needs, at least. */
+  readonly least?: number;
+  /** Whether a client may send it before it is in. */
+  readonly early?: true;
+  /** Whether it posts lines: then the next command need not wait for the outcome, and the command ends the reply itself. */
+  readonly posts?: true;
+  /** With so many parameters, it does harm if the next worker carries it out again. Commands that post lines always do. */
+  readonly onceWith?: number;
+  run(connection: Connection, call: Call): void | Promise<void>;
+}
+
+export type Commands = Readonly<Record<string, CommandEntry>>;
+
+/** The numbers that IRC has for refusals of the chat. */
+const REFUSALS: Readonly<Record<string, string>> = {
+  'bad-nick': ERR.ERRONEUSNICKNAME,
+  'nick-in-use': ERR.NICKNAMEINUSE,
+  'no-such-nick': ERR.NOSUCHNICK,
+  'no-such-person': ERR.NOSUCHNICK,
+  'bad-room': ERR.BADCHANMASK,
+  'not-in-room': ERR.NOTONCHANNEL,
+  'too-many-rooms': ERR.TOOMANYCHANNELS,
+  'invite-only': ERR.INVITEONLYCHAN,
+  'room-shut': ERR.BANNEDFROMCHAN,
+  'already-in-room': ERR.USERONCHANNEL,
+  'not-operator': ERR.CHANOPRIVSNEEDED,
+  muted: ERR.CANNOTSENDTOCHAN,
+  'slow-mode': ERR.CANNOTSENDTOCHAN,
+  'text-too-long': ERR.INPUTTOOLONG,
+  'bad-text': ERR.NOTEXTTOSEND,
+};
+
+/** Why the chat refused a command. @param about what it was about, as the client wrote it */
+export function refused(
+  connection: Connection,
+  { code, message }: Pick<Refusal, 'message'> & { code: string },
+  ...about: string[]
+): Answer {
+  return connection.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
+}
+
+/** The parts of a list with commas. */
+export function listOf(text = ''): readonly string[] {
+  return text.split(',').filter((part) => part !== '');
+}
+
+/** The targets in a list, with a reply for each that is one too many. */
+export function targetsIn(connection: Connection, reply: Reply, text: string, most: number): readonly string[] {
+  const all = listOf(text);
+  for (const target of all.slice(most)) {
+    reply.send(connection.numeric(ERR.TOOMANYTARGETS, target, `Left out: one command can name ${most}`));
+  }
+  return all.slice(0, most);
+}
+
+/** The room that a client names, without the `#`; undefined: the name is none of a room. */
+export function roomIn(target: string): string | undefined {
+  return target.startsWith('#') && target.length > 1 ? target.slice(1) : undefined;
+}

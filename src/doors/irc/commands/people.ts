@@ -1,0 +1,242 @@
+/** People: who somebody is, who is here, and being away. */
+import { IS_GUEST, IS_OPERATOR } from '../../../chat/events';
+import { fold, isConversation } from '../../../chat/names';
+import type { QueryRow } from '../../../wire/client';
+import type { Connection } from '../connection';
+import { hostOf, type Who, whoOf } from '../here';
+import type { Answer } from '../message';
+import { ERR, RPL } from '../numerics';
+import { plain } from '../text';
+import { type Call, type Commands, listOf, refused, roomIn } from './entry';
+import { prefixOf } from './rooms';
+
+/** How many people one client may monitor. */
+export const MAX_MONITORED = 100;
+/** How many nicks one command may name. */
+const MAX_NICKS = 8;
+const OFFLINE = 'offline';
+
+export const PEOPLE_COMMANDS: Commands = {
+  WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
+  WHOIS: { help: 'WHOIS nick: who somebody is', least: 1, run: whois },
+  WHOWAS: {
+    help: 'WHOWAS nick: who had a nick; the chat does not tell',
+    least: 1,
+    run: (connection, { params: [nick = ''], reply }) => {
+      reply.send(connection.numeric(ERR.WASNOSUCHNICK, nick, 'Nobody keeps who had a nick'));
+      reply.send(connection.numeric(RPL.ENDOFWHOWAS, nick, 'End of WHOWAS'));
+    },
+  },
+  AWAY: { help: 'AWAY [:text]: mark yourself away; without a text: back', run: away },
+  SETNAME: { help: 'SETNAME :name: change your real name', least: 1, run: setName },
+  MONITOR: { help: 'MONITOR +|-|C|L|S [nicks]: be told when people come and go', least: 1, run: monitor },
+  USERHOST: { help: 'USERHOST nicks: who is here, and away', least: 1, run: userHost },
+  ISON: { help: 'ISON nicks: which of them are here', least: 1, run: isOn },
+};
+
+// ---- WHO ----------------------------------------------------------------------------------------------------------
+
+async function who(connection: Connection, { params: [mask = '*', asked = ''], reply }: Call): Promise<void> {
+  const { session } = connection;
+  const room = roomIn(mask);
+  const found = await (room === undefined
+    ? session.ask({ type: 'query', what: 'people', name: mask === '*' ? '' : mask })
+    : session.ask({ type: 'query', what: 'names', name: room }));
+  const rows = found.type === 'answer' ? found.rows : [];
+  const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
+  for (const row of rows) {
+    connection.here.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
+    const person = describe(connection, row, room);
+    reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
+  }
+  reply.send(connection.numeric(RPL.ENDOFWHO, mask, 'End of WHO'));
+}
+
+type Described = Readonly<
+  Record<'room' | 'user' | 'host' | 'server' | 'nick' | 'flags' | 'account' | 'realName', string>
+>;
+
+function describe(connection: Connection, row: QueryRow, room: string | undefined): Described {
+  const { name, text, count } = row;
+  const { here, server, capabilities } = connection;
+  const { user, account, realName, isOperator } = here.profileOf(whoOf(row));
+  const isOfCluster = isOperator || (room === undefined && (count & IS_OPERATOR) > 0);
+  const prefix = room !== undefined ? prefixOf(count, capabilities.has('multi-prefix')) : '';
+  const flags = `${text === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
+  const shown = room === undefined ? '*' : `#${connection.rooms.get(fold(room)) ?? room}`;
+  return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
+}
+
+function whoReply(connection: Connection, { room, user, host, server, nick, flags, realName }: Described): Answer {
+  return connection.numeric(RPL.WHOREPLY, room, user, host, server, nick, flags, `0 ${realName}`);
+}
+
+/** Only the fields that the client asks for, always in this order (WHOX). */
+function whoxReply(connection: Connection, person: Described, fields: string, token: string): Answer {
+  const { room, user, host, server, nick, flags, account, realName } = person;
+  const all: readonly (readonly [string, string])[] = [
+    ['t', token],
+    ['c', room],
+    ['u', user],
+    ['i', '255.255.255.255'],
+    ['h', host],
+    ['s', server],
+    ['n', nick],
+    ['f', flags],
+    ['d', '0'],
+    ['l', '0'],
+    ['a', account || '0'],
+    ['o', 'n/a'],
+    ['r', realName],
+  ];
+  return connection.numeric(
+    RPL.WHOSPCRPL,
+    ...all.filter(([field]) => fields.includes(field)).map(([, value]) => value),
+  );
+}
+
+// ---- One person ---------------------------------------------------------------------------------------------------
+
+async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
+  for (const nick of listOf(params.at(-1)).slice(0, MAX_NICKS)) {
+    const found = await connection.session.ask({ type: 'query', what: 'whois', name: nick });
+    if (found.type === 'answer') for (const answer of describeFully(connection, found.rows)) reply.send(answer);
+    else reply.send(connection.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick'));
+    reply.send(connection.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS'));
+  }
+}
+
+/** Whom the answer to `whois` is about. */
+function whoIn(rows: readonly QueryRow[]): Who {
+  const row = rows.find(({ name }) => name === 'nick');
+  return { nick: row?.text ?? '', author: row?.person };
+}
+
+function describeFully(connection: Connection, rows: readonly QueryRow[]): readonly Answer[] {
+  const factOf = (name: string) => rows.find((row) => row.name === name)?.text ?? '';
+  const who = whoIn(rows);
+  const { nick } = who;
+  const isGuest = factOf('guest') === 'yes';
+  connection.here.setGuest(who, isGuest);
+  const { user, account, realName, isInvisible, isOperator } = connection.here.profileOf(who);
+  const runs = new Set(factOf('operator of').split(' '));
+  const rooms = factOf('rooms')
+    .split(' ')
+    .filter((room) => room !== '' && (!isInvisible || connection.rooms.has(fold(room))))
+    .map((room) => `${runs.has(room) ? '@' : ''}#${room}`);
+  const state = factOf('state');
+  const answers = [connection.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName)];
+  answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
+  answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
+  if (isOperator || factOf('operator') === 'yes')
+    answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
+  if (state === OFFLINE) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
+  else if (state !== 'here') answers.push(connection.numeric(RPL.AWAY, nick, state));
+  if (!isGuest && account !== '') answers.push(connection.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as'));
+  return answers;
+}
+
+async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {
+  const text = plain(styled);
+  const outcome = await connection.session.post({ type: 'away', text });
+  if (outcome.type === 'error') return reply.send(refused(connection, outcome));
+  connection.here.setAway(connection.nick, text);
+  const [code, words] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
+  reply.send(connection.numeric(code, words));
+}
+
+/** Real names are known to the clients of this door only. */
+function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
+  const { door, here, nick, me, source } = connection;
+  if (name.trim() === '') {
+    return reply.send({
+      source: door.name,
+      command: 'FAIL',
+      params: ['SETNAME', 'INVALID_REALNAME', 'The name is empty'],
+    });
+  }
+  here.setProfile(me, { realName: name });
+  const answer = { source, command: 'SETNAME', params: [name] };
+  reply.send(answer);
+  for (const other of door.connections) {
+    if (other === connection || !other.isIn || other.output.isFull || !other.capabilities.has('setname')) continue;
+    const isMonitored = other.capabilities.has('extended-monitor') && other.monitored.has(fold(nick));
+    if (isMonitored || here.isInOneOf(nick, other.rooms.keys())) other.write(answer);
+  }
+}
+
+// ---- Who is here --------------------------------------------------------------------------------------------------
+
+async function monitor(connection: Connection, { params: [verb = '', nicks], reply }: Call): Promise<void> {
+  const { monitored, online } = connection;
+  const named = listOf(nicks);
+  switch (verb.toUpperCase()) {
+    case '+': {
+      const left = MAX_MONITORED - monitored.size;
+      const taken = named.slice(0, left);
+      for (const nick of taken) monitored.set(fold(nick), nick);
+      await tellPresence(connection, taken, reply);
+      if (named.length > left) {
+        const most = String(MAX_MONITORED);
+        reply.send(
+          connection.numeric(ERR.MONLISTFULL, most, named.slice(left).join(','), 'You monitor as many as allowed'),
+        );
+      }
+      return;
+    }
+    case '-':
+      for (const nick of named) {
+        monitored.delete(fold(nick));
+        online.delete(fold(nick));
+      }
+      return;
+    case 'C':
+      monitored.clear();
+      online.clear();
+      return;
+    case 'L':
+      for (const answer of connection.numerics(RPL.MONLIST, [], [...monitored.values()], ',')) reply.send(answer);
+      return reply.send(connection.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list'));
+    case 'S':
+      return tellPresence(connection, [...monitored.values()], reply);
+  }
+}
+
+async function tellPresence(connection: Connection, nicks: readonly string[], reply: Call['reply']): Promise<void> {
+  const { online, here } = connection;
+  for (const nick of nicks) {
+    const found = await stateOf(connection, nick);
+    if (found) online.add(fold(nick));
+    reply.send(
+      found ? connection.numeric(RPL.MONONLINE, here.sourceOf(found)) : connection.numeric(RPL.MONOFFLINE, nick),
+    );
+  }
+}
+
+/** Who has a nick, and whether they are away; undefined: they are not here. */
+async function stateOf(
+  connection: Connection,
+  nick: string,
+): Promise<(Who & { readonly isAway: boolean }) | undefined> {
+  if (isConversation(nick)) return undefined;
+  const found = await connection.session.ask({ type: 'query', what: 'whois', name: nick });
+  if (found.type !== 'answer') return undefined;
+  const state = found.rows.find(({ name }) => name === 'state')?.text;
+  return state === OFFLINE ? undefined : { ...whoIn(found.rows), nick, isAway: state !== 'here' };
+}
+
+async function userHost(connection: Connection, { params, reply }: Call): Promise<void> {
+  const found: string[] = [];
+  for (const nick of params.slice(0, MAX_NICKS)) {
+    const state = await stateOf(connection, nick);
+    if (state) found.push(connection.here.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
+  }
+  reply.send(connection.numeric(RPL.USERHOST, found.join(' ')));
+}
+
+async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
+  const nicks = params.flatMap((text) => text.split(' '));
+  const states: (Who | undefined)[] = [];
+  for (const nick of nicks) states.push(await stateOf(connection, nick));
+  reply.send(connection.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' ')));
+}

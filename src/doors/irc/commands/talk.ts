@@ -1,0 +1,161 @@
+/** Saying something: to rooms, to people, over several lines, and tags by themselves. */
+import type { Command, LineKind } from '../../../chat/commands';
+import { fold, isService } from '../../../chat/names';
+import type { ErrorEvent } from '../../../client/session/events';
+import { MAX_LINES } from '../capabilities';
+import type { Connection } from '../connection';
+import { type Answer, formatTags, parseTags, type Tags } from '../message';
+import { ERR, RPL } from '../numerics';
+import { clientTags, JOINTS } from '../relay';
+import { plain, readText } from '../text';
+import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
+import { HOW_TO_LOG_IN } from './login';
+
+/** How many people and rooms one line can go to. */
+export const MAX_TARGETS = 8;
+const MULTILINE = 'draft/multiline';
+const CONCAT = 'draft/multiline-concat';
+
+export const TALK_COMMANDS: Commands = {
+  PRIVMSG: { help: 'PRIVMSG room|nick :text: say something', posts: true, run: (...call) => talk(...call, 'message') },
+  NOTICE: {
+    help: 'NOTICE room|nick :text: say something that no bot answers',
+    posts: true,
+    run: (...call) => talk(...call, 'notice'),
+  },
+  TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, least: 1, run: tagMessage },
+  BATCH: {
+    help: 'BATCH +id draft/multiline room|nick, then lines, then BATCH -id: one text of several lines',
+    posts: true,
+    least: 1,
+    run: batch,
+  },
+};
+
+function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'action'>): void {
+  const { params, tags, reply } = call;
+  const [targets = '', text = ''] = params;
+  const inBatch = tags.get('batch');
+  if (inBatch !== undefined) return addToBatch(connection, call, kind, inBatch);
+  // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
+  const fail = (code: string, why: string) => {
+    reply.send(connection.numeric(code, why));
+    reply.end();
+  };
+  if (listOf(targets).length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
+  if (text === '') return fail(ERR.NOTEXTTOSEND, 'There is no text');
+  const read = readText(text, kind);
+  if (read === 'ctcp') {
+    connection.notice('questions from client to client (CTCP) are not passed on');
+    return reply.end();
+  }
+  post(connection, call, targetsIn(connection, reply, targets, MAX_TARGETS), read);
+}
+
+/** Posts a text, and ends the reply when each has its outcome. */
+function post(
+  connection: Connection,
+  { tags, reply }: Pick<Call, 'tags' | 'reply'>,
+  targets: readonly string[],
+  { text, kind }: { readonly text: string; readonly kind: LineKind },
+): void {
+  const marks = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
+  if (targets.length > 1) reply.begin();
+  const outcomes = targets.map(async (target) => {
+    const room = roomIn(target);
+    const command: Command =
+      room === undefined ? { type: 'direct', nick: target, text, kind } : { type: 'say', room, text, kind };
+    const tagging =
+      marks.size > 0 &&
+      connection.session.post({ type: 'tags', room: room ?? `@${target}`, text: formatTags(marks), next: true });
+    const outcome = await connection.session.say(command, (line, { resends }) => connection.echo(line, reply, resends));
+    if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
+    const tagged = await tagging;
+    if (tagged && tagged.type === 'error')
+      reply.send(refused(connection, { ...tagged, message: `posted without its tags: ${tagged.message}` }, target));
+    const away = room === undefined && kind !== 'notice' ? connection.here.awayOf(target) : '';
+    if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
+  });
+  connection.onPosted(reply, outcomes);
+}
+
+function refusedLine(connection: Connection, target: string, error: ErrorEvent): Answer {
+  if (error.code === 'not-in-room') return connection.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
+  const mayLogIn = isService(target) && connection.door.keeper.login && connection.account === '';
+  return refused(connection, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
+}
+
+function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
+  // Who is typing is no event for the log. ISUPPORT says so.
+  const marks = new Map([...clientTags(tags)].filter(([name]) => name !== '+typing'));
+  if (marks.size === 0) return reply.end();
+  const outcomes = targetsIn(connection, reply, targets, MAX_TARGETS).map(async (target) => {
+    const room = roomIn(target) ?? `@${target}`;
+    const outcome = await connection.postExpecting({ type: 'tags', room, text: formatTags(marks), next: false }, reply);
+    if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
+  });
+  connection.onPosted(reply, outcomes);
+}
+
+// ---- Several lines ------------------------------------------------------------------------------------------------
+
+function batch(connection: Connection, { params, tags, reply }: Call): void {
+  const [name = '', type, target = ''] = params;
+  const { openBatch } = connection;
+  if (name.startsWith('+')) {
+    if (type !== MULTILINE || target === '' || openBatch)
+      return failBatch(connection, reply, 'MULTILINE_INVALID', 'Only one text at a time');
+    connection.openBatch = {
+      id: name.slice(1),
+      target,
+      tags: formatTags(tags),
+      label: reply.label,
+      lines: 0,
+      joints: [],
+      kind: 'message',
+      text: '',
+    };
+    return;
+  }
+  if (!openBatch || name !== `-${openBatch.id}`) return reply.end();
+  connection.openBatch = undefined;
+  const { kind, text, target: to, joints } = openBatch;
+  const label = connection.newReply(openBatch.label);
+  if (text.trim() === '') return failBatch(connection, label, 'MULTILINE_INVALID', 'There is no text');
+  const own = parseTags(openBatch.tags);
+  const joined: Tags = new Map([...own, [JOINTS, joints.join('.')]]);
+  // The tags of the client matter more than where it has split its lines.
+  const marks = joints.length > 0 && Buffer.byteLength(formatTags(joined)) <= connection.door.textBytes ? joined : own;
+  post(connection, { tags: marks, reply: label }, [to], { text, kind });
+}
+
+function addToBatch(
+  connection: Connection,
+  { params, tags, reply }: Call,
+  kind: Exclude<LineKind, 'action'>,
+  id: string,
+): void {
+  const { openBatch, door } = connection;
+  const [target = '', styled = ''] = params;
+  const line = plain(styled);
+  const isConcat = tags.has(CONCAT);
+  const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && styled === '');
+  if (!openBatch || !isValid)
+    return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
+  const joints = isConcat ? [...openBatch.joints, openBatch.text.length] : openBatch.joints;
+  const text = openBatch.lines === 0 ? line : `${openBatch.text}${isConcat ? '' : '\n'}${line}`;
+  connection.openBatch = { ...openBatch, lines: openBatch.lines + 1, joints, text, kind };
+  if (openBatch.lines >= MAX_LINES) {
+    return failBatch(connection, reply, 'MULTILINE_MAX_LINES', 'Too many lines', String(MAX_LINES));
+  }
+  if (Buffer.byteLength(text) > door.textBytes) {
+    return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', 'The text is too long', String(door.textBytes));
+  }
+  reply.end();
+}
+
+function failBatch(connection: Connection, reply: Call['reply'], code: string, why: string, ...more: string[]): void {
+  connection.openBatch = undefined;
+  reply.send({ source: connection.server, command: 'FAIL', params: ['BATCH', code, ...more, why] });
+  reply.end();
+}

@@ -1,0 +1,874 @@
+/**
+ * One IRC client, from its first byte to its last: what it can do, who it is, its commands one after the other, and what it gets to
+ * hear. `commands/` has what each command does.
+ *
+ *   new ── NICK, USER, CAP END ──▶ entering ── the chat's session is open ──▶ in ──▶ gone
+ */
+import type { CommandOf } from '../../chat/commands';
+import type { ChatLimits } from '../../chat/limits';
+import { badNick, fold, isConversation } from '../../chat/names';
+import type {
+  AckEvent,
+  ClientEvent,
+  ErrorEvent,
+  MessageEvent,
+  PresenceEvent,
+  WelcomeEvent,
+} from '../../client/session/events';
+import type { SavedSession } from '../../client/session/saved-session';
+import { outageText } from '../../client/text/events';
+import type { Logger } from '../../lib/log';
+import { type Machine, settledWithin } from '../../lib/machine';
+import type { Guesses } from '../accounts';
+import { type Connect, DoorSession } from '../door-session';
+import type { Credentials, Doorkeeper } from '../doorkeeper';
+import type { Output } from '../output';
+import { showWelcome } from './commands/door';
+import { missedAnswers } from './commands/history';
+import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
+import { learnMembers, showRoom } from './commands/rooms';
+import { findCommand } from './commands/table';
+import { type Here, userName, type Who } from './here';
+import { isTagMessage, readMissed } from './history';
+import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
+import { ERR, RPL } from './numerics';
+import { Receipts } from './receipts';
+import { linesOfMessage, linesOfPresence, type Reader, Sequence, targetOf, timeText } from './relay';
+import { Reply } from './reply';
+import { type OpenBatch, readState, writeState } from './saved-connection';
+import { joinWithin } from './text';
+
+/** What all connections share. */
+export interface Door {
+  /** The name of the server that the door shows to its clients. */
+  readonly name: string;
+  /** The name of the cluster. */
+  readonly network: string;
+  /** The longest message, in bytes. */
+  readonly textBytes: number;
+  /** The limits for names. */
+  readonly names: ChatLimits;
+  /** When the door was opened, milliseconds since the epoch. */
+  readonly since: number;
+  /** What every client has to send with PASS; '' for nothing. */
+  readonly password: string;
+  readonly keeper: Doorkeeper;
+  readonly guesses: Guesses;
+  readonly connect: Connect;
+  readonly here: Here;
+  readonly connections: Set<Connection>;
+  readonly machine: Machine;
+  readonly log: Logger;
+}
+
+/** How many posts of a client may be without an outcome. */
+const MAX_POSTS = 64;
+/** A client has this long to say who it is. */
+const LOGIN_MS = 60_000;
+/** How long the chat may take to let somebody in before they are told to wait. */
+const WAIT_MS = 3000;
+const NO_SERVER = 'The chat has no server for you yet; you are let in as soon as there is one';
+/** After this silence a client is asked whether it is there, and after the second time it counts as gone. */
+const SILENCE_MS = 90_000;
+/** How long the servers may take to hear that somebody leaves. */
+const GOODBYE_MS = 2000;
+/** How long a client may read nothing at all, and how long its last lines may wait after it has closed. */
+const STUCK_MS = 120_000;
+
+/** The lines with which a login begins. */
+const LOGIN_LINE = /^(?:@\S* +)?(?:PASS|CAP +(?:LS|REQ))\b/i;
+
+const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const LENIENT = new TextDecoder('utf-8', { ignoreBOM: true });
+
+interface Expected {
+  readonly what: string;
+  readonly reply: Reply;
+  readonly onSeen: () => void;
+}
+
+export class Connection implements Reader {
+  readonly capabilities = new Set<string>();
+  /** The rooms that the client knows to be in, by folded name. */
+  readonly rooms = new Map<string, string>();
+  /** Those whose topic and people it has not been told yet. */
+  readonly unshown = new Set<string>();
+  /** The folded names of those that it was put into, and has not asked for yet. Programs wait for an answer to their own JOIN. */
+  readonly unasked = new Set<string>();
+  /** The nicks whose coming and going the client wants to know, by folded nick. */
+  readonly monitored = new Map<string, string>();
+  /** Those of them whom it knows to be here. */
+  readonly online = new Set<string>();
+  /** What the client calls itself before it is in. */
+  wantedNick = '';
+  /** What it calls itself instead, if that is no valid nick. It is told so only if it does not log in. */
+  invalidNick = '';
+  user = '';
+  realName = '';
+  /** Whether it has sent the password of the door. */
+  hasPassword = false;
+  /** What it has sent with PASS to log in, until that is tried. */
+  password = '';
+  /**
+   * Whether the client is irssi, which sends an empty JOIN before it is in. A second JOIN for a room makes irssi close the room's window,
+   * and the missed lines in it are gone.
+   */
+  private isIrssi = false;
+  /** Whether the client is still choosing capabilities. */
+  isNegotiating = false;
+  /** The name with which the person has logged in; '' for none. */
+  account = '';
+  /** The session of somebody who has logged in, or who is in. */
+  chat: DoorSession | undefined;
+  /** The session of an account that is an operator of the cluster, with which the client may remove people from any room. */
+  powers: DoorSession | undefined;
+  /** Joins that the client has asked for, by folded room: the replies go with them. */
+  readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
+  /** Parts of the answer of a client that is logging in; undefined: it is not. */
+  saslParts: readonly string[] | undefined;
+  /** The text of several lines that the client is sending. */
+  openBatch: OpenBatch | undefined;
+  /** Changes of the nick, and tags, that this client has posted and that it has not seen in the log yet. */
+  private readonly expected: Expected[] = [];
+  /** Lines of a room that wait until the client has got those that it missed. */
+  private readonly held = new Map<string, (MessageEvent | PresenceEvent)[]>();
+
+  private stage: 'new' | 'entering' | 'in' | 'gone' = 'new';
+  /** What is to be done for the client, one thing after the other. */
+  private work: Promise<void> = Promise.resolve();
+  private jobs = 0;
+  /** How many of the lines that wait begin a login. */
+  private loginsAhead = 0;
+  /** The number of the person as the last worker knew it. */
+  private person = 0;
+  /** The reply to the line that is carried out, until that line counts as done. */
+  private current: Reply | undefined;
+  /** When the client has closed, or its last line since then was done. */
+  private closedMs: number | undefined;
+  /** The person is called by the nick that their client wanted. */
+  private onCalled: () => void = () => {};
+  private isLeaving = false;
+  /** False while the client changes from one person to another. */
+  private canResume = true;
+  /** Posts without an outcome. */
+  private readonly posts = new Map<Reply, Promise<void>>();
+  private readonly sequence = new Sequence();
+  private batches = 0;
+  /** From when on the time to say who it is counts. */
+  private sinceMs: number;
+  private heardMs: number;
+  private pingedMs: number | undefined;
+  private fullSinceMs: number | undefined;
+  private hasMajority = true;
+  readonly receipts = new Receipts((room, index) => this.session.markRead(room, index));
+
+  constructor(
+    readonly door: Door,
+    /** Where the client connects from. Only for limits: nobody is told. */
+    readonly address: string,
+    readonly output: Output,
+  ) {
+    this.sinceMs = door.machine.clock.monotonicMs();
+    this.heardMs = this.sinceMs;
+    door.connections.add(this);
+  }
+
+  get server(): string {
+    return this.door.name;
+  }
+
+  get here(): Here {
+    return this.door.here;
+  }
+
+  get isIn(): boolean {
+    return this.stage === 'in';
+  }
+
+  get nick(): string {
+    return this.isIn ? (this.chat?.nick ?? '') : this.wantedNick;
+  }
+
+  get me(): Who {
+    return { nick: this.nick, author: this.chat?.person || this.person };
+  }
+
+  /** How lines name the person of this client. */
+  get source(): string {
+    return this.here.sourceOf(this.me);
+  }
+
+  /** The session of somebody who is in. */
+  get session(): DoorSession {
+    return this.chat as DoorSession;
+  }
+
+  newBatch(): string {
+    this.batches += 1;
+    return `b${this.batches.toString(36)}`;
+  }
+
+  // ---- Answers ----------------------------------------------------------------------------------------------------
+
+  /** Sends a line, with the tags that the client understands. */
+  write(answer: Answer): void {
+    if (this.stage === 'gone') return;
+    if (answer.command === 'TAGMSG' && !this.capabilities.has('message-tags')) return;
+    const tags: Tags = new Map([...(answer.tags ?? [])].filter(([name]) => this.understands(name)));
+    this.output.send(formatMessage({ ...answer, tags }));
+  }
+
+  private understands(tag: string): boolean {
+    const needed = { time: 'server-time', account: 'account-tag', label: 'labeled-response', batch: 'batch' }[tag];
+    return this.capabilities.has(needed ?? 'message-tags');
+  }
+
+  /** A reply with a number. Its first parameter is the nick. */
+  numeric(command: string, ...params: readonly string[]): Answer {
+    return { source: this.server, command, params: [this.nick || '*', ...params] };
+  }
+
+  /** As many replies as a list needs, which is their last parameter. None for an empty list. */
+  numerics(command: string, params: readonly string[], list: readonly string[], separator = ' '): readonly Answer[] {
+    const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage(this.numeric(command, ...params, '')));
+    return joinWithin(list, separator, bytes).map((part) => this.numeric(command, ...params, part));
+  }
+
+  /** @param label '' for none */
+  newReply(label: string, batch = ''): Reply {
+    return new Reply(
+      label,
+      this.server,
+      (answer) => this.write(answer),
+      () => this.newBatch(),
+      batch,
+    );
+  }
+
+  notice(text: string): void {
+    this.write({ source: this.server, command: 'NOTICE', params: [this.nick || '*', text] });
+  }
+
+  // ---- What the client sends --------------------------------------------------------------------------------------
+
+  /** @param line a character for each byte; '': it was too long */
+  onLine(line: string): void {
+    this.heardMs = this.door.machine.clock.monotonicMs();
+    const logins = !this.isIn && LOGIN_LINE.test(line) ? 1 : 0;
+    this.loginsAhead += logins;
+    this.enqueue(async () => {
+      this.loginsAhead -= logins;
+      // Whoever does not read gets no more answers.
+      if (this.output.isFull) await this.output.drained();
+      await this.handle(Buffer.from(line, 'latin1'));
+    });
+  }
+
+  private enqueue(job: () => Promise<void>): void {
+    this.jobs += 1;
+    this.work = this.work.then(async () => {
+      try {
+        if (!this.isGone) await job();
+      } catch (error) {
+        this.door.log.error(`a command failed: ${error instanceof Error ? (error.stack ?? error.message) : error}`);
+        this.write(this.numeric(ERR.UNKNOWNERROR, '*', 'This server has a fault: the command was not carried out'));
+      }
+      this.onLineDone();
+      this.jobs -= 1;
+    });
+  }
+
+  /** From now on, the next worker would not carry out the present line again. */
+  private onLineDone(): void {
+    if (this.current) this.output.onLineDone();
+    if (this.closedMs !== undefined) this.closedMs = this.door.machine.clock.monotonicMs();
+    this.current = undefined;
+  }
+
+  private async handle(line: Uint8Array): Promise<void> {
+    const text = decode(line);
+    const message = parseMessage(text ?? LENIENT.decode(line));
+    // Other clients would take these bytes for the end of a line.
+    const isBroken = line.includes(0) || line.includes(0x0d);
+    const reply = this.newReply((this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
+    this.current = reply;
+    if (line.length === 0 || isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
+    else if (isBroken)
+      reply.send(this.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored'));
+    else if (!message) return;
+    // Old programs send the real name in the encoding of their machine. That must not keep them out.
+    else if (text === undefined && message.command !== 'USER') {
+      const why = 'The line is not valid UTF-8, and was ignored';
+      reply.send({ source: this.server, command: 'FAIL', params: [message.command, 'INVALID_UTF8', why] });
+    } else {
+      const { command, params, tags } = message;
+      const entry = findCommand(command);
+      // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
+      if (!this.isIn && !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
+        return this.end('this is no web server');
+      if (!this.isIn && command === 'JOIN' && params[0] === '') this.isIrssi = true;
+      if (!entry) reply.send(this.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command'));
+      else if (!this.isIn && !entry.early)
+        reply.send(this.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER'));
+      else if (params.length < (entry.least ?? 0)) {
+        reply.send(this.numeric(ERR.NEEDMOREPARAMS, command, 'Not enough parameters'));
+      } else {
+        // Only posts may follow each other before the first has an outcome.
+        if (!entry.posts || this.posts.size >= MAX_POSTS) await this.settled();
+        if (this.isGone) return;
+        const running = entry.run(this, { params, tags, reply });
+        if (entry.onceWith !== undefined && params.length >= entry.onceWith) this.onLineDone();
+        await running;
+        if (entry.posts) return;
+      }
+    }
+    reply.end();
+  }
+
+  /** Resolves when all posts have an outcome. */
+  async settled(): Promise<void> {
+    await Promise.all(this.posts.values());
+  }
+
+  /** Notes posts that have no outcome yet, and ends their reply when all have one. */
+  onPosted(reply: Reply, outcomes: readonly Promise<void>[]): void {
+    const ended = Promise.all(outcomes).then(() => {
+      this.posts.delete(reply);
+      reply.end();
+    });
+    this.posts.set(reply, ended);
+  }
+
+  /** Posts a command whose event is the answer to it. */
+  async postExpecting(
+    command: CommandOf<'nick' | 'tags' | 'leave' | 'topic'>,
+    reply: Reply,
+  ): Promise<AckEvent | ErrorEvent> {
+    let onSeen = () => {};
+    const seen = new Promise<void>((resolve) => {
+      onSeen = resolve;
+    });
+    const expected: Expected = { what: command.type, reply, onSeen };
+    this.expected.push(expected);
+    const outcome = await this.session.post(command);
+    if (outcome.type === 'ack') await settledWithin(GOODBYE_MS, seen, this.door.machine);
+    const at = this.expected.indexOf(expected);
+    if (at >= 0) this.expected.splice(at, 1);
+    return outcome;
+  }
+
+  /** Takes the reply that an own event belongs to. */
+  private takeExpected({ event, session, room }: PresenceEvent): Expected | undefined {
+    const isOwn = session === this.session.id || (event === 'nick' && room === '');
+    const at = isOwn ? this.expected.findIndex(({ what }) => what === event) : -1;
+    return at < 0 ? undefined : this.expected.splice(at, 1)[0];
+  }
+
+  // ---- Coming in --------------------------------------------------------------------------------------------------
+
+  /** Lets the client in once it has said everything that is needed. */
+  async enterIfReady(): Promise<void> {
+    const { door, wantedNick, invalidNick, user } = this;
+    if (this.stage !== 'new' || this.isNegotiating || (wantedNick || invalidNick) === '' || user === '') return;
+    if (door.password !== '' && !this.hasPassword) {
+      if (this.loginsAhead > 0) return;
+      this.write(this.numeric(ERR.PASSWDMISMATCH, 'The password is wrong or missing: send it with PASS'));
+      return this.end('wrong password');
+    }
+    if (this.account === '' && this.password !== '') await logInByPass(this);
+    if (this.isGone) return;
+    this.password = '';
+    if (this.account === '' && invalidNick !== '') return this.onRefused(badNick(invalidNick, door.names));
+    this.stage = 'entering';
+    this.chat ??= this.openSession(door.keeper.credentialsFor(wantedNick, this.address));
+    const opened = await this.opening(this.chat);
+    // The client may have gone meanwhile.
+    if (this.isGone) return;
+    if (opened.type === 'error') return this.onRefused(opened);
+    await this.takeNick();
+    if (this.isGone) return;
+    this.stage = 'in';
+    this.onLineDone();
+    this.setProfile();
+    showWelcome(this);
+    await this.showOwnRooms(opened);
+  }
+
+  /** Puts the client into the rooms and conversations of its person. */
+  private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
+    for (const room of [...this.session.snapshot.rooms, ...opened.rooms.filter(isConversation)]) {
+      if (this.rooms.has(fold(room))) continue;
+      this.held.set(room, []);
+      if (!isConversation(room)) this.enterRoom(room, this.session.time, false);
+    }
+    if (this.capabilities.has('draft/chathistory')) this.held.clear();
+    await this.showRooms([...this.unshown]);
+  }
+
+  /** Tells the client who is in these rooms, and what it has missed anywhere. */
+  private async showRooms(rooms: readonly string[]): Promise<void> {
+    for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
+    for (const [room, events] of this.held) {
+      const { lines, more } = await readMissed(this.session, room, this.here.tagsGot(this.me, room));
+      if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
+      // Later lines are among the events, or will come as events.
+      const end = events[0]?.position ?? this.session.snapshot.position + 1;
+      const missed = lines.filter(({ position }) => position < end);
+      for (const answer of missedAnswers(this, room, missed)) this.write(answer);
+      for (const line of missed) if (line.type === 'message') this.onSent(line);
+      const tags = missed.findLast(isTagMessage);
+      if (tags) this.onTagsSent(tags);
+      this.held.delete(room);
+      for (const event of events) this.onEvent(event);
+    }
+  }
+
+  /** Opens a session, whose events count while it is that of this client. */
+  openSession(credentials: Credentials, resumed?: SavedSession): DoorSession {
+    const { output } = this;
+    const session: DoorSession = new DoorSession(this.door.connect, credentials, {
+      resumed,
+      onEvent: (event) => session === this.chat && this.onEvent(event),
+      // While the client does not read, nothing more is read for it from the cluster.
+      ready: () => (output.isFull ? output.drained() : undefined),
+      afterSaved: (send) => output.afterSaved(send),
+    });
+    return session;
+  }
+
+  /** Resolves when the session is open or refused. Until then the client may have to wait, and is told so. */
+  async opening(session: DoorSession): Promise<WelcomeEvent | ErrorEvent> {
+    const stopWaiting = this.door.machine.timers.after(WAIT_MS, () => this.notice(NO_SERVER));
+    const opened = await session.opened;
+    stopWaiting();
+    return opened;
+  }
+
+  /**
+   * The person has logged in. Whoever is in as somebody else keeps nick and rooms, if they may have them.
+   * @param confirm tells the client, before it hears of rooms
+   */
+  async logIn(session: DoorSession, account: string, confirm: () => void): Promise<void> {
+    const { chat: before, isIn } = this;
+    const rooms = [...this.rooms.values()];
+    this.wantedNick = this.nick;
+    this.chat = session;
+    this.account = account;
+    // A login that was slowed down may have taken most of that time.
+    this.sinceMs = this.door.machine.clock.monotonicMs();
+    if (!before || !isIn) {
+      void before?.close();
+      return confirm();
+    }
+    // The nick of a guest is free once they have left.
+    this.stage = 'entering';
+    this.canResume = false;
+    await settledWithin(GOODBYE_MS, before.close(`is now ${account}`), this.door.machine);
+    await this.takeNick();
+    const opened = await session.opened;
+    if (this.isGone) return;
+    this.stage = 'in';
+    this.setProfile();
+    confirm();
+    const shown = opened.type === 'welcome' && this.showOwnRooms(opened);
+    for (const room of rooms) {
+      const outcome = await session.post({ type: 'join', room });
+      if (outcome.type === 'ack') continue;
+      this.rooms.delete(fold(room));
+      this.write({ source: this.source, command: 'PART', params: [`#${room}`, outcome.message] });
+    }
+    await shown;
+    this.canResume = true;
+  }
+
+  private setProfile(): void {
+    const { account, realName, nick, user } = this;
+    this.here.setProfile(this.me, {
+      user: userName(user),
+      realName,
+      account: account || (this.session.credentials.guest ? '' : nick),
+      isInvisible: false,
+      isOperator: false,
+    });
+  }
+
+  get isGone(): boolean {
+    return this.stage === 'gone';
+  }
+
+  /** Somebody who has logged in is called by the nick that the client wants, unless another device of theirs is here. */
+  private async takeNick(): Promise<void> {
+    const { account, wantedNick, session } = this;
+    if (account === '' || wantedNick === '' || fold(wantedNick) === fold(session.nick)) return;
+    const self = await session.ask({ type: 'query', what: 'whois', name: session.nick });
+    const devices = self.type === 'answer' ? self.rows.find(({ name }) => name === 'state')?.count : undefined;
+    if (devices !== 1) return;
+    const called = new Promise<void>((resolve) => {
+      this.onCalled = resolve;
+    });
+    const outcome = await session.post({ type: 'nick', nick: wantedNick });
+    if (outcome.type === 'ack') await settledWithin(GOODBYE_MS, called, this.door.machine);
+  }
+
+  private onRefused({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): void {
+    this.chat = undefined;
+    this.stage = 'new';
+    // The client is about to log in, and is judged after that.
+    if (this.loginsAhead > 0) return;
+    const nick = this.wantedNick || this.invalidNick;
+    this.wantedNick = this.invalidNick = '';
+    const advised = this.door.keeper.login && this.account === '' ? `${message}; ${HOW_TO_LOG_IN}` : message;
+    if (code === 'nick-in-use') return this.write(this.numeric(ERR.NICKNAMEINUSE, nick, advised));
+    if (code === 'bad-nick') return this.write(this.numeric(ERR.ERRONEUSNICKNAME, nick, message));
+    this.write(this.numeric(ERR.YOUREBANNEDCREEP, advised));
+    this.end(message);
+  }
+
+  /**
+   * Tells the client that it is in a room.
+   * @param time by the log's clock: bots ignore lines from before it
+   * @param isAsked whether the client has asked for it
+   */
+  enterRoom(room: string, time: number, isAsked: boolean): void {
+    this.rooms.set(fold(room), room);
+    if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
+    else this.unasked.add(fold(room));
+    this.unshown.add(room);
+    const { account, realName } = this.here.profileOf(this.me);
+    const more = this.capabilities.has('extended-join') ? [account || '*', realName] : [];
+    const tags = new Map([['time', timeText(time)]]);
+    const answer = { tags, source: this.source, command: 'JOIN', params: [`#${room}`, ...more] };
+    const asked = this.joining.get(fold(room));
+    if (asked) {
+      asked.reply.begin();
+      asked.reply.send(answer);
+      asked.onJoined();
+    } else this.write(answer);
+  }
+
+  // ---- What happens in the chat -----------------------------------------------------------------------------------
+
+  private onEvent(event: ClientEvent): void {
+    if (event.type === 'ended') return this.onSessionEnded();
+    if (event.type === 'presence' && event.event === 'nick' && event.text === this.nick) this.onCalled();
+    // A conversation may begin after the session was opened and before the client is in.
+    if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
+    // Whoever leaves gets later lines when they return.
+    if (!this.isIn || (this.isLeaving && event.type === 'message')) return;
+    if (event.type === 'message' || event.type === 'presence') {
+      const held = this.held.get(event.room);
+      if (held) {
+        held.push(event);
+        return;
+      }
+    }
+    switch (event.type) {
+      case 'message':
+        // An own line comes this way if an earlier worker posted it.
+        return event.session === this.session.id ? this.echo(event, this.newReply('')) : this.tell(event);
+      case 'presence':
+        return this.onPresence(event);
+      case 'seam':
+        return this.notice(outageText(event));
+      case 'status':
+        if (event.state === 'online' || event.state === 'no-majority')
+          this.onMajority(event.state === 'online', event.reason);
+        return;
+      case 'error':
+        return this.notice(event.message);
+    }
+  }
+
+  /** Sends a line of the chat. */
+  private tell(line: MessageEvent): void {
+    const tags = this.sequence.tagsFor(line);
+    for (const answer of linesOfMessage(line, this, tags)) this.write(answer);
+    this.onSent(line);
+  }
+
+  /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
+  echo(line: MessageEvent, reply: Reply, resends = 0): void {
+    const tags = new Map(this.sequence.tagsFor(line));
+    if (resends > 0) tags.set('synod/resent', String(resends));
+    const answers = linesOfMessage(line, this, tags);
+    if (this.capabilities.has('echo-message')) reply.only(answers);
+    // Whoever writes to themselves gets it, too.
+    if (isConversation(line.room) && fold(line.room.slice(1)) === fold(this.nick)) {
+      for (const answer of answers) this.write(answer);
+    }
+    this.onSent(line);
+  }
+
+  private onSent({ room, index }: Pick<MessageEvent, 'room' | 'index'>): void {
+    if (this.marksItself) return;
+    this.receipts.onSent(room, index);
+    this.output.afterWritten(() => this.receipts.onWritten(room, index));
+  }
+
+  /** Read markers count lines only. So the door notes which reactions after the last line a person has got. */
+  private onTagsSent({ room, position }: PresenceEvent): void {
+    const { here, me, capabilities } = this;
+    if (capabilities.has('message-tags')) this.output.afterWritten(() => here.onTagsGot(me, room, position));
+  }
+
+  private onPresence(event: PresenceEvent): void {
+    const { event: what, nick, room } = event;
+    const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
+    if (what === 'join' || room === '') this.here.onPresence(event);
+    if (room === '' && what !== 'nick') return this.onAttendance(event);
+    const isNew = this.sequence.isNew(event);
+    // Before the nick changes or is forgotten.
+    const answers = isNew ? linesOfPresence(event, this) : [];
+    this.here.onPresence(event);
+    if (!isNew) return;
+    if (what === 'join' && isOwn) {
+      // What was said before is not missed.
+      if (!this.marksItself && event.index > 0) this.session.markRead(room, event.index);
+      if (!this.rooms.has(fold(room))) this.onOwnJoin(event);
+      return;
+    }
+    const expected = this.takeExpected(event);
+    const isEcho = expected?.what === 'tags';
+    if (!isEcho || this.capabilities.has('echo-message')) {
+      for (const answer of answers)
+        if (expected) expected.reply.send(answer);
+        else this.write(answer);
+    }
+    if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
+    expected?.onSeen();
+    if (what === 'tags') this.onTagsSent(event);
+    if (what === 'join' && this.here.awayOf(nick) !== '') this.tellAway(event, this.here.awayOf(nick));
+    if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
+    if (what === 'quit') this.tellGone(nick);
+    if (what === 'shut' || (isOwn && (what === 'leave' || what === 'kick'))) {
+      this.rooms.delete(fold(room));
+      this.unasked.delete(fold(room));
+    }
+  }
+
+  /** The client joins a room, or another device of the person does. */
+  private onOwnJoin({ room, time, session }: PresenceEvent): void {
+    const isAwaited = this.joining.has(fold(room));
+    // The last worker may have posted it.
+    this.enterRoom(room, time, isAwaited || session === this.session.id);
+    if (!isAwaited) void showRoom(this, room, (answer) => this.write(answer));
+  }
+
+  /** Somebody came, went, or marked themselves away. */
+  private onAttendance({ event, nick, author, text, before }: PresenceEvent): void {
+    const who = { nick, author };
+    if (before !== undefined) return this.onMonitored(before, who);
+    const isMonitored = this.monitored.has(fold(nick));
+    const isNear = this.here.isInOneOf(nick, this.rooms.keys());
+    if (event === 'offline') this.tellGone(nick);
+    else if (isMonitored && !this.online.has(fold(nick))) return this.tellHere(who);
+    if (nick === this.nick || author === undefined) return;
+    if (!isNear && !(isMonitored && this.capabilities.has('extended-monitor'))) return;
+    // People stay in their rooms when they go, and IRC has no other word for that.
+    const away = { online: '', offline: 'offline', away: text }[event as 'online' | 'offline' | 'away'];
+    this.tellAway(who, away);
+  }
+
+  /** @param text '': they are back */
+  private tellAway(who: Who, text: string): void {
+    if (!this.capabilities.has('away-notify')) return;
+    this.write({ source: this.here.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
+  }
+
+  /** Somebody whom the client may monitor has another nick. */
+  private onMonitored(before: string, who: Who): void {
+    const after = fold(who.nick);
+    if (fold(before) === after) return;
+    this.tellGone(before);
+    if (this.monitored.has(after) && !this.online.has(after)) this.tellHere(who);
+  }
+
+  private tellHere(who: Who): void {
+    this.online.add(fold(who.nick));
+    this.write(this.numeric(RPL.MONONLINE, this.here.sourceOf(who)));
+  }
+
+  private tellGone(nick: string): void {
+    if (this.online.delete(fold(nick))) this.write(this.numeric(RPL.MONOFFLINE, nick));
+  }
+
+  private onMajority(hasMajority: boolean, reason: string): void {
+    if (hasMajority === this.hasMajority) return;
+    this.hasMajority = hasMajority;
+    this.notice(hasMajority ? 'the servers agree again; nothing is lost' : reason);
+  }
+
+  // ---- From one worker to the next --------------------------------------------------------------------------------
+
+  save(): string {
+    if (this.isLeaving || !this.canResume) return writeState(undefined);
+    const { chat, current, wantedNick, user, realName, hasPassword, isNegotiating, account } = this;
+    const { invalidNick, password, saslParts, openBatch, batches, hasMajority } = this;
+    const replies = [...this.posts.keys(), ...(current?.batch ? [current] : [])];
+    return writeState({
+      plain: {
+        wantedNick,
+        invalidNick,
+        isIrssi: this.isIrssi,
+        password,
+        person: this.me.author ?? 0,
+        user,
+        realName,
+        hasPassword,
+        isNegotiating,
+        account,
+        saslParts,
+        openBatch,
+        batches,
+        hasMajority,
+      },
+      chat: chat && { credentials: chat.credentials, session: chat.snapshot },
+      powers: this.powers?.credentials,
+      profile: this.isIn ? this.here.profileOf(this.me) : undefined,
+      capabilities: [...this.capabilities],
+      rooms: [...this.rooms.values()],
+      unshown: [...this.unshown],
+      unasked: [...this.unasked],
+      held: [...this.held.keys()],
+      monitored: [...this.monitored.values()],
+      online: [...this.online],
+      unconfirmed: Array.from(this.receipts.unconfirmed, ([room, index]) => ({ room, index })),
+      replies: replies.filter(({ label, isOver }) => label !== '' && !isOver),
+    });
+  }
+
+  /** Goes on where another worker stopped. Its session goes on too, so no line is posted or shown twice. */
+  resume(state: string): void {
+    const saved = readState(state);
+    if (!saved) return this.end('this door has restarted; connect again');
+    const { plain, chat, powers, profile } = saved;
+    Object.assign(this, plain);
+    for (const name of saved.capabilities) this.capabilities.add(name);
+    for (const room of saved.rooms) this.rooms.set(fold(room), room);
+    for (const room of saved.unshown) this.unshown.add(room);
+    for (const room of saved.unasked) this.unasked.add(room);
+    for (const room of saved.held) this.held.set(room, []);
+    for (const nick of saved.monitored) this.monitored.set(fold(nick), nick);
+    for (const nick of saved.online) this.online.add(nick);
+    this.chat = chat && this.openSession(chat.credentials, chat.session);
+    this.powers = powers && this.openSession(powers);
+    if (!profile) return;
+    this.stage = 'in';
+    this.here.setProfile(this.me, profile);
+    // When this is written, the lines of the last worker are too.
+    if (saved.unconfirmed.length > 0) this.ping(this.server);
+    for (const line of saved.unconfirmed) this.onSent(line);
+    for (const { label, batch } of saved.replies) this.onPosted(this.newReply(label, batch), [this.session.caughtUp]);
+    this.enqueue(async () => {
+      await this.session.caughtUp;
+      await this.showRooms(saved.unshown);
+      for (const room of saved.rooms) if (!this.here.knowsMembers(room)) await learnMembers(this, room);
+    });
+  }
+
+  // ---- Going ------------------------------------------------------------------------------------------------------
+
+  /** To be called every second or so. */
+  tick(): void {
+    const now = this.door.machine.clock.monotonicMs();
+    if (this.closedMs !== undefined && now - this.closedMs > STUCK_MS) return this.lose('closed');
+    // While lines of the client wait, it is the door that is slow.
+    if (this.jobs > 0) this.heardMs = now;
+    else if (this.stage === 'new' && now - this.sinceMs > LOGIN_MS) return this.end('you did not say who you are');
+    this.fullSinceMs = this.output.isFull ? (this.fullSinceMs ?? now) : undefined;
+    if (this.fullSinceMs !== undefined && now - this.fullSinceMs > STUCK_MS) return this.lose('you do not read');
+    if (!this.isIn) return;
+    if (now - this.heardMs < SILENCE_MS) this.pingedMs = undefined;
+    else if (this.pingedMs === undefined) {
+      this.pingedMs = now;
+      this.ping(this.server);
+    } else if (now - this.pingedMs > SILENCE_MS) return this.lose('ping timeout');
+    const token = this.receipts.tick(now, () => this.newBatch(), this.capabilities.has('draft/chathistory'));
+    if (token !== undefined) this.ping(token);
+  }
+
+  private ping(token: string): void {
+    this.write({ source: this.server, command: 'PING', params: [token] });
+  }
+
+  /**
+   * Whether the client says how far its person has read. Otherwise they count as having read what the client got, and it gets the rest
+   * when it returns.
+   */
+  private get marksItself(): boolean {
+    return this.capabilities.has('draft/read-marker');
+  }
+
+  /** What the client has sent before is still carried out. @param isClean whether it has read everything */
+  onClose(isClean: boolean): void {
+    this.closedMs = this.door.machine.clock.monotonicMs();
+    this.output.close();
+    if (isClean) this.receipts.settle();
+    this.enqueue(async () => {
+      await this.settled();
+      this.lose('connection closed');
+    });
+  }
+
+  /** Resolves when the session has ended. The system still sends what it has taken, unless the link was dead before. */
+  async onFrontGone(): Promise<void> {
+    this.output.close();
+    if (!this.receipts.isOverdue(this.door.machine.clock.monotonicMs())) this.receipts.settle();
+    await this.work;
+    this.end('the door has closed');
+    await this.chat?.close();
+  }
+
+  /** The link is gone. A guest keeps their place if they can return. */
+  private lose(reason: string): void {
+    const { chat, nick, isIn, door, address } = this;
+    if (!isIn || !chat?.credentials.guest || !door.keeper.onLost({ ...chat.credentials, nick }, address))
+      return this.end(reason);
+    this.leave(reason);
+    void settledWithin(GOODBYE_MS, chat.marked, door.machine).then(() => chat.drop());
+  }
+
+  /** The client leaves. @param text what a guest says to their rooms */
+  async quit(text: string): Promise<void> {
+    const { machine } = this.door;
+    this.isLeaving = true;
+    await settledWithin(GOODBYE_MS, this.output.drained(), machine);
+    this.receipts.settle();
+    // A guest's nick is free when the client is told.
+    if (this.chat) await settledWithin(GOODBYE_MS, this.chat.close(text), machine);
+    this.end(text || 'bye');
+  }
+
+  /** Closes the connection, and the session. */
+  end(reason: string): void {
+    if (this.isGone) return;
+    this.leave(reason);
+    void this.chat?.close(reason);
+  }
+
+  private leave(reason: string): void {
+    this.write({ source: this.server, command: 'ERROR', params: [`Closing link: ${reason}`] });
+    this.stage = 'gone';
+    this.output.close();
+    void this.powers?.close();
+    this.door.connections.delete(this);
+  }
+
+  private onSessionEnded(): void {
+    // Otherwise it was never open, or the client is leaving.
+    if (this.isIn && !this.isLeaving) this.end('the session in the chat has ended');
+  }
+}
+
+function decode(line: Uint8Array): string | undefined {
+  try {
+    return DECODER.decode(line);
+  } catch {
+    return undefined;
+  }
+}
+
+function isTooLong(line: Uint8Array): boolean {
+  const space = line[0] === 0x40 ? line.indexOf(0x20) + 1 : 0;
+  return space > TAG_BYTES || line.length - space > LINE_BYTES - 2;
+}

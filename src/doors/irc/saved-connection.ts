@@ -1,0 +1,84 @@
+/** What the next worker needs to go on with a connection. It has secret keys, and is only ever in the memory of a door. */
+import { SavedSession } from '../../client/session/saved-session';
+import {
+  count,
+  flag,
+  fromRow,
+  listOf,
+  type Of,
+  oneOf,
+  optional,
+  record,
+  SchemaError,
+  text,
+  toRow,
+} from '../../lib/schema';
+import { Credentials } from '../doorkeeper';
+import { Profile } from './here';
+
+/** Raise it with each change below. Clients with another version have to connect again. */
+const VERSION = 2;
+
+/** A text of several lines that the client is still sending. */
+const OpenBatch = record({
+  id: text,
+  target: text,
+  /** As a line has them. */
+  tags: text,
+  label: text,
+  /** How many lines came so far, and where one of them goes on with the line before it. */
+  lines: count,
+  joints: listOf(count),
+  kind: oneOf(['message', 'notice']),
+  text,
+});
+export type OpenBatch = Of<typeof OpenBatch>;
+
+/** The fields are those of a `Connection`. */
+const SavedConnection = record({
+  plain: record({
+    wantedNick: text,
+    invalidNick: text,
+    isIrssi: flag,
+    password: text,
+    person: count,
+    user: text,
+    realName: text,
+    hasPassword: flag,
+    isNegotiating: flag,
+    account: text,
+    saslParts: optional(listOf(text)),
+    openBatch: optional(OpenBatch),
+    batches: count,
+    hasMajority: flag,
+  }),
+  chat: optional(record({ credentials: Credentials, session: SavedSession })),
+  powers: optional(Credentials),
+  /** Of a client that is in. */
+  profile: optional(Profile),
+  capabilities: listOf(text),
+  rooms: listOf(text),
+  unshown: listOf(text),
+  unasked: listOf(text),
+  held: listOf(text),
+  monitored: listOf(text),
+  online: listOf(text),
+  unconfirmed: listOf(record({ room: text, index: count })),
+  replies: listOf(record({ label: text, batch: text })),
+});
+export type SavedConnection = Of<typeof SavedConnection>;
+
+/** @param saved undefined: no other worker can go on from here */
+export function writeState(saved: SavedConnection | undefined): string {
+  return JSON.stringify(saved ? [VERSION, toRow(SavedConnection, saved)] : []);
+}
+
+export function readState(state: string): SavedConnection | undefined {
+  const [version, row] = JSON.parse(state);
+  try {
+    return version === VERSION ? fromRow(SavedConnection, row, 'connection') : undefined;
+  } catch (error) {
+    if (error instanceof SchemaError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,510 @@
+/**
+ * Answers the requests of clients: to open a session, submit commands, read missed events, page back, search, and list.
+ * Requests are already decoded and well-formed. This file checks whether they are allowed.
+ */
+
+import { countOfAll, type PersonKey, type SessionId } from '../../chat/commands';
+import { formatDigest } from '../../chat/digest';
+import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
+import {
+  listConversations,
+  listDevices,
+  listDrafts,
+  listInvited,
+  listMembers,
+  listNicks,
+  listPeople,
+  listReadMarkers,
+  listRooms,
+  listRules,
+  listRulings,
+  whois,
+} from '../../chat/listings';
+import type { Room } from '../../chat/rooms';
+import type { ChatState } from '../../chat/state';
+import type { History } from '../../history/history';
+import { firstLine, type RoomSpan, readDigest } from '../../history/places';
+import { eventOfRoom, type Missed, type PageQuery, readMissed, readPage } from '../../history/reading';
+import { searchRoom } from '../../history/search';
+import { unreachable } from '../../lib/assert';
+import { NO_BALLOT } from '../../paxos/ballot';
+import type { Work } from '../../storage/work';
+import { decodeGroup } from '../../wire/batch';
+import {
+  type Agreement,
+  type ClientRequest,
+  type QueryRow,
+  type ServerMessage,
+  TOO_MANY_QUESTIONS,
+  type WireRun,
+} from '../../wire/client';
+import type { Attachment } from '../../wire/frames';
+import type { ServerParts } from '../parts';
+import { serverSummaries } from '../reports/server-summaries';
+import { type AttachedClient, address } from './attached';
+import { messagesOf, viewOf } from './delivery';
+import { Openings } from './openings';
+
+type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
+
+type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'digest' | 'place'>;
+type Done = (bytes: number) => void;
+
+/** The most bytes that a run of events takes in a message besides its texts, … */
+const RUN_BYTES = 512;
+/** … and the length of each text. */
+const LENGTH_BYTES = 5;
+const ROW_BYTES = 64;
+/** A room's list should show everybody who reads it. So many rows fit in a message, with the longest nicks and away texts. */
+const MAX_MEMBER_ROWS = 7000;
+
+/**
+ * The most commands in one request. They are proposed together, so this limits by how many a session can exceed its
+ * `postBurst`.
+ */
+export const MAX_SUBMITTED = 128;
+
+export class ClientRequests {
+  private readonly openings: Openings;
+
+  constructor(private readonly parts: ServerParts) {
+    this.openings = new Openings(parts);
+  }
+
+  onRequest(attachment: Attachment, request: ClientRequest | { readonly bad: string }): void {
+    const client = this.parts.clients.get(attachment);
+    if (!client) {
+      // The balancer thinks that this client is attached here. Ending the attachment makes the client reconnect.
+      this.parts.send({ type: 'toBalancer', frame: { type: 'detach', attachment } });
+      return;
+    }
+    if ('bad' in request) {
+      this.tell(client, { type: 'error', id: 0, seq: 0, code: 'bad-request', message: request.bad });
+      return;
+    }
+    if (request.type === 'greet') this.openings.onGreet(client);
+    else if (request.type === 'open') this.openings.onOpen(client, request);
+    else if (request.type === 'cluster') this.onClusterAsked(client, request);
+    else if (client.session === '' || client.opening) this.tellNotOpen(client, request);
+    else this.onOpened(client, request);
+  }
+
+  /**
+   * Proposes again what may be lost with the last leader: first the openings, then each session's commands in order.
+   */
+  proposeAgain(): void {
+    this.openings.proposeAgain();
+    this.parts.pending.allAgain();
+  }
+
+  /** Proposes again what was proposed more than `retryMs` ago and is not in the log yet. */
+  retry(): void {
+    this.openings.retry();
+    this.parts.pending.overdueAgain(this.parts.options.limits.server.retryMs, this.nowMs());
+    this.parts.pending.tidy(this.nowMs());
+  }
+
+  tick(): void {
+    this.openings.tick();
+  }
+
+  /** Tells the client that it posts too fast, and that its commands have to wait. */
+  tellSlowed(session: SessionId): void {
+    const { clients, options } = this.parts;
+    const client = clients.ofSession(session);
+    if (client) this.tell(client, { type: 'slowed', perSecond: options.limits.server.postsPerSecond });
+  }
+
+  /** A client may ask this without a session, because no session can be opened while there is no majority. */
+  private onClusterAsked(client: AttachedClient, request: RequestOf<'cluster'>): void {
+    const isTaken = this.parts.questions.ask(`attachment ${client.attachment}`, (done) => {
+      if (this.parts.clients.get(client.attachment) === client) this.onCluster(client, request);
+      done(0);
+    });
+    if (!isTaken) this.tellTooMany(client, request.id);
+  }
+
+  private onOpened(
+    client: AttachedClient,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster'>>,
+  ): void {
+    if (request.type === 'submit') return this.onSubmit(client, request);
+    const { session, person } = client;
+    const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
+    const isTaken = this.parts.questions.ask(session, start, person);
+    if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
+  }
+
+  private tellTooMany(client: AttachedClient, id: number): void {
+    const message = `${this.parts.options.limits.server.questionsOfClient} questions have no answer yet`;
+    this.tell(client, { type: 'error', id, seq: 0, code: TOO_MANY_QUESTIONS, message });
+  }
+
+  /** @param done call this exactly once, with the size of the answer in bytes, even if there is no answer */
+  private onQuestion(client: AttachedClient, request: Question, done: Done): void {
+    switch (request.type) {
+      case 'read':
+        return this.onRead(client, request, done);
+      case 'history':
+        return this.onHistory(client, request, done);
+      case 'search':
+        return this.onSearch(client, request, done);
+      case 'query':
+        return this.onQuery(client, request, done);
+      case 'why':
+        return this.onWhy(client, request, done);
+      case 'digest':
+      case 'place':
+        return this.onPlace(client, request, done);
+      default:
+        return unreachable(request);
+    }
+  }
+
+  private onSubmit(client: AttachedClient, request: RequestOf<'submit'>): void {
+    const group = decodeGroup(request.group);
+    if ('bad' in group) {
+      this.tell(client, { type: 'error', id: 0, seq: 0, code: 'bad-request', message: group.bad });
+      return;
+    }
+    if (group.session !== client.session) {
+      const message = 'the commands belong to another session';
+      this.tell(client, { type: 'error', id: 0, seq: group.firstSeq, code: 'bad-session', message });
+      return;
+    }
+    const { firstSeq, commands } = group;
+    const count = countOfAll(commands);
+    if (count > MAX_SUBMITTED) {
+      const message = `a group has at most ${MAX_SUBMITTED} commands`;
+      this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'bad-request', message });
+      return;
+    }
+    const { chat, pending } = this.parts;
+    const session = chat.sessions.get(client.session);
+    const logged = session?.lastSeq ?? 0;
+    if (session && firstSeq + count - 1 <= logged) {
+      // All of it is in the log. The client only lacks the outcomes.
+      for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.tell(client, message);
+    } else pending.add(client.session, logged, firstSeq, count, request.group, this.nowMs());
+  }
+
+  /** Sends what the person missed, page by page. After the last page the client is live. */
+  private onRead(client: AttachedClient, { after }: RequestOf<'read'>, done: Done): void {
+    const { person } = client;
+    const { pageEvents, pageBytes } = this.parts.options.limits.server;
+    const size = { events: pageEvents, bytes: pageBytes };
+    const reading = () => {
+      const { chat, history } = this.parts;
+      return readMissed(history, chat.readableRanges(person, after), after, size);
+    };
+    this.read(client, 0, done, reading, (missed) => this.tellMissed(client, after, missed));
+  }
+
+  /**
+   * Reads something for a client.
+   * @param answer tells it to the client, and returns the approximate size of the answer, bytes
+   */
+  private read<Result>(
+    client: AttachedClient,
+    id: number,
+    done: Done,
+    reading: () => Work<Result>,
+    answer: (result: Result) => number,
+  ): void {
+    const { session } = client;
+    const { files, options } = this.parts;
+    const isStarted = files.read(
+      reading,
+      (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
+      () => {
+        const message = `a file with these lines is damaged on server ${options.id}; ask who runs it to start synod verify`;
+        if (this.isOpen(client, session)) this.tell(client, { type: 'error', id, seq: 0, code: 'damaged', message });
+        done(0);
+      },
+    );
+    if (!isStarted) done(0);
+  }
+
+  /** @returns the approximate size of the answer, bytes */
+  private tellMissed(client: AttachedClient, after: number, missed: Missed): number {
+    const { chat } = this.parts;
+    const events = missed.events.filter((event) => chat.keeps(event));
+    const runs = this.fitting(events.map(runOf));
+    // The next page has what does not fit in this one.
+    const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
+    const live = through >= chat.position;
+    // A live client stays live. If it reads something again, an event was lost or the request came twice or late.
+    client.live ||= live;
+    this.tell(client, {
+      type: 'page',
+      after,
+      through,
+      live,
+      epoch: chat.epochs.at(through),
+      runs: this.seenBy(client.person, runs),
+    });
+    return bytesOf(runs);
+  }
+
+  private onHistory(client: AttachedClient, request: RequestOf<'history'>, done: Done): void {
+    const { id, room } = request;
+    const query = this.pageOf(client, request);
+    if (!query) return done(0);
+    const reading = () => readPage(this.parts.history, query);
+    this.read(client, id, done, reading, ({ runs, more }) => {
+      if (this.readable(client, id, room) === undefined) return 0;
+      // Keeps the latest ones. The client can ask for what is before them.
+      const fitting = this.fitting(runs.toReversed()).toReversed();
+      const cut = fitting.length < runs.length;
+      this.tell(client, { type: 'history', id, room, runs: this.seenBy(client.person, fitting), more: more || cut });
+      return bytesOf(fitting);
+    });
+  }
+
+  private onSearch(client: AttachedClient, request: RequestOf<'search'>, done: Done): void {
+    const { id, text } = request;
+    const page = this.pageOf(client, request);
+    if (!page) return done(0);
+    const reading = () => searchRoom(this.parts.history, { ...page, text });
+    this.read(client, id, done, reading, ({ events, before }) => {
+      if (this.readable(client, id, request.room) === undefined) return 0;
+      const fitting = this.fitting(events.map(runOf).toReversed()).toReversed();
+      const cut = fitting.length < events.length;
+      const runs = this.seenBy(client.person, fitting);
+      this.tell(client, { type: 'found', id, runs, before: cut ? (fitting[0]?.index ?? 0) : before });
+      return bytesOf(fitting);
+    });
+  }
+
+  private onPlace(client: AttachedClient, request: RequestOf<'digest' | 'place'>, done: Done): void {
+    const room = this.readable(client, request.id, request.room);
+    if (room === undefined) return done(0);
+    // The room may have ended by the time that it is read.
+    const span = spanOf(this.parts.chat, room);
+    const reading = () => answerPlace(request, span, this.parts.history);
+    this.read(client, request.id, done, reading, (answer) => {
+      this.tell(client, answer);
+      return 0;
+    });
+  }
+
+  /** Which lines a client asks for. If it may not read them, tells it so and returns undefined. */
+  private pageOf(
+    client: AttachedClient,
+    { id, room: name, before, limit }: RequestOf<'history' | 'search'>,
+  ): PageQuery | undefined {
+    const { chat, options } = this.parts;
+    const room = this.readable(client, id, name);
+    if (room === undefined) return undefined;
+    return {
+      room,
+      before: before === 0 ? Number.POSITIVE_INFINITY : before,
+      limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
+      floor: chat.floorOf(room),
+      floorLine: (chat.roomsByKey.get(room) as Room).floor.index,
+    };
+  }
+
+  /**
+   * The key of the room that a client means by this name. If it may not read the room, tells it so and returns undefined. Reading
+   * takes a while, and may find lines that were said after the reader left. So ask again before lines are sent.
+   */
+  private readable(client: AttachedClient, id: number, name: string): string | undefined {
+    const { chat } = this.parts;
+    const room = chat.resolveRoom(client.person, name);
+    if (room !== undefined && chat.canRead(client.person, room)) return room;
+    const message = `there is no room or conversation ${name}`;
+    this.tell(client, { type: 'error', id, seq: 0, code: 'no-such-room', message });
+    return undefined;
+  }
+
+  private seenBy(person: PersonKey, runs: readonly EventRun[]): readonly WireRun[] {
+    return runs.map((run) => viewOf(run, person, this.parts.chat));
+  }
+
+  /** The first of these runs that fit in a page, and at least one. */
+  private fitting(runs: readonly EventRun[]): readonly EventRun[] {
+    const { pageBytes } = this.parts.options.limits.server;
+    let bytes = 0;
+    const end = runs.findIndex((run) => {
+      bytes += bytesOfOne(run);
+      return bytes > pageBytes;
+    });
+    return end < 0 ? runs : runs.slice(0, Math.max(1, end));
+  }
+
+  /** Reading took a while. Checks that the client is still attached, and with the same session. */
+  private isOpen(client: AttachedClient, session: SessionId): boolean {
+    const isHere = this.parts.clients.get(client.attachment) === client;
+    return isHere && client.session === session && !client.opening;
+  }
+
+  private onQuery(client: AttachedClient, request: RequestOf<'query'>, done: Done): void {
+    const rows = this.rowsOf(client, request);
+    const { id } = request;
+    if (rows) this.tell(client, { type: 'answer', id, rows });
+    else {
+      const nobody = ['names', 'rules', 'invited'].includes(request.what)
+        ? `there is no room ${request.name}`
+        : `nobody is called ${request.name}`;
+      const message = request.what === 'rulings' ? 'only operators may see that' : nobody;
+      this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message });
+    }
+    const bytes = (rows ?? []).reduce((sum, { name, text }) => sum + ROW_BYTES + name.length + text.length, 0);
+    done(bytes + ROW_BYTES * scannedBy(request, this.parts.chat));
+  }
+
+  private rowsOf(client: AttachedClient, request: RequestOf<'query'>): readonly QueryRow[] | undefined {
+    const { chat } = this.parts;
+    const limit = this.parts.options.limits.server.pageEvents;
+    switch (request.what) {
+      case 'rooms':
+        return listRooms(chat, client.person, request.name).slice(0, limit);
+      case 'names':
+      case 'invited':
+      case 'rules': {
+        const room = chat.resolveRoom(client.person, request.name);
+        if (room === undefined || !chat.canRead(client.person, room)) return undefined;
+        const list = { names: listMembers, invited: listInvited, rules: listRules }[request.what];
+        return list(chat, room).slice(0, MAX_MEMBER_ROWS);
+      }
+      case 'whois':
+        return whois(chat, client.person, request.name);
+      case 'conversations':
+        return listConversations(chat, client.person).slice(-limit);
+      case 'people':
+        return listPeople(chat, request.name).slice(0, limit);
+      case 'nicks':
+        return listNicks(chat, client.person).slice(0, limit);
+      case 'rulings':
+        return chat.permissions.isOperator(client.person) ? listRulings(chat).slice(0, limit) : undefined;
+      case 'markers':
+        return listReadMarkers(chat, client.person).slice(-limit);
+      case 'devices':
+        return listDevices(chat, client.person);
+      case 'drafts':
+        return listDrafts(chat, client.person);
+      default:
+        return unreachable(request.what);
+    }
+  }
+
+  /** Reads the event first, because only the event says which round it is from, and whether it is of this room. */
+  private onWhy(client: AttachedClient, request: RequestOf<'why'>, done: Done): void {
+    const { id } = request;
+    const room = this.readable(client, id, request.room);
+    if (room === undefined) return done(0);
+    const reading = () => eventOfRoom(this.parts.history, room, request, this.parts.chat.floorOf(room));
+    this.read(client, id, done, reading, (event) => {
+      if (event && this.parts.chat.keeps(event))
+        this.tell(client, { type: 'why', id, agreement: agreementOf(event, this.parts) });
+      else this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: notThere(request) });
+      return 0;
+    });
+  }
+
+  private onCluster(client: AttachedClient, { id }: RequestOf<'cluster'>): void {
+    const { options, view } = this.parts;
+    const { role, ballot } = view();
+    const servers = serverSummaries(this.parts);
+    const followed = role === 'candidate' ? NO_BALLOT : ballot;
+    this.tell(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
+  }
+
+  private tellNotOpen(client: AttachedClient, request: ClientRequest): void {
+    if (this.openings.isOpening(client)) return; // It sent more before its welcome, and will send that again.
+    const id = 'id' in request ? request.id : 0;
+    this.tell(client, {
+      type: 'error',
+      id,
+      seq: 0,
+      code: 'not-open',
+      message: 'no session is open on this connection',
+    });
+  }
+
+  private tell(client: AttachedClient, message: ServerMessage): void {
+    this.parts.send({ type: 'toClients', to: [address(client)], message });
+  }
+
+  private nowMs(): number {
+    return this.parts.options.clock.monotonicMs();
+  }
+}
+
+/** How many items a query looks at, if that grows with the cluster. Each costs as much as a row of an answer. */
+function scannedBy({ what, name }: RequestOf<'query'>, { roomsByKey, people, claims }: ChatState): number {
+  if (what === 'rooms') return name === '' ? roomsByKey.size : 0;
+  if (what === 'people') return people.size;
+  return what === 'nicks' ? claims.size : 0;
+}
+
+function notThere({ room, index, position }: RequestOf<'why'>): string {
+  if (index > 0) return `${room} has no line ${index}, or no longer keeps it`;
+  return position === 0 ? `${room} has no lines yet` : `position ${position} is not in ${room}`;
+}
+
+/** The most bytes that these runs take in a message. */
+function bytesOf(runs: readonly EventRun[]): number {
+  return runs.reduce((bytes, run) => bytes + bytesOfOne(run), 0);
+}
+
+function bytesOfOne({ texts }: EventRun): number {
+  return texts.bytes.length + LENGTH_BYTES * texts.count + RUN_BYTES;
+}
+
+/** What the readings of `history/places.ts` need to know about a room. */
+function spanOf({ birth, roomsByKey }: Pick<ChatState, 'birth' | 'roomsByKey'>, key: string): RoomSpan {
+  const { lines, digest, floor } = roomsByKey.get(key) as Room;
+  return { room: key, birth, lines, digest, floor };
+}
+
+function* answerPlace(request: RequestOf<'digest' | 'place'>, span: RoomSpan, history: History): Work<ServerMessage> {
+  if (request.type === 'digest') return yield* answerDigest(request, span, history);
+  const { id, time } = request;
+  const index = yield* firstLine(span, history, (line) => line.time >= time);
+  return { type: 'place', id, index: index > span.lines ? 0 : index };
+}
+
+function* answerDigest(request: RequestOf<'digest'>, span: RoomSpan, history: History): Work<ServerMessage> {
+  const { id, room } = request;
+  const { lines, floor } = span;
+  const refused = (message: string): ServerMessage => {
+    return { type: 'error', id, seq: 0, code: 'no-such-line', message };
+  };
+  if (request.index > lines) return refused(`${room} has ${lines} lines so far; there is no line ${request.index}`);
+  const index = yield* indexOf(request, span, history);
+  const gone = `${room} no longer has the lines before ${floor.index + 1}`;
+  if (index < floor.index) return refused(gone);
+  const found = yield* readDigest(span, index, history);
+  if (!found) return refused(gone);
+  return { type: 'digest', id, index, position: found.position, digest: formatDigest(found.digest) };
+}
+
+/** The index of the line that was asked for. It is below the floor if the room no longer keeps the line. */
+function* indexOf({ index, position }: RequestOf<'digest'>, span: RoomSpan, history: History): Work<number> {
+  if (index > 0) return index;
+  if (position === 0) return span.lines;
+  if (position < span.floor.position) return span.floor.index - 1;
+  return (yield* firstLine(span, history, (line) => line.position > position)) - 1;
+}
+
+type Known = Pick<Agreement, 'ballot' | 'accepted' | 'repeats' | 'steps'>;
+
+/** How the round of an event was agreed on, as far as this server knows. */
+function agreementOf({ position, round, time }: ChatEvent, parts: ServerParts): Agreement {
+  const { id } = parts.options;
+  const { servers } = parts.view();
+  return { position, round, time, server: id, servers: servers.length, ...knownOf(round, parts) };
+}
+
+function knownOf(round: number, { trace, ballotOf, logClock, options: { clock } }: ServerParts): Known {
+  const seen = trace.of(round);
+  if (!seen) return { ballot: ballotOf(round) ?? NO_BALLOT, accepted: [], repeats: 0, steps: [] };
+  // The steps were timed by the monotonic clock, so the time between them is right even if the time of day was changed.
+  const startMs = logClock.now.time - clock.monotonicMs();
+  const steps = seen.steps.map(({ what, server, atMs }) => {
+    return { what, server, timeUs: Math.max(0, Math.round((startMs + atMs) * 1000)) };
+  });
+  return { ballot: seen.ballot, accepted: seen.accepted, repeats: seen.repeats, steps };
+}

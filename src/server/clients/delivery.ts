@@ -1,0 +1,112 @@
+/**
+ * Decides which attached clients get which events of a round. Clients that get the same events share one message. Each
+ * client gets all its events of a round in one message, in order of position.
+ */
+import type { PersonKey } from '../../chat/commands';
+import type { Applied, EventRun, Outcome } from '../../chat/events';
+import { isConversation } from '../../chat/names';
+import type { ChatState } from '../../chat/state';
+import type { AckRun, ServerMessage, WireRun } from '../../wire/client';
+import type { AttachedClient, AttachedClients } from './attached';
+
+/** Events, and the clients that get them. */
+export interface Delivery {
+  readonly clients: readonly AttachedClient[];
+  readonly runs: readonly WireRun[];
+}
+
+/** What to send to the live clients attached here. */
+export function deliveriesOf(applied: Applied, chat: ChatState, clients: AttachedClients): readonly Delivery[] {
+  const { runs, audiences } = applied;
+  const [audience] = audiences;
+  if (!audience || clients.size === 0) return [];
+  if (audiences.every((other) => other === audience) && !isConversation(runs[0]?.room ?? '')) {
+    const live = liveOf(audience, clients);
+    return live.length === 0 ? [] : [{ clients: live, runs: runs.map((run) => viewOf(run, '', chat)) }];
+  }
+  return grouped(applied, chat, clients);
+}
+
+/** What tells a client the outcomes of its commands: a message for each that was refused, and one for all others. */
+export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage[] {
+  const messages: ServerMessage[] = [];
+  const runs: AckRun[] = [];
+  for (const { firstSeq, count, firstPosition, round, refusal } of outcomes) {
+    if (refusal) messages.push({ type: 'failed', seq: firstSeq, code: refusal.code, message: refusal.message, round });
+    else runs.push({ firstSeq, count, firstPosition, round });
+  }
+  return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
+}
+
+/** An event as this reader sees it: a room has its display name, a conversation the nick of the other person. */
+export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
+  const room = chat.nameFor(reader, run.room);
+  // Most names equal their lookup key. Then the run needs no change.
+  if (room === run.room) return run;
+  const { kind, position, round, time, index, session, nick, author, seq, texts } = run;
+  return { kind, position, round, time, room, index, session, nick, author, seq, texts };
+}
+
+/** Handles rounds with several audiences. Clients that get the same stretches of runs form a group. */
+function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AttachedClients): readonly Delivery[] {
+  const stretches = stretchesOf(audiences);
+  const stretchesFor = new Map<AttachedClient, number[]>();
+  // If rooms alternate, the same audience has many stretches.
+  const live = new Map<readonly PersonKey[], readonly AttachedClient[]>();
+  stretches.forEach(({ audience }, number) => {
+    const listeners = live.get(audience) ?? liveOf(audience, clients);
+    live.set(audience, listeners);
+    for (const client of listeners) {
+      const numbers = stretchesFor.get(client);
+      if (numbers) numbers.push(number);
+      else stretchesFor.set(client, [number]);
+    }
+  });
+  const groups = new Map<string, { members: AttachedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
+  for (const [client, numbers] of stretchesFor) {
+    const own = numbers.map((number) => stretches[number] as Stretch);
+    // The two people in a conversation see it under different names.
+    const personal = own.some(({ from }) => isConversation((runs[from] as EventRun).room));
+    const same = `${personal ? client.person : ''}:${numbers.join()}`;
+    const group = groups.get(same);
+    if (group) group.members.push(client);
+    else {
+      const theirs = own.flatMap(({ from, to }) => runs.slice(from, to));
+      groups.set(same, { members: [client], reader: client.person, runs: theirs });
+    }
+  }
+  return [...groups.values()].map(({ members, reader, runs: theirs }) => ({
+    clients: members,
+    runs: theirs.map((run) => viewOf(run, reader, chat)),
+  }));
+}
+
+/** Consecutive runs for the same people. */
+interface Stretch {
+  readonly audience: readonly PersonKey[];
+  readonly from: number;
+  /** The index after the last run. */
+  to: number;
+}
+
+function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
+  const stretches: Stretch[] = [];
+  audiences.forEach((audience, index) => {
+    const last = stretches[stretches.length - 1];
+    if (last?.audience === audience) last.to = index + 1;
+    else stretches.push({ audience, from: index, to: index + 1 });
+  });
+  return stretches;
+}
+
+function liveOf(audience: readonly PersonKey[], clients: AttachedClients): readonly AttachedClient[] {
+  if (clients.size < audience.length) {
+    const wanted = new Set(audience);
+    return [...clients.all()].filter(({ live, person }) => live && wanted.has(person));
+  }
+  const live: AttachedClient[] = [];
+  for (const person of new Set(audience)) {
+    for (const client of clients.ofPerson(person)) if (client.live) live.push(client);
+  }
+  return live;
+}

@@ -1,0 +1,81 @@
+/**
+ * Limits the questions of clients that take some work, such as reading pages, searching and listing. Each session gets
+ * one answer at a time. A few more questions may wait. All sessions of a person share a number of bytes per
+ * second, including what is read to find the answers. If they ask for more, only they wait.
+ */
+import type { ServerLimits } from '../limits';
+
+/** What a question costs, besides the bytes of its answer. */
+const QUESTION_BYTES = 16 * 1024;
+/** So many sessions of one person get an answer at the same time. */
+const BUSY_OF_ONE = 4;
+
+/** Answers a question, now or later. Call `done` exactly once, with the size of the answer in bytes. */
+export type Start = (done: (bytes: number) => void) => void;
+
+interface Line {
+  readonly waiting: Start[];
+  isBusy: boolean;
+}
+
+interface Asker {
+  /** By session. Who was answered last comes last. */
+  readonly lines: Map<string, Line>;
+  busy: number;
+  /** How many more bytes they may get now. Below 0 if the last answer was larger than that. */
+  credit: number;
+}
+
+export class QuestionQueue {
+  /** The people who asked recently. */
+  private readonly askers = new Map<string, Asker>();
+  private filledAtMs = Number.POSITIVE_INFINITY;
+
+  constructor(
+    private readonly limits: Pick<ServerLimits, 'questionsOfClient' | 'answerBytesPerSec' | 'answerBytesAtOnce'>,
+  ) {}
+
+  /**
+   * @param session the session, or the attachment if the question needs no session
+   * @param person whose session it is
+   * @returns false if too many questions wait already; then this one is ignored
+   */
+  ask(session: string, start: Start, person = session): boolean {
+    const asker = this.askers.get(person) ?? { lines: new Map(), busy: 0, credit: this.limits.answerBytesAtOnce };
+    const line: Line = asker.lines.get(session) ?? { waiting: [], isBusy: false };
+    if (line.waiting.length + (line.isBusy ? 1 : 0) >= this.limits.questionsOfClient) return false;
+    this.askers.set(person, asker);
+    asker.lines.set(session, line);
+    line.waiting.push(start);
+    this.next(asker, session, line);
+    return true;
+  }
+
+  /** Adds to what each person may get, and starts questions that waited for it. */
+  tick(nowMs: number): void {
+    const { answerBytesPerSec, answerBytesAtOnce } = this.limits;
+    const more = (Math.max(0, nowMs - this.filledAtMs) * answerBytesPerSec) / 1000;
+    this.filledAtMs = nowMs;
+    for (const [person, asker] of this.askers) {
+      asker.credit = Math.min(answerBytesAtOnce, asker.credit + more);
+      for (const [session, line] of [...asker.lines]) this.next(asker, session, line);
+      if (asker.credit === answerBytesAtOnce && asker.lines.size === 0) this.askers.delete(person);
+    }
+  }
+
+  private next(asker: Asker, session: string, line: Line): void {
+    if (line.isBusy || asker.busy >= BUSY_OF_ONE || asker.credit <= 0) return;
+    const start = line.waiting.shift();
+    if (!start) return;
+    line.isBusy = true;
+    asker.busy += 1;
+    start((bytes) => {
+      line.isBusy = false;
+      asker.busy -= 1;
+      asker.credit -= bytes + QUESTION_BYTES;
+      asker.lines.delete(session);
+      if (line.waiting.length > 0) asker.lines.set(session, line);
+      this.next(asker, session, line);
+    });
+  }
+}

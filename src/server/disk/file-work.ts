@@ -1,0 +1,201 @@
+/**
+ * Runs work on the files of the store (storage/work.ts): the shell does each task and passes the result to `onResult`.
+ *
+ * Work that needs a damaged file waits until a peer has sent the file again, and then starts from the beginning. If no peer
+ * has it, the work gets the error.
+ */
+import { isDamagedFile, type StorageError } from '../../storage/storage';
+import type { FileTask, Work } from '../../storage/work';
+import type { ServerLimits } from '../limits';
+import type { ServerEffect } from '../parts';
+
+/** Restarts work that waits for a file. */
+type Restart = () => void;
+
+interface Held {
+  readonly restart: Restart;
+  /** Whether the work is the server's own, and not for a client. */
+  readonly isOwn: boolean;
+}
+
+interface Running {
+  readonly next: (result: unknown) => void;
+  readonly fail: (error: StorageError) => void;
+  readonly wait: (file: string) => void;
+}
+
+export class FileWork {
+  private readonly running = new Map<number, Running>();
+  /** What waits for a damaged file, by the name of the file. */
+  private readonly held = new Map<string, readonly Held[]>();
+  /** Damaged files that nobody has. */
+  private readonly lost = new Set<string>();
+  private readonly queue: Restart[] = [];
+  private readings = 0;
+  /** Readings that run or wait, for their turn or for a file. */
+  private unfinished = 0;
+  private lastTask = 0;
+
+  /** @param onDamaged gets the name of each damaged file that work waits for */
+  constructor(
+    private readonly send: (effect: ServerEffect) => void,
+    private readonly limits: Pick<ServerLimits, 'readings' | 'readingsAtOnce'>,
+    private readonly onDamaged: (file: string) => void,
+  ) {}
+
+  /**
+   * Reads something for a client. Only a few readings run at a time, because each keeps a page or more in memory.
+   * @param begin is called again if a file was damaged. By then the server may have another chat and history
+   * @param then gets the result and the number of bytes read; it may be called before this returns
+   * @param refuse is called instead if a file is lost
+   * @returns false if too many readings wait already; then this one is ignored, and the caller has to ask again
+   */
+  read<Result>(begin: () => Work<Result>, then: (result: Result, bytes: number) => void, refuse: () => void): boolean {
+    const { readings, readingsAtOnce } = this.limits;
+    if (this.unfinished >= readings) return false;
+    this.unfinished += 1;
+    const finish = (act: () => void) => {
+      this.unfinished -= 1;
+      act();
+    };
+    const start = () => {
+      this.readings += 1;
+      const end = (act: () => void) => {
+        this.readings -= 1;
+        act();
+        this.queue.shift()?.();
+      };
+      this.carry(
+        begin(),
+        (result, bytes) => end(() => finish(() => then(result, bytes))),
+        () => end(() => finish(refuse)),
+        (file) => end(() => this.hold(file, { restart: enter, isOwn: false })),
+      );
+    };
+    const enter = () => {
+      if (this.readings < readingsAtOnce) start();
+      else this.queue.push(start);
+    };
+    enter();
+    return true;
+  }
+
+  /** Does work of the server's own, at once. The result is undefined if a file is lost. */
+  run<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
+    const start = () =>
+      this.carry(
+        begin(),
+        then,
+        () => then(undefined),
+        (file) => this.hold(file, { restart: start, isOwn: true }),
+      );
+    start();
+  }
+
+  /** Like `run`, but does not wait for a damaged file. Then the result is undefined. */
+  runOnce<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
+    this.carry(
+      begin(),
+      then,
+      () => then(undefined),
+      (file) => {
+        this.onDamaged(file);
+        then(undefined);
+      },
+    );
+  }
+
+  /** Whether work of the server's own waits for a damaged file. */
+  get isOwnWorkHeld(): boolean {
+    return [...this.held.values()].flat().some(({ isOwn }) => isOwn);
+  }
+
+  /** The result of a task that a `files` effect asked for. */
+  onResult(id: number, result: unknown): void {
+    this.take(id)?.next(result);
+  }
+
+  /** A task failed, because a file is missing or damaged. */
+  onDamagedFile(id: number, error: StorageError): void {
+    const { file = '' } = error;
+    const running = this.take(id);
+    if (this.lost.has(file)) running?.fail(error);
+    else running?.wait(file);
+  }
+
+  /** The file was replaced, or is not needed any more. Work that waited for it starts again. */
+  onMended(file: string): void {
+    this.lost.delete(file);
+    this.restart(file);
+  }
+
+  /** Nobody has the file. Work that waited for it goes on without. @returns whether that is new */
+  onLost(file: string): boolean {
+    const isNew = !this.lost.has(file);
+    this.lost.add(file);
+    this.restart(file);
+    return isNew;
+  }
+
+  /** The server's own work that waits for a damaged file starts again. It may get further than before, and wait there. */
+  restartOwn(): void {
+    for (const [file, all] of [...this.held]) {
+      const own = all.filter(({ isOwn }) => isOwn);
+      this.held.set(
+        file,
+        all.filter(({ isOwn }) => !isOwn),
+      );
+      for (const { restart } of own) restart();
+    }
+  }
+
+  private restart(file: string): void {
+    const held = this.held.get(file) ?? [];
+    this.held.delete(file);
+    for (const { restart } of held) restart();
+  }
+
+  private carry<Result>(
+    work: Work<Result>,
+    then: (result: Result, bytes: number) => void,
+    refuse: () => void,
+    wait: (file: string) => void,
+  ): void {
+    let bytes = 0;
+    const step = (go: () => IteratorResult<FileTask, Result>): void => {
+      let gone: IteratorResult<FileTask, Result>;
+      try {
+        gone = go();
+      } catch (error) {
+        if (isDamagedFile(error)) return refuse();
+        throw error;
+      }
+      if (gone.done) return then(gone.value, bytes);
+      const next = (result: unknown) => {
+        bytes += sizeOf(result);
+        step(() => work.next(result));
+      };
+      this.lastTask += 1;
+      this.running.set(this.lastTask, { next, fail: (error) => step(() => work.throw(error)), wait });
+      this.send({ type: 'files', id: this.lastTask, task: gone.value });
+    };
+    step(() => work.next());
+  }
+
+  private take(id: number): Running | undefined {
+    const running = this.running.get(id);
+    this.running.delete(id);
+    return running;
+  }
+
+  private hold(file: string, held: Held): void {
+    this.held.set(file, [...(this.held.get(file) ?? []), held]);
+    this.onDamaged(file);
+  }
+}
+
+/** The bytes that a task read. */
+function sizeOf(result: unknown): number {
+  if (result instanceof Uint8Array) return result.length;
+  return Array.isArray(result) ? result.reduce((sum: number, part) => sum + sizeOf(part), 0) : 0;
+}

@@ -1,0 +1,102 @@
+/**
+ * Compares the states of the servers while they run. All servers should have the same state after each round. If one differs,
+ * its disk was put back to an older copy or damaged, or there is a bug.
+ *
+ * every second   StateDigest(round, digest, equal) ─▶ everybody
+ *
+ * A server that differs from a majority stops and gets everything again. If no majority agrees, nobody knows who is right: all
+ * continue, and report the difference.
+ *
+ * Each digest covers those of all earlier states. So two servers that are equal at one round were equal at all rounds before,
+ * and two that differ stay different.
+ */
+import { isBorn } from '../../chat/birth';
+import type { Round, ServerId } from '../../paxos/ballot';
+import type { StateDigest } from '../../wire/peer';
+import type { ServerParts } from '../parts';
+
+/** How often each server sends its digest, milliseconds. */
+const TELL_MS = 1000;
+/** How many rounds' digests are kept, for peers that are behind. */
+const KEPT_ROUNDS = 4096;
+
+export class Divergence {
+  /** The digest of the state before each of the latest rounds. That of round r is at index r modulo KEPT_ROUNDS. */
+  private readonly digests: { readonly round: Round; readonly digest: string }[] = [];
+  /** Digests of peers that are ahead of this server, to be compared when it gets there. */
+  private readonly waiting = new Map<ServerId, StateDigest>();
+  /** The latest round at which each peer had the same state. */
+  private readonly equalAt = new Map<ServerId, Round>();
+  /** The first round at which each peer differed; removed once it is equal again. */
+  private readonly differsAt = new Map<ServerId, Round>();
+  private tellDueMs = 0;
+
+  constructor(private readonly parts: ServerParts) {}
+
+  /** @param round every round below is applied */
+  onApplied(round: Round): void {
+    this.digests[round % KEPT_ROUNDS] = { round, digest: this.parts.chat.chain };
+  }
+
+  onDigest(from: ServerId, told: StateDigest): void {
+    this.waiting.set(from, told);
+    this.compareWith(from, told);
+  }
+
+  /**
+   * @param applied every round below is applied
+   * @param restoring this server is getting the state of a peer
+   */
+  tick(applied: Round, restoring: boolean): void {
+    for (const [from, told] of this.waiting) this.compareWith(from, told);
+    const nowMs = this.parts.options.clock.monotonicMs();
+    if (nowMs < this.tellDueMs || restoring || !isBorn(this.parts.chat.birth)) return;
+    this.tellDueMs = nowMs + TELL_MS;
+    const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
+    const message = { type: 'StateDigest', round: applied, digest: this.parts.chat.chain, equal } as const;
+    this.parts.send({ type: 'broadcast', message });
+  }
+
+  /** Forgets all other servers. */
+  setPeers(peers: readonly ServerId[]): void {
+    for (const known of [this.waiting, this.equalAt, this.differsAt]) {
+      for (const id of known.keys()) if (!peers.includes(id)) known.delete(id);
+    }
+  }
+
+  /** The servers whose state differs, ascending. */
+  get differing(): readonly ServerId[] {
+    return [...this.differsAt.keys()].sort((a, b) => a - b);
+  }
+
+  private compareWith(from: ServerId, { round, digest, equal }: StateDigest): void {
+    const own = this.digests[round % KEPT_ROUNDS];
+    if (own?.round !== round) return;
+    this.waiting.delete(from);
+    if (own.digest === digest) {
+      this.equalAt.set(from, round);
+      this.differsAt.delete(from);
+      return;
+    }
+    if (!this.differsAt.has(from)) this.warnOf(from, round);
+    const since = Math.min(this.differsAt.get(from) ?? round, round);
+    this.differsAt.set(from, since);
+    const { id } = this.parts.options;
+    const { servers } = this.parts.view();
+    const alike = equal.filter((one) => one.server !== id && one.round >= since).map(({ server }) => server);
+    const voters = [from, ...alike].filter((server) => servers.includes(server));
+    if (voters.length > servers.length / 2) this.leave(voters, since);
+  }
+
+  private warnOf(peer: ServerId, round: Round): void {
+    const text = `server ${peer} has a different history than this server, noticed at round ${round}`;
+    this.parts.send({ type: 'log', level: 'warn', text });
+  }
+
+  private leave(others: readonly ServerId[], round: Round): void {
+    const ids = [...others].sort((a, b) => a - b).join(', ');
+    this.parts.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
+    const reason = `the history here differs from that of servers ${ids}, noticed at round ${round}`;
+    this.parts.send({ type: 'damaged', reason });
+  }
+}

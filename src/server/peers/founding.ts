@@ -1,0 +1,120 @@
+/**
+ * Restored servers give their log its birth id, at their first start (ADR 27). Paxos stands still until then.
+ *
+ *   Unborn(disk) ─▶ everybody       this folder was restored, and this is its random name
+ *   the lowest of a majority        commits the first round by itself: the birth, with the names of these folders
+ *   RequestValue ─▶ Values          a server that finds the name of its folder there commits the round, too
+ *
+ * A server that comes later joins the log that a majority has (peer-logs.ts).
+ *
+ * Always holds: a folder joins one log, and votes only after that is durable. So at most one log gets a majority, even if two are
+ * founded at once. The names are random, so no log of an earlier restore names a folder of this one.
+ */
+import { isBorn, isRestored } from '../../chat/birth';
+import { Digest } from '../../chat/digest';
+import type { Values } from '../../paxos/messages';
+import { decodeBatch, encodeBatch, encodeEntry } from '../../wire/batch';
+import type { ServerParts } from '../parts';
+import type { PeerLogs } from './peer-logs';
+
+/** A server that still waits after so long says for what, milliseconds. */
+const WAITING_MS = 10_000;
+
+export class Founding {
+  /** The peers that were restored from the same backup and have no log yet: the name of each folder, and when it was heard. */
+  private readonly offers = new Map<number, { readonly disk: string; readonly atMs: number }>();
+  /** The folders that could found the log, and since when they are the same. */
+  private ready = { disks: '', sinceMs: 0 };
+  private readonly askedAtMs = new Map<number, number>();
+  private tellDueMs = 0;
+  private hasWarned = false;
+
+  /**
+   * @param disk the name of this server's folder; undefined until it is durable
+   * @param commit commits a value as the next round
+   */
+  constructor(
+    private readonly parts: ServerParts,
+    private readonly logs: PeerLogs,
+    private readonly disk: () => string | undefined,
+    private readonly commit: (value: Uint8Array) => void,
+  ) {}
+
+  /** Whether Paxos has to wait for the birth. A server that is alone needs nobody, and proposes it as for an empty log. */
+  get isWaiting(): boolean {
+    return isRestored(this.parts.chat.birth) && this.parts.view().servers.length > 1;
+  }
+
+  onUnborn(from: number, birth: string, disk: string): void {
+    if (disk !== '' && birth === this.logs.birth) this.offers.set(from, { disk, atMs: this.nowMs() });
+  }
+
+  /** Joins the peer's log if its first round names this folder. */
+  onValues(birth: string, { values: [first] }: Values): void {
+    const batch = first && decodeBatch(first.value);
+    const [entry] = batch && !('bad' in batch) ? batch.entries : [];
+    if (entry?.type === 'birth' && entry.id === birth && entry.disks?.includes(this.offer)) this.logs.choose(birth);
+  }
+
+  tick(): void {
+    if (isBorn(this.parts.chat.birth)) return;
+    if (this.isWaiting) this.askForRounds();
+    if (isBorn(this.logs.birth) || this.nowMs() < this.tellDueMs) return;
+    this.tellDueMs = this.nowMs() + 2 * this.parts.options.limits.paxos.heartbeatMs;
+    this.parts.send({ type: 'broadcast', message: { type: 'Unborn', disk: this.offer } });
+    this.maybeWarn();
+    if (this.offer !== '') this.maybeFound();
+  }
+
+  /** '' unless this folder is as `synod restore` left it. One that lost its data may have got the first snapshot from a peer. */
+  private get offer(): string {
+    return this.isWaiting && this.parts.view().standing === 'starting' ? (this.disk() ?? '') : '';
+  }
+
+  private askForRounds(): void {
+    const { options, send, view } = this.parts;
+    const dueMs = this.nowMs() - options.limits.paxos.questionTimeoutMs;
+    for (const to of this.logs.ahead) {
+      if ((this.askedAtMs.get(to) ?? dueMs) > dueMs) continue;
+      this.askedAtMs.set(to, this.nowMs());
+      send({ type: 'ask', to, message: { type: 'RequestValue', from: view().committed } });
+    }
+  }
+
+  private maybeFound(): void {
+    const { options, chat, view, send } = this.parts;
+    const { questionTimeoutMs } = options.limits.paxos;
+    const { servers } = view();
+    const nowMs = this.nowMs();
+    this.offers.set(options.id, { disk: this.offer, atMs: nowMs });
+    const isFresh = (id: number) => nowMs - (this.offers.get(id)?.atMs ?? -Infinity) <= questionTimeoutMs;
+    const founders = servers.filter((id) => id === options.id || (isFresh(id) && this.logs.isBehind(id)));
+    const disks = founders.map((id) => this.offers.get(id)?.disk as string);
+    if (disks.join() !== this.ready.disks) this.ready = { disks: disks.join(), sinceMs: nowMs };
+    // Servers that start together get the time to hear of each other, so that only one of them founds a log.
+    const isSettled = nowMs - this.ready.sinceMs >= 2 * questionTimeoutMs;
+    if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
+    const id = chat.birth + new Digest().row(disks).hex();
+    send({
+      type: 'log',
+      level: 'info',
+      text: `begins the restored log with servers ${founders.join(', ')}: birth ${id}`,
+    });
+    this.commit(encodeBatch(chat, [encodeEntry({ type: 'birth', id, disks })]));
+  }
+
+  private maybeWarn(): void {
+    const { send, startedAtMs } = this.parts;
+    if (this.hasWarned || this.nowMs() - startedAtMs < WAITING_MS) return;
+    if (!this.isWaiting && this.logs.ahead.length === 0) return;
+    this.hasWarned = true;
+    const text = this.isWaiting
+      ? 'was restored, and waits for a majority of the servers: restore the same backup for them, and start them'
+      : 'has no data, and waits until a majority of the servers has the same log: see synod status';
+    send({ type: 'log', level: 'warn', text });
+  }
+
+  private nowMs(): number {
+    return this.parts.options.clock.monotonicMs();
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Leads a change of members from outside: says, from the reports of all servers, what is to be done next. `synod members` and the
+ * simulator ask again and again. No server keeps a change that is under way, so it can be given up or resumed at any time.
+ *
+ *   the newcomers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
+ */
+import { areOtherLogs } from '../../chat/birth';
+import type { Change } from '../../paxos/members';
+import type { MemberReport } from '../../wire/peer';
+
+/** A single server could not tell an older copy of its disk from the present one. */
+const SIZES = [3, 5, 7];
+
+export type NextStep =
+  /** The change is not possible. */
+  | { readonly type: 'refuse'; readonly reason: string }
+  | { readonly type: 'wait'; readonly reasons: readonly string[] }
+  /** Send the change to this server. */
+  | { readonly type: 'propose'; readonly to: number; readonly change: Change }
+  /** The members have a leader, and need the others no more. */
+  | { readonly type: 'done'; readonly generation: number; readonly members: readonly number[] };
+
+export class ChangeOfMembers {
+  /** How far the log was at the last call. A server that has this much keeps up. */
+  private goal = Number.POSITIVE_INFINITY;
+
+  constructor(
+    readonly add: readonly number[],
+    readonly remove: readonly number[],
+  ) {}
+
+  /** Why the change should not even begin; undefined: it may. @param reports of the servers that answer; at least one */
+  objection(reports: readonly MemberReport[]): string | undefined {
+    const latest = latestOf(reports) as MemberReport;
+    const future = this.futureOf(latest);
+    const isSilent = (id: number) => !reports.some((report) => report.id === id);
+    const silent = future.filter((id) => isSilent(id) && !this.add.includes(id));
+    const refusal = this.refusal(latest);
+    if (refusal !== undefined || this.isAgreed(latest)) return refusal;
+    if (2 * silent.length < future.length) return undefined;
+    return `that would leave no majority: of ${future.join(', ')}, the servers ${silent.join(', ')} do not answer; start them, or remove these instead`;
+  }
+
+  /** @param reports of the servers that answer */
+  next(reports: readonly MemberReport[]): NextStep {
+    const latest = latestOf(reports);
+    if (!latest) return { type: 'wait', reasons: ['no server answers'] };
+    const { generation } = latest;
+    const leader = reports.find((report) => report.leads && report.generation === generation);
+    if (!leader) return { type: 'wait', reasons: [`the members ${latest.members.join(', ')} have no leader`] };
+    const reason = this.refusal(leader);
+    if (reason !== undefined) return { type: 'refuse', reason };
+    const members = this.futureOf(leader);
+    if (this.givesUp(leader)) return { type: 'done', generation, members };
+    const reportOf = (id: number) => reports.find((report) => report.id === id);
+    const reasons = members.flatMap((id) => {
+      const lack = this.lackOf(reportOf(id), leader);
+      return lack === undefined ? [] : [`server ${id} ${lack}`];
+    });
+    this.goal = latest.committed;
+    if (reasons.length > 0) return { type: 'wait', reasons };
+    if (this.isAgreed(leader)) return { type: 'done', generation, members };
+    const tickets = members.flatMap((id) => reportOf(id)?.ticket ?? []);
+    return { type: 'propose', to: leader.id, change: { generation: generation + 1, tickets } };
+  }
+
+  private futureOf({ members }: MemberReport): readonly number[] {
+    return [...new Set([...members, ...this.add])].filter((id) => !this.remove.includes(id)).sort((a, b) => a - b);
+  }
+
+  /** Only newcomers leave. That must not wait for the dead member whom they were to replace. */
+  private givesUp({ used }: MemberReport): boolean {
+    return this.add.length === 0 && !this.remove.some((id) => used.includes(id));
+  }
+
+  private isAgreed(report: MemberReport): boolean {
+    return this.futureOf(report).join() === report.members.join();
+  }
+
+  private refusal(report: MemberReport): string | undefined {
+    const reused = this.add.find((id) => report.used.includes(id) && !report.members.includes(id));
+    if (reused !== undefined) return `the id ${reused} was used before; take ${Math.max(...report.used) + 1}`;
+    const { length } = this.futureOf(report);
+    if (SIZES.includes(length) || this.isAgreed(report)) return undefined;
+    return `the cluster would have ${length} members, allowed: ${SIZES.join(', ')}; add or remove two at once, or replace one`;
+  }
+
+  /** What a future member lacks; undefined: nothing. */
+  private lackOf(report: MemberReport | undefined, leader: MemberReport): string | undefined {
+    if (!report) return 'does not answer';
+    if (report.speaks < leader.version) return `speaks only protocol version ${report.speaks}; upgrade it`;
+    if (report.restored !== undefined) return `is getting the history: ${Math.floor(report.restored / 10)} %`;
+    if (this.isAgreed(leader)) {
+      return report.votes && report.generation === leader.generation ? undefined : 'does not vote yet';
+    }
+    const strangers = this.futureOf(leader).filter((id) => id !== report.id && !report.linked.includes(id));
+    if (strangers.length > 0) return `has no connection to server ${strangers.join(', ')}`;
+    if (areOtherLogs(report.birth, leader.birth)) return 'has the log of another cluster';
+    return report.ticket && report.committed >= Math.min(this.goal, leader.committed) ? undefined : 'is catching up';
+  }
+}
+
+/** The report of the server that has most of the log. A newcomer's may be that of another cluster, so members come first. */
+export function latestOf(reports: readonly MemberReport[]): MemberReport | undefined {
+  const sorted = reports.toSorted((a, b) => b.committed - a.committed);
+  return sorted.find(({ id, members }) => members.includes(id)) ?? sorted[0];
+}

@@ -1,0 +1,57 @@
+/** The state of all servers as this one knows it from their messages. Clients show it as an overview of the cluster. */
+import type { PeerView, ReplicaView } from '../../paxos/view';
+import type { GlanceState, ServerGlance } from '../../wire/client';
+import type { ServerStatus } from '../../wire/peer';
+import type { ServerParts } from '../parts';
+
+/** Without a leader servers rarely send anything. So one counts as silent only after this many election timeouts. */
+const SILENT_TIMEOUTS = 3;
+/**
+ * If its connection closed, a server counts as silent after this many heartbeat intervals. Until then, messages that it sent
+ * before may still arrive.
+ */
+const CLOSED_HEARTBEATS = 2;
+
+/** All servers, in order of their ids. */
+export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
+  const { options, clients, startedAtMs } = parts;
+  const view = parts.view();
+  const nowMs = options.clock.monotonicMs();
+  const most = Math.max(view.committed, ...view.peers.map(({ committed }) => committed));
+  const own = {
+    id: options.id,
+    state: parts.state(),
+    committed: view.committed,
+    lag: most - view.committed,
+    clients: clients.size,
+    silentMs: 0,
+  };
+  const others = view.peers.map((peer) => {
+    const silentMs = Math.round(nowMs - Math.max(peer.lastHeardMs, startedAtMs));
+    const { id, committed } = peer;
+    const state = stateOf(peer, silentMs, view, parts);
+    // The clients of a silent server have moved to others.
+    const served = state === 'silent' ? 0 : peer.clients;
+    return { id, state, committed, lag: most - committed, clients: served, silentMs };
+  });
+  return [own, ...others].sort((one, other) => one.id - other.id);
+}
+
+function stateOf(peer: PeerView, silentMs: number, view: ReplicaView, parts: ServerParts): GlanceState {
+  const { paxos, server } = parts.options.limits;
+  const patienceMs = peer.linked ? SILENT_TIMEOUTS * paxos.electionTimeoutMs : CLOSED_HEARTBEATS * paxos.heartbeatMs;
+  if (silentMs >= patienceMs) return 'silent';
+  if (!peer.voting) return 'recovering';
+  if (parts.differing().includes(peer.id)) return 'differs';
+  if (view.leader === peer.id) return 'leader';
+  return peer.committed + server.servingLagRounds < view.committed ? 'catching-up' : 'follower';
+}
+
+/** The state of this server. @param permille how much is restored; undefined if nothing is being restored */
+export function ownState(view: ReplicaView, permille: number | undefined, serving: boolean): ServerStatus['state'] {
+  if (permille !== undefined) return 'restoring';
+  // It is no member.
+  if (view.peers.length === view.servers.length) return 'new';
+  if (view.standing !== 'voter') return view.standing;
+  return view.role === 'follower' && !serving ? 'catching-up' : view.role;
+}

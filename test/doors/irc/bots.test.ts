@@ -1,0 +1,189 @@
+/** What bots, senders and bouncers need of a door. */
+import { register, runs, type TestDoor, withDoor } from '../test-door';
+
+const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];
+/** The command or number of each line. */
+const commandsIn = (lines: readonly string[]) => lines.map((line) => /^(?:@\S+ )?(?::\S+ )?(\S+)/.exec(line)?.[1]);
+const tagOf = (name: string, line = '') => new RegExp(`^@(?:\\S*;)?${name}=([^; ]+)`).exec(line)?.[1] ?? '';
+const hostIn = (line = '') => /![^@ ]+@(\S+)/.exec(line)?.[1];
+const withText = (lines: readonly string[], text: string) => lines.find((line) => line.includes(text));
+
+/** A client of Bob, who has a password and was here before. @param wanted its capabilities */
+async function returning(door: TestDoor, wanted: string) {
+  const bob = door.client();
+  await bob.does(`PASS bob${runs}:sesame`, ...caps(wanted), `NICK bob${runs}`, 'USER bob 0 * :bob');
+  return bob;
+}
+
+describe('a program that returns', () => {
+  test('gets an answer to its first JOIN, also from the next worker', () =>
+    withDoor([], async (door, enter, room) => {
+      await register(door, enter('bob'));
+      const bob = await returning(door, 'server-time');
+      door.restart();
+      expect(commandsIn(await bob.does(`JOIN ${room}`))).toEqual(['JOIN', '353', '366']);
+      expect(await bob.does(`JOIN ${room}`)).toEqual([]);
+    }));
+
+  test('gets no second JOIN if it is irssi, which would close the window with the missed lines', () =>
+    withDoor([], async (door, enter, room) => {
+      await register(door, enter('bob'));
+      const got = await door.client().does('JOIN :', `PASS bob${runs}:sesame`, ...enter('bob'));
+      expect(got.filter((line) => line.includes(` JOIN ${room}`))).toHaveLength(1);
+    }));
+
+  test('can tell old lines from new ones, and gets replies and reactions once', () =>
+    withDoor([], async (door, enter, room) => {
+      await register(door, enter('bob'));
+      const ann = door.client();
+      await ann.does(...caps('message-tags'), ...enter('ann'));
+      const wanted = 'batch message-tags server-time';
+      const before = await returning(door, wanted);
+      await before.does(`PRIVMSG ${room} :question`, 'QUIT');
+      await ann.does(`@+draft/react=yes TAGMSG ${room}`);
+      const reacted = await returning(door, wanted);
+      expect(withText(reacted.lines, ' TAGMSG ')).toContain('+draft/react=yes');
+      await reacted.does('QUIT');
+      await ann.does(`@+draft/reply=1-1 PRIVMSG ${room},bob${runs} :old`);
+      const bob = await returning(door, wanted);
+      await ann.does(`PRIVMSG ${room} :new`);
+      await bob.gets(':new');
+
+      const lines = bob.lines.filter((line) => / (?:JOIN|BATCH|PRIVMSG|TAGMSG) /.test(line));
+      expect(commandsIn(lines).join(' ')).toBe('JOIN BATCH PRIVMSG BATCH BATCH PRIVMSG BATCH PRIVMSG');
+      const [join, inRoom, old, , direct, oldDirect, , live] = lines;
+      expect(inRoom).toContain(`+${tagOf('batch', old)} chathistory ${room}`);
+      expect(direct).toContain(`+${tagOf('batch', oldDirect)} chathistory ann${runs}`);
+      expect([old, oldDirect, live].map((line) => tagOf('\\+draft/reply', line))).toEqual(['1-1', '1-1', '']);
+      const times = [old, join, live].map((line) => Date.parse(tagOf('time', line)));
+      expect(times).toEqual(times.filter(Number.isFinite).toSorted());
+    }));
+});
+
+test('the past has the tags of its first line, and no away text of today', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    await ann.does(...caps('batch message-tags away-notify draft/chathistory draft/event-playback'), ...enter('ann'));
+    await ann.does(`PRIVMSG ${room} :one`);
+    await bob.does(...caps('message-tags'), ...enter('bob'), `@+draft/reply=1-1 PRIVMSG ${room} :two`, 'AWAY :lunch');
+    await ann.gets('AWAY :lunch');
+    expect(withText(await ann.does(`CHATHISTORY LATEST ${room} * 1`), 'two')).toContain('+draft/reply=1-1');
+    const all = commandsIn(await ann.does(`CHATHISTORY LATEST ${room} * 9`));
+    expect(all.join(' ')).toBe('BATCH JOIN PRIVMSG JOIN PRIVMSG BATCH');
+  }));
+
+test('a host names one person: with any nick, in any reply, in the past, and after a restart', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    const [nick, next] = [`ann${runs}`, `anna${runs}`];
+    const host = hostIn(withText(await ann.does(...enter('ann'), `PRIVMSG ${room} :before`), ' 001 '));
+    const other = await bob.does(...caps('userhost-in-names draft/event-playback'), ...enter('bob'));
+    expect([host, hostIn(withText(other, ' 001 '))]).toEqual([
+      expect.stringMatching(/^\w+\.synod$/),
+      expect.not.stringContaining(`${host}`),
+    ]);
+    await ann.does(`NICK ${next}`, `MODE ${room} +v bob${runs}`);
+    door.restart();
+    await ann.does(`PRIVMSG ${room} :after`);
+    const asked = ['WHO', 'WHOIS', 'USERHOST', 'MONITOR +'].map((command) => `${command} ${next}`);
+    await bob.does(...asked, `CHATHISTORY LATEST ${room} * 9`);
+    const about = bob.lines.filter((line) => new RegExp(`(?:${nick}|${next})[!=]| (?:311|352) `).test(line));
+    expect(new Set(commandsIn(about))).toEqual(new Set('353 NICK MODE PRIVMSG 352 311 302 730 JOIN'.split(' ')));
+    expect(about.filter((line) => !line.includes(`${host}`))).toEqual([]);
+  }));
+
+test('the longest lines of IRC get in whole, with the longest tags', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    await ann.does(...caps('message-tags'), ...enter('ann'));
+    await bob.does(...caps('message-tags'), ...enter('bob'));
+    const tags = '@+long='.padEnd(4095, 't');
+    const starts = [`PRIVMSG ${room} :`, `NOTICE ${room} :`, `NOTICE bob${runs} :`, `PRIVMSG ${room} :\x01ACTION `];
+    for (const start of starts) {
+      const from = bob.lines.length;
+      expect(await ann.does(`${tags} ${start.padEnd(510, 'Z')}`)).toEqual([]);
+      await ann.does(`PRIVMSG ${room} :end${from}.`);
+      await bob.gets(`end${from}.`);
+      const got = bob.lines.slice(from);
+      expect(got.join().match(/Z/g)).toHaveLength(510 - start.length);
+      expect(got[0]).toContain(tags.slice(1));
+      expect(got.filter((line) => line.replace(/^@\S+ /, '').length > 510)).toEqual([]);
+    }
+    expect(commandsIn(await ann.does(`TOPIC ${room} :`.padEnd(510, 'Z')))).toEqual(['TOPIC']);
+  }));
+
+test('a NOTICE that does not get in has an error', () =>
+  withDoor([], async (door, enter, room) => {
+    const ann = door.client();
+    await ann.does(...enter('ann'));
+    const lost = ['#elsewhere :alert', 'nobody :alert', `${room} : `, `${room} :\x01PING 1\x01`, ''];
+    const answers = [];
+    for (const rest of lost) answers.push(...(await ann.does(`NOTICE ${rest}`)));
+    expect(commandsIn(answers)).toEqual(['404', '401', '412', 'NOTICE', '411']);
+  }));
+
+test('modes that are set already, or among unknown ones, are taken', () =>
+  withDoor([], async (door, enter, room) => {
+    const ann = door.client();
+    await ann.does(...enter('ann'));
+    expect(await ann.does(`MODE ${room} +nt`)).toEqual([]);
+    expect(commandsIn(await ann.does(`MODE ${room} -n`, `MODE ann${runs} +i-ws`))).toEqual(['472', 'MODE', '501']);
+  }));
+
+test('nobody is NickServ, and whoever writes to it is told how to log in', () =>
+  withDoor([], async (door, enter) => {
+    const ann = door.client();
+    expect(commandsIn(await ann.does('NICK NickServ', 'USER ann 0 * :ann'))).toEqual(['432']);
+    await ann.does(...enter('ann'));
+    expect(await ann.does('PRIVMSG nickserv :IDENTIFY sesame')).toEqual([expect.stringMatching(/ 401 .* PASS name:/)]);
+  }));
+
+describe('a login', () => {
+  const user = 'USER bot 0 * :bot';
+
+  test('works with PASS in all its forms, with any nick, and in a cluster without guests', () =>
+    withDoor([], async (door, enter) => {
+      const sasl = await register(door, enter('bob'), 'open:sesame now');
+      const [bob, pass] = [`bob${runs}`, `PASS :bob${runs}:open:sesame now`];
+      await door.client().does(...enter('ann'));
+      door.asksForGuests = true;
+      for (const lines of [
+        [pass, `NICK ${bob}`, user],
+        ['PASS open:sesame now', `NICK ${bob}`, 'USER bot 0 * :J\xf6rg'],
+        [pass, `NICK ann${runs}`, 'USER bot 0 * :HTTP/2 checker'],
+        ['NICK bob|afk', pass, user],
+        [`NICK ${bob}`, user, pass],
+        ['CAP LS 302', 'NICK bob|afk', user, ...sasl, 'CAP END'],
+        ['NICK newcomer', user, ...sasl, 'CAP END'],
+        ['PASS stale', ...sasl, `NICK ${bob}`, user, 'CAP END'],
+      ]) {
+        const client = door.client();
+        const got = await client.does(...lines);
+        expect([lines, got.filter((line) => / 4\d\d |FAIL/.test(line))]).toEqual([lines, []]);
+        expect(withText(got, ' 900 ')).toContain(`logged in as ${bob}`);
+        expect(commandsIn(got)).toContain('001');
+        await client.does('QUIT');
+      }
+      expect(withText(await door.client().does('NICK stranger', user), ' 465 ')).toContain('PASS name:password');
+    }));
+
+  test('needs the password of the door, too', () =>
+    withDoor([], async (door, enter) => {
+      await register(door, enter('bob'));
+      door.password = 'gate';
+      door.restart();
+      const own = `bob${runs}:sesame`;
+      const firsts = [];
+      for (const lines of [[`PASS gate:${own}`], ['PASS gate', `PASS ${own}`], [`PASS ${own}`]])
+        firsts.push(commandsIn(await door.client().does(...lines, `NICK bob${runs}`, user))[0]);
+      expect(firsts).toEqual(['900', '900', '464']);
+    }));
+
+  test('with a wrong PASS makes nobody a guest, and is slowed down', () =>
+    withDoor([], async (door) => {
+      const guess = () => door.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);
+      const answers = await Promise.all(Array.from({ length: 8 }, guess));
+      expect(new Set(answers.map((lines) => commandsIn(lines).join(' ')))).toEqual(new Set(['464 ERROR *closed']));
+      expect(answers.filter((lines) => withText(lines, 'Too many tries'))).toHaveLength(2);
+    }));
+});

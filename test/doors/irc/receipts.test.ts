@@ -1,0 +1,41 @@
+/** Which lines a client has got. */
+import { Receipts } from '../../../src/doors/irc/receipts';
+
+function receipts() {
+  const got: string[] = [];
+  const these = new Receipts((room, index) => got.push(`${room} ${index}`));
+  const write = (room: string, index: number) => {
+    these.onSent(room, index);
+    these.onWritten(room, index);
+  };
+  return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
+}
+
+test('a client is asked once, and its answer confirms the lines before the question', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 2);
+  write('lobby', 1);
+  expect(ticks(0, 4900, 5000, 20_000)).toEqual([undefined, undefined, 't5000', undefined]);
+  write('lobby', 3);
+  these.onPong(['another']);
+  expect([got, these.isOverdue(5100), these.isOverdue(20_000)]).toEqual([[], false, true]);
+  these.onPong(['t5000']);
+  expect([got, [...these.unconfirmed]]).toEqual([['lobby 2'], [['lobby', 3]]]);
+});
+
+test('whoever leaves in order has got all that was written', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 1);
+  ticks(0, 5000);
+  write('yard', 1);
+  write('lobby', 2);
+  these.onSent('lobby', 3);
+  these.settle();
+  expect(got).toEqual(['lobby 2', 'yard 1']);
+});
+
+test('a client that fetches what it missed is asked only after a minute', () => {
+  const { these, write } = receipts();
+  write('lobby', 1);
+  expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
+});

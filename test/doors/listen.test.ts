@@ -1,0 +1,150 @@
+/** The sockets of a door, with real clients. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { devNull } from 'node:os';
+import WebSocket from 'ws';
+import { irc } from '../../src/cli/irc';
+import type { ClientSocket } from '../../src/doors/front';
+import { type Listener, listenForLines, listenForWebSockets, originOf } from '../../src/doors/listen';
+import { EXIT } from '../../src/lib/exit';
+import { until } from '../transport/until';
+
+const PLACE = { host: '127.0.0.1', port: 0 };
+const SILENT = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
+const warn = (text: string) => {
+  throw new Error(text);
+};
+let listener: Listener | undefined;
+
+afterEach(async () => {
+  await listener?.close();
+});
+
+/** @returns the status of the answer if the door refuses */
+async function visit(port: number, origin?: string, headers = {}): Promise<'let in' | number | undefined> {
+  const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', { headers, ...(origin && { origin }) });
+  const result = await new Promise<'let in' | number | undefined>((resolve) => {
+    socket.on('error', () => {});
+    socket.on('open', () => resolve('let in'));
+    socket.on('unexpected-response', (_, { statusCode }) => resolve(statusCode));
+  });
+  socket.terminate();
+  return result;
+}
+
+test('pages of other web sites are only let in where people have to log in', async () => {
+  listener = await listenForWebSockets(PLACE, () => SILENT, warn, false);
+  const { port } = listener;
+  for (const origin of [undefined, 'http://localhost:8080', 'https://127.0.0.1', 'http://[::1]:3000']) {
+    expect([origin, await visit(port, origin)]).toEqual([origin, 'let in']);
+  }
+  for (const origin of [
+    'https://example.org',
+    'http://localhost.example.org',
+    'http://127.0.0.1.example.org',
+    'null',
+  ]) {
+    expect([origin, await visit(port, origin)]).toEqual([origin, 401]);
+  }
+  for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
+    expect(await visit(port, undefined, headers)).toBe(401);
+  await listener.close();
+  listener = await listenForWebSockets(PLACE, () => SILENT, warn, true);
+  expect(await visit(listener.port, 'https://example.org')).toBe('let in');
+});
+
+test('a door closes though a client does not read', async () => {
+  listener = await listenForLines(
+    PLACE,
+    (socket) => {
+      socket.send(Array.from({ length: 20_000 }, () => 'x'.repeat(500)));
+      return SILENT;
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host).pause();
+  await new Promise((resolve) => client.once('connect', resolve));
+  // Time to fill the buffers of the system.
+  await new Promise((resolve) => setTimeout(resolve, 100));
+  await listener.close();
+  listener = undefined;
+  client.destroy();
+});
+
+test('a port for WebSockets that is in use is an error like any other', async () => {
+  listener = await listenForLines(PLACE, () => SILENT, warn);
+  await expect(listenForWebSockets({ ...PLACE, port: listener.port }, () => SILENT, warn, false)).rejects.toMatchObject(
+    { code: 'EADDRINUSE' },
+  );
+});
+
+test('a pause holds from the next line on, and loses none', async () => {
+  const lines: string[] = [];
+  let resume = () => {};
+  listener = await listenForLines(
+    PLACE,
+    (socket) => {
+      resume = socket.resume;
+      return { ...SILENT, onLine: (line) => lines.push(String(line)) === 1 && socket.pause() };
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host).end('one\r\ntwo\r\nthree\r\nhalf');
+  const closed = once(client, 'close');
+  await until('a line', () => lines.length > 0);
+  expect(lines).toEqual(['one']);
+  resume();
+  await closed;
+  expect(lines).toEqual(['one', 'two', 'three']);
+});
+
+test('a sender that closes without reading loses no line, though writes to it fail', async () => {
+  const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
+  const [lines, ends] = [[] as string[], [] as string[]];
+  let door: ClientSocket | undefined;
+  listener = await listenForLines(
+    PLACE,
+    (socket) => {
+      door = socket;
+      return {
+        onLine: (line) => lines.push(String(line)) === 1 && socket.pause(),
+        onDeaf: () => ends.push('deaf'),
+        onClose: (isClean) => ends.push(`${lines.length} lines, clean: ${isClean}`),
+      };
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host);
+  client.write(`${sent.join('\r\n')}\r\n`, () => client.destroy());
+  await until('a line', () => lines.length > 0 && client.closed);
+  await until('a write fails', () => {
+    door?.send(['unread']);
+    return ends.length > 0;
+  });
+  door?.resume();
+  await until('it is closed', () => ends.at(-1) !== 'deaf');
+  expect(ends).toEqual(['deaf', '800 lines, clean: false']);
+  expect(lines).toEqual(sent);
+});
+
+test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is named: %#', async (cert) => {
+  await expect(listenForLines({ ...PLACE, tls: { cert, key: 'key.pem' } }, () => SILENT, warn)).rejects.toMatchObject({
+    status: EXIT.config,
+    message: expect.stringContaining(`${cert}: cannot be used`),
+  });
+});
+
+test('IRC clients and browsers cannot have the same port', async () => {
+  await expect(irc({ ...PLACE, port: 6667, webPort: 6667 })).rejects.toMatchObject({ status: EXIT.usage });
+});
+
+test.each([
+  ['192.0.2.7', '192.0.2.7'],
+  ['::ffff:192.0.2.7', '192.0.2.7'],
+  ['::1', '::1'],
+  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
+  ['2001:db8::7', '2001:db8:0:0::/64'],
+  ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
+])('the tries from %s count for %s', (remoteAddress, origin) => {
+  expect(originOf({ remoteAddress })).toBe(origin);
+});

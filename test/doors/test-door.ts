@@ -1,0 +1,180 @@
+/** A door without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. */
+import { Client } from '../../src/client/session/client';
+import { keyOfPassword, signerOfKey } from '../../src/doors/accounts';
+import { sharedDoor } from '../../src/doors/doorkeeper';
+import { Front } from '../../src/doors/front';
+import { Strangers } from '../../src/doors/web/page-link';
+import { Worker, type WorkerOptions } from '../../src/doors/worker';
+import { type Machine, thisMachine } from '../../src/lib/machine';
+import { seededRandom } from '../../src/lib/prng';
+import { sharingConnections } from '../../src/transport/channels';
+import { CHANNELS } from '../../src/wire/frames';
+import { LocalCluster } from '../server/local-cluster';
+import { createTestTransport } from '../transport/limits';
+import { until } from '../transport/until';
+
+let cluster: LocalCluster;
+/** Counts the stories, so that each has its own nicks. */
+export let runs = 0;
+
+beforeAll(async () => {
+  cluster = await LocalCluster.start(1, () => ({ random: seededRandom(1), loss: 0, reorder: 0, late: 0 }));
+  await cluster.until('it serves', ({ balancer }) => balancer.phase === 'serving');
+});
+afterAll(() => cluster.stop());
+
+/** A worker dies with its message of this number, which the front may still get. */
+interface Death {
+  readonly message: number;
+  readonly arrives: boolean;
+}
+
+export class TestDoor {
+  readonly front = new Front(thisMachine.timers);
+  private readonly transport = createTestTransport();
+  /** The keys with which people come in for the first time, by nick. */
+  readonly keys = new Map<string, string>();
+  worker: Worker | undefined;
+  /** Of the next worker. */
+  password = '';
+  /** Whether whoever does not log in is a guest. This cluster takes none. */
+  asksForGuests = false;
+  howWorkersEnd: 'failed' | 'replaced' = 'failed';
+  private kill = () => {};
+
+  constructor(private readonly deaths: Death[] = []) {
+    this.start();
+  }
+
+  restart(meanwhile = () => {}): void {
+    this.kill();
+    meanwhile();
+    this.start();
+  }
+
+  /** @param isWritten whether the system takes what is sent to the client */
+  client(isWritten = true) {
+    const lines: string[] = [];
+    const nothing = () => {};
+    const handlers = this.front.onClient({
+      address: '192.0.2.1',
+      send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
+      pause: nothing,
+      resume: nothing,
+      admit: nothing,
+      close: () => void lines.push('*closed'),
+    });
+    const send = (...sent: readonly string[]) => {
+      for (const line of sent) handlers.onLine(Buffer.from(line, 'latin1'));
+    };
+    const gets = (text: string) => until(text, () => lines.some((line) => line.includes(text)));
+    const texts = () => lines.flatMap((line) => / PRIVMSG \S+ :(?:\[.*\] )?(.*)/.exec(line)?.[1] ?? []);
+    /** Sends lines. @returns what comes until the door has done them */
+    const does = async (...sent: readonly string[]) => {
+      const from = lines.length;
+      send(...sent, `PING t${from}.`);
+      await until('an answer', () =>
+        lines.slice(from).some((line) => line.includes(`t${from}.`) || line === '*closed'),
+      );
+      return lines.slice(from).filter((line) => !/ P[IO]NG /.test(line));
+    };
+    return { lines, send, does, gets, texts, close: handlers.onClose };
+  }
+
+  async stop(): Promise<void> {
+    this.kill();
+    await this.transport.close();
+  }
+
+  private start(): void {
+    const { limits, balancers } = cluster.config;
+    const death = this.deaths.shift();
+    const ends: (() => void)[] = [];
+    const ending = (end: () => void) => ends[ends.push(end) - 1] as () => void;
+    let [isDead, messages] = [false, 0];
+    const { timers } = thisMachine;
+    const machine: Machine = {
+      ...thisMachine,
+      timers: {
+        after: (ms, act) => ending(timers.after(ms, act)),
+        every: (ms, act) => ending(timers.every(ms, act)),
+        soon: (act) => timers.soon(() => isDead || act()),
+      },
+    };
+    // The connection outlives the worker, so all that it has sent arrives.
+    const transport = sharingConnections(this.transport, CHANNELS);
+    const fixed = {
+      endpoints: balancers.map(({ clients }) => clients),
+      cluster: 'test',
+      device: 'irc',
+      history: 0,
+      tags: true,
+      limits: limits.client,
+    };
+    const options: WorkerOptions = {
+      name: 'door',
+      network: 'test',
+      names: limits.chat,
+      textBytes: limits.client.textBytes,
+      password: this.password,
+      keeper: sharedDoor(Buffer.alloc(32), machine),
+      connect: ({ nick, key, guest }, hooks) => {
+        const client = new Client({
+          ...fixed,
+          ...hooks,
+          nick,
+          guest: guest && this.asksForGuests,
+          signer: signerOfKey(this.keys.get(nick) ?? key),
+          transport,
+          machine,
+        });
+        ending(() => client.dispose());
+        return client;
+      },
+      machine,
+      log: cluster.log,
+    };
+    const pages = { ...fixed, transport, frameBytes: 0, machine, strangers: new Strangers() };
+    const worker = new Worker(options, pages, (steps, onSent) => {
+      messages += 1;
+      const dies = messages === death?.message;
+      if (!dies || death.arrives) this.front.onSteps(steps);
+      if (dies) this.restart();
+      else onSent();
+    });
+    this.worker = worker;
+    this.kill = () => {
+      isDead = true;
+      for (const end of ends) end();
+      this.front.onWorkerGone(this.howWorkersEnd);
+    };
+    this.front.onWorker((events) => worker.onEvents(events));
+  }
+}
+
+export async function withDoor(
+  deaths: Death[],
+  story: (door: TestDoor, enter: (nick: string) => string[], room: string) => Promise<void>,
+) {
+  runs += 1;
+  const [door, room] = [new TestDoor(deaths), `#room${runs}`];
+  try {
+    await story(door, (nick) => [`NICK ${nick}${runs}`, `USER ${nick} 0 * :${nick}`, `JOIN ${room}`], room);
+  } finally {
+    await door.stop();
+  }
+}
+
+/** Gives Bob a password, and lets him come and go. @returns the lines with which he logs in */
+export async function register(
+  door: TestDoor,
+  entering: readonly string[],
+  password = 'sesame',
+): Promise<readonly string[]> {
+  const [bob, nick] = [door.client(), `bob${runs}`];
+  door.keys.set(nick, await keyOfPassword(Buffer.alloc(32), nick, password));
+  bob.send(...entering, 'QUIT');
+  await bob.gets('*closed');
+  door.keys.delete(nick);
+  return ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${nick}\0${password}`)}`];
+}

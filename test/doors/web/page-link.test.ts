@@ -1,0 +1,107 @@
+/** What the door passes on for a page. */
+
+import { defaultLimits } from '../../../src/config/limits';
+import { Output } from '../../../src/doors/output';
+import { PageLink, Strangers } from '../../../src/doors/web/page-link';
+import { thisMachine } from '../../../src/lib/machine';
+import type { OnFrames } from '../../../src/transport/sockets';
+import type { Frames } from '../../../src/transport/transport';
+import { type ClientRequest, createClientCodec } from '../../../src/wire/client';
+import { encodeClient, encodeToClient } from '../../../src/wire/frames';
+
+const codec = createClientCodec('test');
+const OPEN: ClientRequest = {
+  type: 'open',
+  key: Buffer.alloc(32),
+  salt: Buffer.alloc(16),
+  signature: Buffer.alloc(64),
+  device: '',
+  code: '',
+  nick: 'new',
+  named: true,
+  guest: true,
+  position: 0,
+  epoch: '',
+  settled: 0,
+  birth: '',
+  resume: false,
+};
+
+/** A page with attachment 7. */
+function attached() {
+  const passed: Frames[] = [];
+  const time = { ms: 0 };
+  let receive: OnFrames = () => {};
+  const connectDealer = (_: string, onMessage: OnFrames) => {
+    receive = onMessage;
+    return { send: (frames: Frames) => passed.push(frames), close: () => {} };
+  };
+  const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
+  const door = {
+    transport: { connectDealer, keyAt: () => '' },
+    endpoints: [''],
+    cluster: 'test',
+    limits: defaultLimits().client,
+    frameBytes: 200,
+    machine: { ...thisMachine, clock },
+    strangers: new Strangers(),
+  };
+  const link = new PageLink(door, '192.0.2.1', new Output(() => {}));
+  receive([
+    encodeToClient({ type: 'attached', attachment: 7, server: 1, reason: 'new', unservedMs: 0, cluster: 'test' }),
+    Buffer.alloc(0),
+  ]);
+  link.output.take();
+  const send = (payload: Buffer, attachment = 7) =>
+    link.onLine(
+      `${Buffer.from(encodeClient({ type: 'data', attachment })).toString('base64')} ${payload.toString('base64')}`,
+    );
+  return {
+    link,
+    time,
+    receive,
+    send,
+    requests: () => passed.map(([, payload]) => codec.decodeRequest(payload as Uint8Array)),
+  };
+}
+
+test('a stranger can only open a session, and not as a new person or guest', () => {
+  const { send, requests } = attached();
+  for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
+  expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, guest: false }]);
+});
+
+test('nothing of another attachment passes, in either direction', () => {
+  const { link, send, receive, requests } = attached();
+  send(codec.encodeRequest(OPEN), 6);
+  receive([encodeToClient({ type: 'data', attachment: 6, number: 1 }), codec.encodeMessage({ type: 'alive' })]);
+  expect([requests(), link.output.take().lines]).toEqual([[], []]);
+});
+
+test('a stranger has a limited number of tries, and a minute', () => {
+  const { link, time, send, requests } = attached();
+  for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
+  expect(requests()).toHaveLength(200);
+  time.ms = 60_001;
+  send(codec.encodeRequest(OPEN));
+  link.tick();
+  expect(link.isGone).toBe(true);
+});
+
+test('a payload that the balancer would not take ends only this page', () => {
+  const { link, send } = attached();
+  send(Buffer.alloc(201));
+  expect(link.isGone).toBe(true);
+});
+
+test('a page that was refused can neither ask nor try another key', () => {
+  const { send, receive, requests } = attached();
+  send(codec.encodeRequest(OPEN));
+  receive([
+    encodeToClient({ type: 'data', attachment: 7, number: 1 }),
+    codec.encodeMessage({ type: 'refused', session: '', nick: '', code: 'bad-code', message: '' }),
+  ]);
+  send(codec.encodeRequest({ type: 'cluster', id: 1 }));
+  send(codec.encodeRequest({ ...OPEN, key: Buffer.alloc(32, 1) }));
+  expect(requests()).toHaveLength(1);
+});

@@ -1,0 +1,76 @@
+/** A server with two balancers. */
+import { attachmentOf } from '../../../src/server/clients/attached';
+import { ServerHarness } from '../harness';
+
+/** Each balancer has attached a client, under the same number. */
+function withTwo() {
+  const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
+  const { core } = server;
+  const beat = (at: number, instance = 'first') =>
+    core.onBalancer({ type: 'beat', instance, connected: 1, needed: 1 }, at);
+  for (const at of [0, 1]) {
+    beat(at);
+    core.onBalancer({ type: 'attach', attachment: 7 }, at);
+  }
+  const isAttached = (at: number) => core.onClient(attachmentOf(at, 7), { type: 'greet' })[0]?.type === 'toClients';
+  const lastBeat = (at: number) =>
+    server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === at);
+  return { server, core, beat, lastBeat, attached: () => [0, 1].filter(isAttached) };
+}
+
+test('each is told at once how many clients there are in all', () => {
+  const { server, core, lastBeat } = withTwo();
+  server.pass(10);
+  core.onBalancer({ type: 'attach', attachment: 8 }, 1);
+  server.pass(10);
+  for (const at of [0, 1]) expect(lastBeat(at)).toMatchObject({ frame: { clients: 3 } });
+});
+
+test('one that restarts, or loses a client, ends only its own attachments', () => {
+  const [restarted, left] = [withTwo(), withTwo()];
+  restarted.beat(0, 'second');
+  left.core.onBalancer({ type: 'gone', attachment: 7 }, 1);
+  expect([restarted.attached(), left.attached()]).toEqual([[1], [0]]);
+});
+
+test('the clients of a silent one are given up, and it is told if it returns', () => {
+  const { server, beat, lastBeat, attached } = withTwo();
+  server.pass(11_000, 100);
+  expect(attached()).toEqual([0, 1]);
+  beat(0);
+  server.pass(10);
+  expect(attached()).toEqual([0]);
+  expect([0, 1].map(lastBeat)).toMatchObject([{ frame: { serving: true } }, { frame: { serving: false } }]);
+  expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'detach', attachment: attachmentOf(1, 7) } }]);
+  expect(beat(1)).toEqual([]);
+});
+
+test('one that has never answered is told to send no clients, until it answers', () => {
+  const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
+  const lastBeat = () => server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === 1);
+  server.pass(3000, 100);
+  expect(lastBeat()).toMatchObject({ frame: { serving: false } });
+  server.core.onBalancer({ type: 'beat', instance: 'first', connected: 1, needed: 1 }, 1);
+  server.pass(10);
+  expect(lastBeat()).toMatchObject({ frame: { serving: true } });
+});
+
+test('the server stops only when both refuse it at the same time', () => {
+  const { core, beat } = withTwo();
+  const refuse = (at: number) =>
+    core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at).map(({ type }) => type);
+  expect([refuse(0), refuse(0)]).toEqual([['log'], []]);
+  beat(0);
+  expect([refuse(1), refuse(0)]).toEqual([['log'], ['stop']]);
+});
+
+test('it stops when one knows another server with its id', () => {
+  const effects = withTwo().core.onBalancer({ type: 'refused', reason: 'duplicate-server' }, 1);
+  expect(effects).toMatchObject([{ type: 'stop', status: 77, reason: expect.stringMatching(/^balancer 2 refused/) }]);
+});
+
+test('it stops for good when none knows its id', () => {
+  const { core } = withTwo();
+  const effects = [0, 1].flatMap((at) => core.onBalancer({ type: 'refused', reason: 'unknown-server' }, at));
+  expect(effects).toMatchObject([{ type: 'log' }, { type: 'stop', status: 79 }]);
+});

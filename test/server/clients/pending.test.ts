@@ -1,0 +1,261 @@
+import { Pending, type PendingLimits } from '../../../src/server/clients/pending';
+import { RateLimiter, SESSIONS_AT_FULL_RATE } from '../../../src/server/clients/rate-limiter';
+
+const LIMITS = {
+  pendingCommands: 10,
+  pendingBytes: 100,
+  pendingBytesOfAll: 150,
+  slowedBytes: 20,
+  slowedBytesOfAll: 30,
+};
+
+function unlimited(): RateLimiter {
+  return new RateLimiter(
+    { postsPerSecond: 1, postBurst: 1 },
+    () => undefined,
+    () => {},
+  );
+}
+
+function bytes(text: string, length = 1): Uint8Array {
+  return Uint8Array.from(Buffer.from(text.padEnd(length)));
+}
+
+/** What is proposed if there is room for this much. */
+function taken(pending: Pending, mostBytes = 1000, nowMs = 0): readonly string[] {
+  return pending.take(mostBytes, nowMs).map((group) => Buffer.from(group).toString().trim());
+}
+
+test('keeps groups until the log has them', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  expect(pending.add('a', 0, 1, 2, bytes('one'), 0)).toBe(true);
+  expect(pending.add('a', 0, 3, 1, bytes('two'), 0)).toBe(true);
+  expect(taken(pending)).toEqual(['one', 'two']);
+  expect(taken(pending)).toEqual([]);
+  pending.settle('a', 2, 5);
+  pending.allAgain();
+  expect(taken(pending)).toEqual(['two']);
+  pending.settle('a', 3, 5);
+  pending.allAgain();
+  expect(taken(pending)).toEqual([]);
+});
+
+test('a group that is already waiting is not proposed again', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  pending.add('a', 0, 1, 3, bytes('one'), 0);
+  expect(pending.add('a', 0, 1, 3, bytes('one'), 0)).toBe(false);
+  expect(pending.add('a', 0, 2, 1, bytes('part'), 0)).toBe(false);
+  expect(taken(pending)).toEqual(['one']);
+});
+
+test('a group is refused if the one before it got lost; the client sends both again', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  expect(pending.add('a', 4, 6, 1, bytes('late'), 0)).toBe(false);
+  expect(pending.add('a', 4, 5, 1, bytes('next'), 0)).toBe(true);
+  expect(pending.add('a', 4, 7, 1, bytes('late'), 0)).toBe(false);
+  expect(pending.add('a', 4, 6, 2, bytes('both'), 0)).toBe(true);
+  expect(taken(pending)).toEqual(['next', 'both']);
+});
+
+test('if later commands overtook earlier ones, all are proposed again, but only once', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  pending.add('a', 0, 1, 1, bytes('one'), 0);
+  pending.add('a', 0, 2, 1, bytes('two'), 0);
+  const after = (expectedSeq: number, beforeMs: number, nowMs: number) => {
+    pending.overtaken('a', expectedSeq, beforeMs, nowMs);
+    return taken(pending);
+  };
+  expect(taken(pending)).toEqual(['one', 'two']);
+  expect(after(1, -100, 0)).toEqual(['one', 'two']);
+  expect(after(1, -90, 10)).toEqual([]);
+  expect(after(1, 10, 110)).toEqual(['one', 'two']);
+  pending.overtaken('b', 1, 1000, 1100);
+  expect(taken(pending)).toEqual([]);
+});
+
+test('commands are forgotten if the log needs earlier ones that only the client has', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  pending.add('a', 4, 5, 1, bytes('five'), 0);
+  pending.overtaken('a', 3, 0, 100);
+  pending.allAgain();
+  expect(taken(pending)).toEqual([]);
+});
+
+test('has a limit for one session and for all', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  expect(pending.add('a', 0, 1, 11, bytes('many'), 0)).toBe(false);
+  expect(pending.add('a', 0, 1, 1, bytes('long', 101), 0)).toBe(false);
+  expect(pending.add('a', 0, 1, 1, bytes('a', 90), 0)).toBe(true);
+  expect(pending.add('a', 0, 2, 1, bytes('a', 20), 0)).toBe(false);
+  expect(pending.add('b', 0, 1, 1, bytes('b', 70), 0)).toBe(false);
+  expect(pending.add('b', 0, 1, 1, bytes('b', 60), 0)).toBe(true);
+  pending.forget('a');
+  expect(pending.add('c', 0, 1, 1, bytes('c', 90), 0)).toBe(true);
+  pending.settle('b', 1, 0);
+  expect(pending.add('c', 0, 2, 1, bytes('c', 10), 0)).toBe(true);
+});
+
+test('proposes as much as there is room for, one group of each session in turn', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  for (let seq = 1; seq <= 4; seq += 1) pending.add('a', 0, seq, 1, bytes(`a${seq}`, 20), 0);
+  for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20), 0);
+  expect(taken(pending, 21)).toEqual(['a1', 'b1']);
+  expect(taken(pending, 1)).toEqual(['a2']);
+  // Another server may have proposed what is committed now, so it has no turn any more.
+  pending.settle('a', 3, 0);
+  expect(taken(pending)).toEqual(['b2', 'a4']);
+});
+
+test('what has no result is proposed again, after twice the time at each attempt', () => {
+  const pending = new Pending(LIMITS, unlimited());
+  pending.add('a', 0, 1, 1, bytes('one'), 0);
+  pending.add('a', 0, 2, 1, bytes('two'), 0);
+  pending.overdueAgain(100, 1000);
+  expect(taken(pending, 1000, 1000)).toEqual(['one', 'two']);
+  const overdue = (nowMs: number) => {
+    pending.overdueAgain(100, nowMs);
+    return taken(pending, 1000, nowMs);
+  };
+  expect(overdue(1099)).toEqual([]);
+  expect(overdue(1100)).toEqual(['one', 'two']);
+  expect(overdue(1299)).toEqual([]);
+  expect(overdue(1300)).toEqual(['one', 'two']);
+  pending.settle('a', 1, 1400);
+  expect(overdue(1499)).toEqual([]);
+  expect(overdue(1500)).toEqual(['two']);
+});
+
+describe('a session that posts too fast', () => {
+  /** Two per second, four at once. The session `free` is not limited. Others belong to the person of their first letter. */
+  function paced(limits: Partial<PendingLimits> = { slowedBytes: 1e4, slowedBytesOfAll: 1e4 }) {
+    const slowed: string[] = [];
+    const rateLimiter = new RateLimiter(
+      { postsPerSecond: 2, postBurst: 4 },
+      (session) => (session === 'free' ? undefined : (session[0] as string)),
+      (session) => slowed.push(session),
+    );
+    return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), rateLimiter, slowed };
+  }
+
+  /** Everything that is proposed now, with room for this many groups. */
+  function proposed(pending: Pending, nowMs: number): readonly string[] {
+    const groups: string[] = [];
+    pending.proposeTo(
+      { roomBytes: 1000 },
+      (some) => groups.push(...some.map((one) => Buffer.from(one).toString())),
+      nowMs,
+    );
+    return groups;
+  }
+
+  function say(pending: Pending, session: string, from: number, to: number): void {
+    for (let seq = from; seq <= to; seq += 1) pending.add(session, from - 1, seq, 1, bytes(`${session}${seq}`), 0);
+  }
+
+  test('has to wait and loses nothing; others do not wait for it', () => {
+    const { pending, slowed } = paced();
+    say(pending, 'a', 1, 7);
+    say(pending, 'b', 1, 1);
+    say(pending, 'free', 1, 6);
+    const first = proposed(pending, 0);
+    expect(first.filter((group) => group.startsWith('a'))).toEqual(['a1', 'a2', 'a3', 'a4']);
+    expect(first.filter((group) => group.startsWith('free'))).toHaveLength(6);
+    expect(first).toContain('b1');
+    expect(slowed).toEqual(['a']);
+    expect([proposed(pending, 499), proposed(pending, 500), proposed(pending, 999)]).toEqual([[], ['a5'], []]);
+    expect([proposed(pending, 1000), proposed(pending, 1500), proposed(pending, 9000)]).toEqual([['a6'], ['a7'], []]);
+  });
+
+  test('is not charged again for repeated proposals, and does not wait with them', () => {
+    const { pending } = paced();
+    say(pending, 'a', 1, 5);
+    proposed(pending, 0);
+    pending.allAgain();
+    expect(proposed(pending, 1)).toEqual(['a1', 'a2', 'a3', 'a4']);
+    expect(proposed(pending, 500)).toEqual(['a5']);
+  });
+
+  test('is forgotten only after it has been quiet for long enough', () => {
+    const { pending } = paced();
+    say(pending, 'a', 1, 4);
+    proposed(pending, 0);
+    pending.settle('a', 4, 10);
+    pending.tidy(10);
+    say(pending, 'a', 5, 6);
+    expect([proposed(pending, 10), proposed(pending, 500)]).toEqual([[], ['a5']]);
+    pending.settle('a', 6, 600);
+    pending.tidy(10_000);
+    say(pending, 'a', 7, 12);
+    expect(proposed(pending, 10_000)).toEqual(['a7', 'a8', 'a9', 'a10']);
+  });
+
+  test('may send a group that is larger than a burst, and pays for it afterwards', () => {
+    const { pending } = paced();
+    pending.add('a', 0, 1, 10, bytes('ten'), 0);
+    pending.add('a', 0, 11, 1, bytes('next'), 0);
+    expect(proposed(pending, 0)).toEqual(['ten']);
+    expect([proposed(pending, 3499), proposed(pending, 3500)]).toEqual([[], ['next']]);
+  });
+
+  test('takes no room from others while it waits, and not all the room for such sessions', () => {
+    const { pending } = paced({});
+    for (const session of ['a', 'b', 'c']) {
+      say(pending, session, 1, 5);
+      proposed(pending, 0);
+      pending.settle(session, 4, 0);
+    }
+    // Each session has two bytes waiting. One of them came before it had to wait, and does not count as such.
+    const more = (session: string, from: number, length: number) =>
+      pending.add(session, from - 1, from, 1, bytes(`${session}${from}`, length), 0);
+    expect([more('a', 6, 19), more('a', 6, 18), more('b', 6, 13), more('b', 6, 12)]).toEqual([
+      false,
+      true,
+      false,
+      true,
+    ]);
+    expect([more('c', 6, 1), more('d', 1, 100)]).toEqual([false, true]);
+    pending.forget('a');
+    expect(more('c', 6, 18)).toBe(true);
+  });
+
+  test('gains little from more sessions of its person', () => {
+    const { pending } = paced({ pendingBytes: 1000, pendingBytesOfAll: 1000 });
+    for (let number = 0; number < 20; number += 1) say(pending, `a${number}.`, 1, 4);
+    say(pending, 'b', 1, 4);
+    expect(proposed(pending, 0)).toHaveLength(SESSIONS_AT_FULL_RATE * 4 + 4);
+    let later = 0;
+    for (let nowMs = 10; nowMs <= 3000; nowMs += 10) later += proposed(pending, nowMs).length;
+    expect(later).toBe(SESSIONS_AT_FULL_RATE * 2 * 3);
+  });
+
+  test('pays for long commands by their bytes', () => {
+    const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
+    for (const seq of [1, 2]) pending.add('a', 0, seq, 1, bytes('long', 32 * 1024), 0);
+    expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
+  });
+
+  test('waits with what was deferred until its person has paid for the fan-out, and pays for it only once', () => {
+    const { pending, rateLimiter } = paced();
+    pending.add('a', 0, 1, 4, bytes('nicks'), 0);
+    expect(proposed(pending, 0)).toEqual(['nicks']);
+    rateLimiter.charge('a', 20 * 2048, 0);
+    pending.defer('a');
+    expect([proposed(pending, 0), proposed(pending, 999), proposed(pending, 1000)]).toEqual([[], [], ['nicks']]);
+  });
+
+  test('cannot take the room of all with more sessions of its person', () => {
+    const { pending } = paced({ pendingBytesOfAll: 300 });
+    const add = (session: string) => pending.add(session, 0, 1, 1, bytes(session, 100), 0);
+    expect(['a1', 'a2', 'a3', 'b'].map(add)).toEqual([true, true, false, true]);
+    pending.settle('a1', 1, 0);
+    expect(add('a3')).toBe(true);
+  });
+
+  test('is forgotten if it leaves while it waits', () => {
+    const { pending } = paced();
+    say(pending, 'a', 1, 6);
+    proposed(pending, 0);
+    pending.clear();
+    expect(proposed(pending, 10_000)).toEqual([]);
+  });
+});

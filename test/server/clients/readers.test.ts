@@ -1,0 +1,90 @@
+/** Whatever a client asks, it gets only lines that it may read and that the room still keeps. */
+import type { Command } from '../../../src/chat/commands';
+import { eventsOf } from '../../../src/chat/events';
+import type { ClientRequest } from '../../../src/wire/client';
+import { ServerHarness, say } from '../harness';
+
+const [ALICE, BOB] = [1, 2];
+const room = 'lobby';
+const PRIVATE: Command = { type: 'set-rule', room, rule: 'invite-only', on: true };
+const KICK: Command = { type: 'kick', room, who: 'bob', text: '' };
+const HISTORY: ClientRequest = { type: 'history', id: 1, room, before: 0, limit: 100 };
+const SEARCH: ClientRequest = { type: 'search', id: 1, room, text: 'line', before: 0, limit: 100 };
+
+function withTwo(limits = {}): ServerHarness {
+  const server = new ServerHarness(limits);
+  server.enter(ALICE, ALICE, 'alice');
+  server.enter(BOB, BOB, 'bob');
+  return server;
+}
+
+function answerTo(server: ServerHarness, request: ClientRequest) {
+  server.told.splice(0);
+  server.request(BOB, request);
+  server.pass(100);
+  return server.told.find(({ attachments, message }) => attachments.includes(BOB) && message.type !== 'presence')
+    ?.message;
+}
+
+function linesFor(server: ServerHarness, request: ClientRequest): readonly number[] {
+  const answer = answerTo(server, request);
+  const events = answer && 'runs' in answer && answer.type !== 'acks' ? eventsOf(answer.runs) : [];
+  return events.filter(({ kind }) => kind === 'message').map(({ index }) => index);
+}
+
+test('whoever has left a private room, even if invited again, learns nothing new about it', () => {
+  const server = withTwo();
+  server.submit(ALICE, ALICE, 2, [PRIVATE, say('line 1')]);
+  server.submit(BOB, BOB, 2, [{ type: 'leave', room, text: '' }]);
+  server.submit(ALICE, ALICE, 4, [{ type: 'ask-in', room, nick: 'bob' }, say('line 2')]);
+  const questions: readonly ClientRequest[] = [
+    HISTORY,
+    SEARCH,
+    { type: 'place', id: 1, room, time: 0 },
+    ...(['why', 'digest'] as const).map((type) => ({ type, id: 1, room, index: 2, position: 0 })),
+    ...(['names', 'rules', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
+  ];
+  for (const question of questions) expect(answerTo(server, question)).toMatchObject({ type: 'error' });
+  expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });
+  expect(linesFor(server, { type: 'read', after: 0 })).toEqual([1]);
+  server.request(ALICE, { type: 'query', id: 1, what: 'invited', name: room });
+  expect(server.toldTo(ALICE, 'answer')).toMatchObject([{ rows: [{ name: 'bob' }] }]);
+});
+
+test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no answer to $type', async (question) => {
+  const server = withTwo({ snapshotBytes: 4000 });
+  server.submit(ALICE, ALICE, 2, [PRIVATE]);
+  for (let seq = 3; seq < 13; seq += 1) {
+    server.submit(ALICE, ALICE, seq, [say('line'.repeat(500))]);
+    server.pass(20);
+    await server.work();
+  }
+  expect(answerTo(server, question)).toBeUndefined();
+  server.submit(ALICE, ALICE, 13, [KICK]);
+  server.pass(20);
+  await server.work();
+  expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
+});
+
+test('lines beyond a limit are gone for every question, also if other rooms had events between them', () => {
+  const server = withTwo();
+  server.submit(BOB, BOB, 2, [{ type: 'join', room: 'garden' }]);
+  for (let line = 1; line <= 100; line += 1) {
+    server.submit(ALICE, ALICE, line + 1, [say(`line ${line}`)]);
+    server.submit(BOB, BOB, line + 2, [{ type: 'topic', room: 'garden', text: `${line}` }]);
+    server.pass(20);
+  }
+  server.submit(ALICE, ALICE, 102, [{ type: 'retain', room, ageMs: 0, count: 2, bytes: 0, confirmed: true }]);
+  server.pass(30_000, 100);
+  for (const request of [HISTORY, SEARCH, { type: 'read', after: 0 } as const]) {
+    expect(linesFor(server, request)).toEqual([99, 100]);
+  }
+  expect(answerTo(server, HISTORY)).toMatchObject({ more: false });
+  expect(answerTo(server, { type: 'why', id: 1, room, index: 98, position: 0 })).toMatchObject({ type: 'error' });
+});
+
+test('a room lists more members than a page has lines', () => {
+  const server = withTwo({ pageEvents: 1 });
+  const answer = answerTo(server, { type: 'query', id: 1, what: 'names', name: room });
+  expect(answer).toMatchObject({ rows: [{ name: 'alice' }, { name: 'bob' }] });
+});

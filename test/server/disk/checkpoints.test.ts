@@ -1,0 +1,190 @@
+/** Snapshots and volumes follow from the log alone, however late a server writes them. */
+import fc from 'fast-check';
+import { OPEN_TO_ALL } from '../../../src/chat/permissions';
+import { SnapshotReader } from '../../../src/chat/snapshot';
+import { SchemaError } from '../../../src/lib/schema';
+import type { FileWork } from '../../../src/server/disk/file-work';
+import type { ServerLimits } from '../../../src/server/limits';
+import type { Restoring } from '../../../src/server/peers/restoring';
+import { StorageError } from '../../../src/storage/storage';
+import { personKey } from '../../people';
+import { ServerHarness, say } from '../harness';
+
+const ROOMS = ['lobby', 'yard', 'attic'];
+const LIMITS = { snapshotBytes: 3000, touchMs: 100 };
+
+/** A server that has rooms of which only a few lines are kept. */
+class Server extends ServerHarness {
+  /** The names of all snapshots that it wrote, by their place in the log. */
+  readonly snapshots = new Map<string, string>();
+  seq = 2;
+
+  constructor(limits: Partial<ServerLimits> = {}) {
+    super({ ...LIMITS, ...limits }, undefined, { ...OPEN_TO_ALL, operators: [personKey(1)] });
+    this.enter(7, 1, 'alice');
+    for (const room of ROOMS.slice(1)) this.post({ type: 'join', room });
+    ROOMS.forEach((room, at) => {
+      this.post({ type: 'retain', room, ageMs: 0, count: 3 + 8 * at, bytes: 0, confirmed: true });
+    });
+  }
+
+  post(command: Parameters<ServerHarness['submit']>[3][number]): void {
+    this.submit(7, 1, this.seq, [command]);
+    this.seq += 1;
+  }
+
+  /** Does so many tasks for its files. */
+  async write(tasks: number): Promise<void> {
+    await this.work(tasks);
+    for (const { name } of await this.storage.list('snapshots')) {
+      this.snapshots.set(name.slice(0, name.indexOf('-')), name);
+    }
+  }
+}
+
+/** No volume can be read, and no peer answers. */
+function damageVolumes(server: Server) {
+  const parts = server.core as unknown as { readonly files: FileWork; readonly restoring: Restoring };
+  const asked = jest.spyOn(parts.restoring, 'mend').mockReturnValue(undefined);
+  const reading = jest.spyOn(server.storage, 'read').mockImplementation(async (file) => {
+    throw new StorageError('damaged-file', 'it is damaged', { file });
+  });
+  return { parts, asked, reading };
+}
+
+const step = fc.record({ room: fc.nat(ROOMS.length - 1), lines: fc.integer({ min: 1, max: 12 }), tasks: fc.nat(12) });
+
+test('a server that writes its files late writes the same ones, though rooms have deleted more by then', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40, size: 'max' }), async (steps) => {
+      const [prompt, late] = [new Server(), new Server()];
+      for (const { room, lines, tasks } of steps) {
+        for (const server of [prompt, late]) {
+          for (let line = 0; line < lines; line += 1) server.post(say('x'.repeat(100), ROOMS[room]));
+          server.pass(200);
+        }
+        await prompt.write(Number.POSITIVE_INFINITY);
+        await late.write(tasks);
+      }
+      await late.write(Number.POSITIVE_INFINITY);
+      expect(late.core.status().digest).toBe(prompt.core.status().digest);
+      expect(late.snapshots.size).toBeGreaterThan(0);
+      // It may leave some out.
+      for (const [round, name] of late.snapshots) expect(name).toBe(prompt.snapshots.get(round));
+    }),
+    { numRuns: 6, endOnFailure: true },
+  );
+});
+
+test('a server that waits long for a damaged volume writes the same snapshots in the end, and no other ones before', async () => {
+  const [whole, damaged] = [new Server(), new Server()];
+  const { parts, asked, reading } = damageVolumes(damaged);
+  const talk = async (times: number) => {
+    for (let time = 0; time < times; time += 1) {
+      for (const server of [whole, damaged]) {
+        for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100), ROOMS[time % ROOMS.length]));
+        server.pass(200);
+        await server.write(Number.POSITIVE_INFINITY);
+      }
+    }
+  };
+  await talk(60);
+  const early = damaged.snapshots.size;
+  expect(early).toBeLessThan(whole.snapshots.size);
+  expect(asked).toHaveBeenCalled();
+  reading.mockRestore();
+  for (const [{ name }] of asked.mock.calls) parts.files.onMended(name);
+  await talk(6);
+  expect(damaged.snapshots.size).toBeGreaterThan(early);
+  for (const [round, name] of damaged.snapshots) expect(name).toBe(whole.snapshots.get(round));
+});
+
+test('posts wait while the files are far behind, and go on when these have caught up', async () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const { position } = server.core.status();
+  const applied = () => server.core.status().position - position;
+  for (let line = 0; line < 40; line += 1) server.post(say('x'.repeat(1000)));
+  expect(applied()).toBeGreaterThan(10);
+  expect(applied()).toBeLessThanOrEqual(15);
+  await server.write(Number.POSITIVE_INFINITY);
+  expect(applied()).toBe(40);
+});
+
+test('a server stops leading if posts from elsewhere bring its files twice as far behind, until these have caught up', async () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const { position } = server.core.status();
+  for (let line = 0; line < 60; line += 1) {
+    server.forward(1, server.seq + line, [say('x'.repeat(1000))]);
+    server.pass(10);
+  }
+  expect(server.core.status().position - position).toBeGreaterThan(20);
+  expect(server.core.status().position - position).toBeLessThanOrEqual(30);
+  expect(server.core.status().leader).toBe(0);
+  expect(server.effects).toContainEqual({ type: 'log', level: 'warn', text: expect.stringContaining('too slow') });
+  await server.write(Number.POSITIVE_INFINITY);
+  server.pass(1000);
+  expect(server.core.status().state).toBe('leader');
+});
+
+test('an overloaded server takes no clients, even while it still leads', () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const isOverloaded = () => server.effects.some((effect) => effect.type === 'log' && effect.level === 'warn');
+  for (let line = 0; line < 60 && !isOverloaded(); line += 1) {
+    server.pass(10);
+    expect(server.core.figures().isServing).toBe(true);
+    server.forward(1, server.seq + line, [say('x'.repeat(1000))]);
+  }
+  expect(server.core.figures()).toMatchObject({ isServing: false, status: { leader: 1 } });
+});
+
+test('posts do not wait for a damaged volume', async () => {
+  const server = new Server({ waitingBytes: 5 * LIMITS.snapshotBytes });
+  const { asked } = damageVolumes(server);
+  for (let time = 0; time < 60; time += 1) {
+    const { position } = server.core.status();
+    for (let line = 0; line < 8; line += 1) server.post(say('x'.repeat(100)));
+    server.pass(200);
+    await server.write(Number.POSITIVE_INFINITY);
+    expect(server.core.status().position).toBe(position + 8);
+  }
+  expect(asked).toHaveBeenCalled();
+});
+
+test('few bytes that cause many events bring a snapshot as soon as many bytes do', async () => {
+  const server = new Server({ snapshotBytes: 100_000 });
+  for (let room = 0; room < 100; room += 1) server.post({ type: 'join', room: `room${room}` });
+  for (let change = 0; change < 20; change += 1) server.post({ type: 'nick', nick: `alice${change % 2}` });
+  await server.write(Number.POSITIVE_INFINITY);
+  expect(server.snapshots.size).toBe(1);
+});
+
+test('the log is not cut behind a snapshot that cannot be read back', async () => {
+  const server = new Server();
+  const cuts = () => server.effects.filter((effect) => effect.type === 'persist' && effect.write.cut !== undefined);
+  const talk = async () => {
+    for (let line = 0; line < 12; line += 1) {
+      server.post(say('x'.repeat(1000)));
+      await server.write(Number.POSITIVE_INFINITY);
+    }
+  };
+  const reading = jest.spyOn(SnapshotReader.prototype, 'end').mockImplementation(() => {
+    throw new SchemaError('it is inconsistent');
+  });
+  await talk();
+  reading.mockRestore();
+  expect([cuts(), await server.storage.list('snapshots')]).toEqual([[], []]);
+  expect(server.effects).toContainEqual({ type: 'log', level: 'error', text: expect.stringContaining('read back') });
+  await talk();
+  expect(cuts()).not.toEqual([]);
+});
+
+test('what a round defers is proposed again until all of it is applied', () => {
+  const server = new Server();
+  for (let room = 0; room < 200; room += 1) server.post({ type: 'join', room: `room${room}` });
+  const { position, applied } = server.core.status();
+  const nicks = Array.from({ length: 10 }, (_, at) => ({ type: 'nick', nick: `alice${at % 2}` }) as const);
+  server.submit(7, 1, server.seq, nicks);
+  server.pass(200);
+  expect(server.core.status().position - position).toBe(10 * (200 + ROOMS.length));
+  expect(server.core.status().applied - applied).toBeGreaterThanOrEqual(5);
+});

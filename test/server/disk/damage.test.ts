@@ -1,0 +1,56 @@
+/** The only server of a cluster goes on when a file of its history is damaged. It refuses only what is in that file. */
+import { eventsOf } from '../../../src/chat/events';
+import { ServerHarness, say } from '../harness';
+
+const LINES = 400;
+const CLIENT = 1;
+
+/** A server with three volumes and more. */
+async function served() {
+  const server = new ServerHarness({ snapshotBytes: 40_000, snapshotRounds: 100_000 });
+  server.enter(1, CLIENT, 'alice');
+  for (let seq = 2; seq < LINES + 2; seq += 1) {
+    server.submit(1, CLIENT, seq, [say(`line ${seq - 1} ${'x'.repeat(300)}`)]);
+    server.pass(20);
+    await server.work();
+  }
+  const volumes = (await server.disk.list('history')).map((name) => `history/${name}`);
+  expect(volumes.length).toBeGreaterThan(2);
+  const ask = async (before: number, limit: number) => {
+    server.request(1, { type: 'history', id: before, room: 'lobby', before, limit });
+    await server.work();
+    const page = server.toldTo(1, 'history').find(({ id }) => id === before);
+    return { lines: eventsOf(page?.runs ?? []).filter(({ kind }) => kind === 'message'), more: page?.more };
+  };
+  return { server, volumes, ask };
+}
+
+test.each([0, 1])('volume %d', async (number) => {
+  const { server, volumes, ask } = await served();
+  await server.disk.remove(volumes[number] as string);
+  const all = await ask(0, LINES);
+  const [first] = all.lines;
+  expect(all.more).toBe(true);
+  expect(all.lines).toHaveLength(LINES + 1 - (first?.index ?? 0));
+  expect((await ask(first?.index ?? 0, 10)).lines).toEqual([]);
+  expect(server.toldTo(1, 'error').at(-1)).toMatchObject({
+    id: first?.index,
+    code: 'damaged',
+    message: 'a file with these lines is damaged on server 1; ask who runs it to start synod verify',
+  });
+  const logs = server.effects.filter((effect) => effect.type === 'log' && effect.text.includes('damaged'));
+  expect(logs).toEqual([expect.objectContaining({ text: expect.stringContaining(volumes[number] as string) })]);
+  if (number > 0) expect((await ask(11, 10)).lines.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+  // Whoever was away in the meantime gets all that there is, and goes on.
+  server.gone(1);
+  server.attach(2);
+  server.open(2, CLIENT, 'alice', { resume: true, position: 1 });
+  for (let after = 1, isLive = false; !isLive; ) {
+    server.request(2, { type: 'read', after });
+    await server.work();
+    const page = server.toldTo(2, 'page').at(-1);
+    expect(page?.through).toBeGreaterThan(after);
+    [after, isLive] = [page?.through ?? 0, page?.live ?? false];
+  }
+  expect(server.effects.filter(({ type }) => type === 'damaged' || type === 'stop')).toEqual([]);
+});

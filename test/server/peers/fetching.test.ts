@@ -1,0 +1,151 @@
+/** Files that come from peers: each from one peer, whatever the others say, and however slow or wrong they are. */
+import { createHash } from 'node:crypto';
+import { FileWork } from '../../../src/server/disk/file-work';
+import type { ServerEffect, ServerParts } from '../../../src/server/parts';
+import { Fetching, Sources } from '../../../src/server/peers/fetching';
+import { carryOut } from '../../../src/storage/work';
+import type { FetchPiece, FileInfo, FilePiece } from '../../../src/wire/peer';
+import { LIMITS } from '../harness';
+import { storageOn } from '../storage';
+
+const TICK_MS = 10;
+const PIECE_BYTES = 100;
+const { questionTimeoutMs } = LIMITS.paxos;
+
+interface PeerFile extends FileInfo {
+  readonly content: Uint8Array;
+}
+
+function fileOf(number: number, bytes: number): PeerFile {
+  const content = Uint8Array.from({ length: bytes }, (_, at) => number + at);
+  const hash = createHash('sha256').update(content).digest('hex').slice(0, 32);
+  return { name: `history/${String(number).padStart(15, '0')}-${hash}`, bytes, content };
+}
+
+/** How a peer answers; undefined: it is silent. */
+type Peer = (asked: FetchPiece, file: PeerFile) => Partial<FilePiece> | undefined;
+
+const honest: Peer = ({ offset }, { content }) => ({ bytes: content.slice(offset, offset + PIECE_BYTES) });
+const without: Peer = () => ({});
+const silent: Peer = () => undefined;
+const lying: Peer = (asked, file) => honest(asked, { ...file, content: file.content.map((byte) => byte ^ 1) });
+
+/** A server that fetches files from these peers, which have the ids 1, 2, … */
+async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
+  let nowMs = 0;
+  const storage = await storageOn();
+  const effects: ServerEffect[] = [];
+  const send = (effect: ServerEffect) => effects.push(effect);
+  const work = new FileWork(send, LIMITS.server, () => {});
+  const clock = { monotonicMs: () => nowMs };
+  const parts = { options: { clock, limits: LIMITS }, files: work, send } as unknown as ServerParts;
+  const fetched: string[] = [];
+  const gone: string[] = [];
+  /** Who was asked for what, in order. */
+  const asked: { readonly to: number; readonly name: string; readonly offset: number }[] = [];
+  const logs: string[] = [];
+  const sources = new Sources(peers.map((_, at) => at + 1));
+  const fetching = new Fetching(
+    parts,
+    sources,
+    ({ name }) => fetched.push(name),
+    ({ name }, isCertain) => gone.push(isCertain ? name : `${name}?`),
+  );
+  const perform = async (effect: ServerEffect) => {
+    if (effect.type === 'files') work.onResult(effect.id, await carryOut(effect.task, storage));
+    if (effect.type === 'log') logs.push(effect.text);
+    if (effect.type !== 'ask' || effect.message.type !== 'FetchPiece') return;
+    const { name, offset } = effect.message;
+    asked.push({ to: effect.to, name, offset });
+    const file = files.find((one) => one.name === name) as PeerFile;
+    const answer = peers[effect.to - 1]?.(effect.message, file);
+    const empty = { type: 'FilePiece', name, offset, bytes: new Uint8Array(0), waitMs: 0 } as const;
+    if (answer) fetching.onPiece(effect.to, { ...empty, ...answer });
+  };
+  const pass = async (ms: number) => {
+    for (const end = nowMs + ms; nowMs < end; nowMs += TICK_MS) {
+      fetching.tick();
+      for (let effect = effects.shift(); effect; effect = effects.shift()) await perform(effect);
+    }
+  };
+  fetching.add(files);
+  return { fetching, storage, fetched, gone, asked, logs, pass };
+}
+
+const FILES = [1, 2, 3, 4, 5].map((number) => fileOf(number, 950));
+const NAMES = FILES.map(({ name }) => name);
+
+test('several files come at the same time, each from one peer', async () => {
+  const { storage, fetched, gone, asked, pass } = await setUp(FILES, [honest, honest]);
+  await pass(1000);
+  expect(fetched.toSorted()).toEqual(NAMES);
+  expect(gone).toEqual([]);
+  expect(await storage.list('history')).toEqual(FILES.map(({ name, bytes }) => ({ name, bytes })));
+  const givers = NAMES.map((name) => new Set(asked.filter((one) => one.name === name).map(({ to }) => to)).size);
+  expect(givers).toEqual([1, 1, 1, 1, 1]);
+  expect(new Set(asked.slice(0, 2).map(({ to }) => to)).size).toBe(2);
+});
+
+test.each([
+  ['sends something else', lying],
+  ['does not have them', without],
+  ['is silent', silent],
+  ['sends more than a file has', () => ({ bytes: new Uint8Array(951) })],
+  ['says forever that it is busy', () => ({ waitMs: 50 })],
+] as const)('if a peer %s, the files come from another one', async (_, peer) => {
+  const { fetched, gone, logs, pass } = await setUp(FILES, [peer, honest]);
+  await pass(30 * questionTimeoutMs);
+  expect(fetched.toSorted()).toEqual(NAMES);
+  expect(gone).toEqual([]);
+  expect(logs.some((text) => text.startsWith('server 1 sent a damaged file'))).toBe(peer === lying);
+});
+
+test('the only copy of a file is fetched again if it got damaged on its way', async () => {
+  let pieces = 0;
+  const unlucky: Peer = (asked, file) => (++pieces === 2 ? lying : honest)(asked, file);
+  const { fetched, gone, pass } = await setUp(FILES.slice(0, 1), [unlucky, without]);
+  await pass(1000);
+  expect([fetched, gone]).toEqual([[NAMES[0]], []]);
+});
+
+test('a file that no peer sends is given up, and for certain once all have said that they do not have it', async () => {
+  let isSilent = true;
+  const [file] = FILES as [PeerFile];
+  const late: Peer = () => (isSilent ? undefined : {});
+  const { fetching, fetched, gone, pass } = await setUp([file], [lying, late]);
+  await pass(30 * questionTimeoutMs);
+  // Whoever continues from a peer's snapshot can ask for a newer one.
+  expect(gone).toEqual([`${file.name}?`]);
+  isSilent = false;
+  fetching.add([file]);
+  await pass(10 * questionTimeoutMs);
+  expect([fetched, gone]).toEqual([[], [`${file.name}?`, file.name]]);
+});
+
+test('a large file arrives although a peer often does not answer in time', async () => {
+  const large = fileOf(7, 200 * PIECE_BYTES);
+  let questions = 0;
+  const slow: Peer = (asked, file) => {
+    questions += 1;
+    return questions % 20 === 0 ? undefined : honest(asked, file);
+  };
+  const { fetched, pass } = await setUp([large], [slow, silent]);
+  await pass(200 * questionTimeoutMs);
+  expect(fetched).toEqual([large.name]);
+});
+
+test('a late answer to an earlier question changes nothing', async () => {
+  const [file] = FILES as [PeerFile];
+  let fetching: Fetching | undefined;
+  const repeating: Peer = (asked, one) => {
+    const earlier = Math.max(0, asked.offset - PIECE_BYTES);
+    const late = { type: 'FilePiece', name: one.name, offset: earlier, waitMs: 0 } as const;
+    if (earlier < asked.offset) fetching?.onPiece(1, { ...late, bytes: new Uint8Array(PIECE_BYTES) });
+    fetching?.onPiece(2, { ...late, offset: asked.offset, bytes: new Uint8Array(PIECE_BYTES) });
+    return honest(asked, one);
+  };
+  const server = await setUp([file], [repeating, silent]);
+  fetching = server.fetching;
+  await server.pass(30 * questionTimeoutMs);
+  expect([server.fetched, server.logs]).toEqual([[file.name], []]);
+});

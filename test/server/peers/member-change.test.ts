@@ -1,0 +1,56 @@
+import { ChangeOfMembers } from '../../../src/server/peers/member-change';
+import type { MemberReport } from '../../../src/wire/peer';
+
+const ticketOf = (id: number) => ({ id, disk: `disk ${id}`, process: `process ${id}` });
+
+/** The members are 2, 3 and 4, and 2 leads. Server 1 was removed. */
+function reports(ids: readonly number[], others: Partial<MemberReport> = {}): MemberReport[] {
+  const common = { speaks: 14, version: 14, birth: 'a', generation: 1, members: [2, 3, 4], used: [1, 2, 3, 4] };
+  return ids.map((id) => {
+    const own = { id, linked: [2, 3, 4, 5, 6], committed: 100, votes: true, leads: id === 2, ticket: ticketOf(id) };
+    return { ...common, ...own, ...others };
+  });
+}
+
+test('a dead server is replaced with the tickets of all future members', () => {
+  const change = { generation: 2, tickets: [2, 3, 5].map(ticketOf) };
+  expect(new ChangeOfMembers([5], [4]).next(reports([5, 3, 2]))).toEqual({ type: 'propose', to: 2, change });
+});
+
+test.each([
+  [{ committed: 50 }, 'is catching up'],
+  [{ ticket: undefined }, 'is catching up'],
+  [{ restored: 425 }, 'is getting the history: 42 %'],
+  [{ linked: [2] }, 'has no connection to server 3'],
+  [{ birth: 'b' }, 'has the log of another cluster'],
+  [{ birth: 'b', committed: 900, generation: 0 }, 'has the log of another cluster'],
+])('it waits for a newcomer with %j', (lack, reason) => {
+  const step = new ChangeOfMembers([5], [4]).next([...reports([2, 3]), ...reports([5], lack)]);
+  expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });
+});
+
+test('under load it is enough to have what the log had at the look before', () => {
+  const change = new ChangeOfMembers([5], [4]);
+  expect(change.next(reports([2, 3])).type).toBe('wait');
+  expect(change.next([...reports([2, 3], { committed: 120 }), ...reports([5])]).type).toBe('propose');
+});
+
+test('it is done once all new members vote', () => {
+  const change = new ChangeOfMembers([5], [4]);
+  const after = { generation: 2, members: [2, 3, 5], committed: 101 };
+  expect(change.next([...reports([2, 5], after), ...reports([3])]).type).toBe('wait');
+  expect(change.next(reports([2, 3, 5], after))).toEqual({ type: 'done', generation: 2, members: [2, 3, 5] });
+});
+
+test.each([
+  [[1], [4], {}, 'the id 1 was used before; take 5'],
+  [[], [4], {}, 'would have 2 members'],
+  [[], [3, 4], { members: [2, 3, 4, 5, 6] }, 'would leave no majority'],
+])('adding %j and removing %j with %j is refused', (add, remove, state, reason) => {
+  expect(new ChangeOfMembers(add, remove).objection(reports([2, 3, 4], state))).toContain(reason);
+});
+
+test('giving up a replacement does not wait for the dead server, but the end of a real change does', () => {
+  expect(new ChangeOfMembers([], [5]).next(reports([2, 3])).type).toBe('done');
+  expect(new ChangeOfMembers([], [1]).next(reports([2, 3])).type).toBe('wait');
+});

@@ -1,0 +1,80 @@
+import { EXIT } from '../../../src/lib/exit';
+import type { ServerParts } from '../../../src/server/parts';
+import { Members } from '../../../src/server/peers/members';
+import { encodeEntry } from '../../../src/wire/batch';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../src/wire/frames';
+import { ServerHarness } from '../harness';
+
+const NEXT_VERSION = OLDEST_VERSION + 1;
+
+/** Server 1 leads 1, 2 and 3. */
+function leader(version: number, generation?: number) {
+  const [propose, issueTicket, send] = [jest.fn(), jest.fn(), jest.fn()];
+  const parts = {
+    options: { generation, speaks: NEXT_VERSION, limits: { server: { retryMs: 100 } } },
+    chat: { birth: 'a', cluster: { version } },
+    view: () => ({ role: 'leader', generation: 0, committed: 5, peers: [{ id: 2 }, { id: 3 }] }),
+    send,
+    propose,
+  };
+  return { members: new Members(parts as unknown as ServerParts, issueTicket), propose, issueTicket, send };
+}
+
+test('a version is proposed once all members speak it on their present connection, and again after a while', () => {
+  const { members, propose } = leader(OLDEST_VERSION);
+  for (const peer of [2, 3]) members.onSpeaks(peer, NEXT_VERSION);
+  members.onLink(3, 'down');
+  members.tick(0);
+  expect(propose).not.toHaveBeenCalled();
+  members.onSpeaks(3, NEXT_VERSION + 1);
+  for (const nowMs of [0, 99, 100]) members.tick(nowMs);
+  const entry = encodeEntry({ type: 'version', version: NEXT_VERSION });
+  expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
+});
+
+test('a server issues one ticket, and proposes only a change to the next generation', () => {
+  const { members, propose, issueTicket } = leader(OLDEST_VERSION);
+  for (const generation of [1, 2]) {
+    members.tick(0);
+    members.propose({ generation, tickets: [{ id: 1, disk: 'a', process: 'a' }] });
+  }
+  for (const act of [issueTicket, propose]) expect(act).toHaveBeenCalledTimes(1);
+});
+
+test.each([
+  [OLDEST_VERSION, []],
+  [NEXT_VERSION, [{ type: 'raiseFormat' }]],
+])('at version %d the data folder gets %j', (version, effects) => {
+  const { members, send } = leader(version);
+  for (const nowMs of [0, 1]) members.tick(nowMs);
+  expect(send.mock.calls.flat()).toEqual(effects);
+});
+
+test.each([
+  [undefined, 0],
+  [0, 0],
+  [1, 1],
+])('a server that stays at generation 0 while %s is configured warns %d times', (generation, times) => {
+  const { members, send } = leader(OLDEST_VERSION, generation);
+  for (const nowMs of [0, 10_000, 20_000]) members.tick(nowMs);
+  expect(send).toHaveBeenCalledTimes(times);
+});
+
+test('a newcomer does not warn while it fetches a long history', () => {
+  const { members, send } = leader(OLDEST_VERSION, 1);
+  members.tick(0);
+  for (const nowMs of [10_000, 20_000]) members.tick(nowMs, true);
+  members.tick(20_010);
+  expect(send).not.toHaveBeenCalled();
+});
+
+test('a server stops before a round that switches on a version that it does not speak', () => {
+  const { core } = new ServerHarness();
+  const { applied } = core.status();
+  const commands = [encodeEntry({ type: 'version', version: PROTOCOL_VERSION + 1 })];
+  const effects = [...core.onBackup({ type: 'Forward', serial: 0, commands }, 0)];
+  for (const effect of effects) if (effect.type === 'persist') effects.push(...core.onDurable(effect.then));
+  const stop = { type: 'stop', status: EXIT.config, reason: expect.stringContaining('install the newer version') };
+  expect(effects).toContainEqual(stop);
+  expect(core.status().applied).toBe(applied);
+});

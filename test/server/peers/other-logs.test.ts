@@ -1,0 +1,189 @@
+/** Restores, and servers that are left over from an earlier log. */
+import { keepSnapshot } from '../../../src/backup/folder';
+import { restoreInto } from '../../../src/backup/restore';
+import { areOfOneLog, isBorn } from '../../../src/chat/birth';
+import { ChatState } from '../../../src/chat/state';
+import { History } from '../../../src/history/history';
+import { type Events, writeVolume } from '../../../src/history/volume';
+import { memoryStorage } from '../../../src/storage/server-storage';
+import { finish } from '../../../src/storage/work';
+import { played, roundsOf } from '../rounds';
+import { VirtualCluster } from '../virtual';
+
+/** Logs are cut soon, so whoever is behind needs a snapshot. */
+const LIMITS = { snapshotRounds: 4 };
+
+/** Stops these servers, and restores a backup with so many lines for each of them. */
+async function restore(cluster: VirtualCluster, ids: readonly number[], lines = 5): Promise<void> {
+  for (const id of ids) {
+    const rounds = roundsOf(lines);
+    const [{ chat, runs }, files, history] = [played(rounds), memoryStorage(), new History([], 0)];
+    history.append(runs);
+    const volumes = [(await finish(writeVolume(history.takeVolume() as Events), files)).info];
+    const file = await keepSnapshot(files, chat, volumes, rounds.length);
+    const snapshot = { chat, file, volumes, round: rounds.length, position: chat.position, size: 0 };
+    cluster.kill(id);
+    cluster.wipe(id);
+    const storage = await cluster.storage(id);
+    await storage.load();
+    await restoreInto(storage, snapshot, files, { cluster: 'test', server: id, members: cluster.ids });
+  }
+}
+
+async function start(cluster: VirtualCluster, ids: readonly number[]): Promise<void> {
+  for (const id of ids) await cluster.startServer(id);
+}
+
+/** A client posts so many lines, each in a round of its own. */
+async function talk(cluster: VirtualCluster, client: number, lines: number): Promise<void> {
+  await cluster.until('a leader', () => cluster.leader() !== 0);
+  await cluster.enter(cluster.leader(), client);
+  for (let line = 0; line < lines; line += 1) await cluster.say(cluster.leader(), client, 2 + line, 1);
+  await cluster.pass(100);
+}
+
+/** A cluster that was restored, and has gone on for a long time. */
+async function afterFirstRestore(servers = 3): Promise<VirtualCluster> {
+  const cluster = new VirtualCluster({ limits: LIMITS, servers });
+  await restore(cluster, cluster.ids);
+  await start(cluster, cluster.ids);
+  await talk(cluster, 2, 40);
+  return cluster;
+}
+
+const factsOf = (cluster: VirtualCluster, id: number) => {
+  const { birth, position } = cluster.core(id).status();
+  return { birth, position };
+};
+
+test.each([1, 3])('server %i, left over from a restore of the same backup, gives way to the others', async (old) => {
+  const cluster = await afterFirstRestore();
+  const first = factsOf(cluster, old);
+  const [one, other] = cluster.ids.filter((id) => id !== old) as [number, number];
+  cluster.kill(old);
+  await restore(cluster, [one, other]);
+  await start(cluster, [one, other]);
+  await talk(cluster, 3, 1);
+  const second = factsOf(cluster, one);
+  expect(second.birth).not.toBe(first.birth);
+  await cluster.startServer(old);
+  await cluster.pass(3000);
+  expect([...cluster.damaged.keys()]).toEqual([old]);
+  expect([one, other].map((id) => factsOf(cluster, id))).toEqual([second, second]);
+});
+
+test('a restored server does not join a server of an earlier restore, but waits for a majority of its own', async () => {
+  const cluster = await afterFirstRestore();
+  const first = factsOf(cluster, 3);
+  await restore(cluster, [1, 2]);
+  await cluster.startServer(1);
+  await cluster.pass(5000);
+  expect([isBorn(cluster.core(1).birth), cluster.leader()]).toEqual([false, 0]);
+  await cluster.startServer(2);
+  await cluster.until('the old one gives up', () => cluster.damaged.has(3));
+  await talk(cluster, 3, 1);
+  expect(factsOf(cluster, 1).birth).not.toBe(first.birth);
+});
+
+test.each([0, 40])('a restored server that starts %i rounds late joins the others with its data', async (rounds) => {
+  const cluster = new VirtualCluster({ limits: LIMITS });
+  await restore(cluster, cluster.ids);
+  await start(cluster, [2, 3]);
+  await cluster.until('a leader', () => cluster.leader() !== 0);
+  if (rounds > 0) await talk(cluster, 2, rounds);
+  await cluster.startServer(1);
+  await cluster.until('it follows', () => cluster.equal() && cluster.core(1).status().state === 'follower');
+  expect(cluster.damaged.size).toBe(0);
+});
+
+test('servers that were given different backups begin no log together', async () => {
+  const cluster = new VirtualCluster({ limits: LIMITS });
+  await restore(cluster, [1], 5);
+  await restore(cluster, [2], 6);
+  await start(cluster, cluster.ids);
+  await cluster.pass(5000);
+  expect(cluster.ids.filter((id) => isBorn(cluster.core(id).birth))).toEqual([]);
+});
+
+test('a server without data takes nothing from a leftover one, and gets the log of the majority', async () => {
+  const cluster = await afterFirstRestore(5);
+  await restore(cluster, [1, 2, 3]);
+  cluster.kill(4);
+  cluster.wipe(4);
+  await cluster.startServer(4);
+  await cluster.pass(5000);
+  expect(factsOf(cluster, 4)).toEqual({ birth: '', position: 0 });
+  await start(cluster, [1, 2, 3]);
+  await talk(cluster, 3, 1);
+  await cluster.until('it follows', () => cluster.core(4).status().state === 'follower');
+  expect(factsOf(cluster, 4)).toEqual(factsOf(cluster, 1));
+  expect([...cluster.damaged.keys()]).toEqual([5]);
+});
+
+test('a server without data and a leftover one are no majority against the third', async () => {
+  const cluster = await afterFirstRestore();
+  cluster.kill(3);
+  await restore(cluster, [1, 2]);
+  await start(cluster, [1, 2]);
+  await talk(cluster, 3, 1);
+  const second = factsOf(cluster, 1);
+  cluster.kill(2);
+  cluster.wipe(2);
+  await start(cluster, [3, 2]);
+  await cluster.pass(5000);
+  expect([cluster.damaged.size, cluster.leader(), factsOf(cluster, 1)]).toEqual([0, 0, second]);
+  expect(cluster.core(2).birth).not.toBe(cluster.core(3).birth);
+});
+
+test.each([
+  ['more', 40, 1],
+  ['fewer', 1, 40],
+])('after a majority went on from older copies, a server with %s rounds gives way', async (_, lost, kept) => {
+  const cluster = await VirtualCluster.start({ limits: LIMITS });
+  await talk(cluster, 1, 2);
+  for (const id of cluster.ids) cluster.kill(id);
+  const copies = [await cluster.save(1), await cluster.save(2)];
+  await start(cluster, cluster.ids);
+  await talk(cluster, 2, lost);
+  for (const id of cluster.ids) cluster.kill(id);
+  for (const putBack of copies) putBack();
+  await start(cluster, [1, 2]);
+  await talk(cluster, 3, kept);
+  const facts = factsOf(cluster, 1);
+  await cluster.startServer(3);
+  await cluster.pass(3000);
+  expect([...cluster.damaged.keys()]).toEqual([3]);
+  expect([1, 2].map((id) => factsOf(cluster, id))).toEqual([facts, facts]);
+  expect(cluster.leader()).not.toBe(0);
+});
+
+test('a state continues another only if they have the same birth, and the same epoch where both have events', () => {
+  const log = (birth: string, position: number, ...epochs: readonly [string, number][]) => {
+    const chat = Object.assign(new ChatState(), { birth, position });
+    for (const [id, from] of epochs) chat.epochs.begin({ id, from });
+    return chat;
+  };
+  const own = log('a-1', 20, ['x', 1], ['y', 11]);
+  const others = [
+    [log('', 0), true],
+    [log('a-', 5, ['x', 1]), true],
+    [log('a-1', 30, ['x', 1], ['y', 11], ['z', 21]), true],
+    [log('a-2', 30, ['x', 1], ['y', 11]), false],
+    [log('a-1', 15, ['x', 1]), false],
+    [log('a-1', 40, ['x', 1], ['z', 35]), false],
+  ] as const;
+  for (const [other, is] of others) expect([areOfOneLog(own, other), areOfOneLog(other, own)]).toEqual([is, is]);
+});
+
+test('a founder that missed the first round gets the log from the one other server that is left', async () => {
+  let isDeaf = true;
+  const loses = (_: number, to: number, { type }: { type: string }) => isDeaf && to === 3 && !/Recover/.test(type);
+  const cluster = new VirtualCluster({ limits: LIMITS, loses });
+  await start(cluster, cluster.ids);
+  await cluster.until('a birth', () => [1, 2].every((id) => isBorn(cluster.core(id).birth)));
+  for (const id of cluster.ids) cluster.kill(id);
+  isDeaf = false;
+  await start(cluster, [2, 3]);
+  await cluster.until('a leader', () => cluster.leader() !== 0);
+  expect(cluster.core(3).birth).toBe(cluster.core(2).birth);
+});
