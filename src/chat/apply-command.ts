@@ -1,11 +1,24 @@
 /** Carries out the commands of sessions. A refused command changes nothing. */
 import { unreachable } from '../lib/assert';
-import type { Application, Author } from './apply';
-import type { CommandOf, GroupCommand, Lines, PersonKey } from './commands';
+import type { Application } from './apply';
+import {
+  mayEnter,
+  notInRoom,
+  type Request,
+  refuseInRoom,
+  refuseMuted,
+  refusePosting,
+  refuseRoom,
+  requireOperator,
+  requireVoice,
+  roomOf,
+  roomOfKey,
+} from './checks';
+import type { CommandOf, GroupCommand, Lines } from './commands';
 import type { Refusal } from './events';
 import { endLinksOf, forget } from './forgetting';
 import { invitePerson, uninvite } from './invitations';
-import { moderate, record, refuseMuted } from './moderation';
+import { moderate, record } from './moderation';
 import { badRoom, fold, isConversation, nickName, roomName } from './names';
 import { claimNick, give, refuseNick, release } from './nicks';
 import {
@@ -18,25 +31,16 @@ import {
   refuseDevice,
 } from './people';
 import { forecast, keepsLess, type Retention, retentionText } from './retention';
-import { askIn, changeList, dismiss, mayEnter, refuseOthers, refuseQuiet, setRule } from './room-rules';
-import { type EditableRoom, newRoom, shareOf } from './rooms';
+import { askIn, changeList, dismiss, setRule } from './room-rules';
+import type { EditableRoom } from './rooms';
 import type { EditableSession } from './sessions';
 import type { ChatState } from './state';
 import { excerpt, refuseNote, refuseText } from './text';
 
-/** How many recent posters a slow room remembers, at most. The earliest are forgotten first and may post again. */
-const MAX_RECENT_POSTS = 10_000;
 /** How much of its key names a device, at least. */
 const LEAST_KEY = 4;
 /** How long a code lets a new device in. */
 const CODE_MS = 10 * 60 * 1000;
-
-/** A command of a person, with what its events say. */
-export interface Request {
-  readonly person: EditablePerson;
-  readonly author: Author;
-  readonly seq: number;
-}
 
 export function applyCommand(
   application: Application,
@@ -184,7 +188,7 @@ function topic(
   if (!room) return notInRoom(name);
   const isFree = room.rules.includes('free-topic');
   const blocked =
-    (isFree ? undefined : refuseOthers(state, room, person.key, 'set the topic')) ??
+    (isFree ? undefined : requireOperator(state, room, person.key, 'set the topic')) ??
     refuseInRoom(application, person.key, room);
   if (blocked) return blocked;
   room.topic = text;
@@ -233,7 +237,7 @@ function tags(
   const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
   if (!room) return notInRoom(name);
   // In slow mode only the line counts.
-  const blocked = next ? refuseQuiet(state, room, person.key) : refuseInRoom(application, person.key, room);
+  const blocked = next ? requireVoice(state, room, person.key) : refuseInRoom(application, person.key, room);
   if (!blocked) application.addEvent(room, { kind: next ? 'tags-next' : 'tags', author, seq, text });
   return blocked;
 }
@@ -303,7 +307,7 @@ function retain(
   const isLess = keepsLess(retention, room.retention);
   const refusal =
     refuseMuted(state, person.key) ??
-    refuseOthers(state, room, person.key, 'set how much is kept') ??
+    requireOperator(state, room, person.key, 'set how much is kept') ??
     (isLess && !confirmed ? refuseDeletion(room, retention, steady) : undefined) ??
     refuseInRoom(application, person.key, room);
   if (refusal) return refusal;
@@ -359,74 +363,8 @@ function read(state: ChatState, person: Person, { room: name, index }: CommandOf
   return undefined;
 }
 
-/**
- * Says why a person cannot post in these rooms now; undefined: the person can. In slow mode a person posts once, with all
- * devices together, and then has to wait. This counts the post. Operators never wait.
- */
-export function refusePosting(
-  { state, steady }: Application,
-  key: PersonKey,
-  rooms: Iterable<string>,
-): Refusal | undefined {
-  const muted = refuseMuted(state, key);
-  if (muted || state.permissions.isOperator(key)) return muted;
-  const slow: EditableRoom[] = [];
-  for (const room of rooms) if ((state.roomsByKey.get(room)?.pauseMs ?? 0) > 0) slow.push(state.editRoom(room));
-  for (const { name, pauseMs, recentPosts } of slow) {
-    const last = recentPosts.findLast((one) => one.key === key);
-    if (!last || last.time <= steady - pauseMs) continue;
-    const leftS = Math.ceil((last.time + pauseMs - steady) / 1000);
-    return {
-      code: 'slow-mode',
-      message: `#${name} is in slow mode: one post every ${pauseMs / 1000} s; wait ${leftS} s`,
-    };
-  }
-  for (const room of slow) {
-    const waiting = room.recentPosts.filter((one) => one.key !== key && one.time > steady - room.pauseMs);
-    room.recentPosts = [...waiting, { key, time: steady }].slice(-MAX_RECENT_POSTS);
-  }
-  return undefined;
-}
-
-function refuseInRoom(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
-  return refuseQuiet(application.state, room, key) ?? refusePosting(application, key, [room.key]);
-}
-
-/** The room with this name, if the person is in it. */
-export function roomOf(state: ChatState, { rooms }: Person, name: string): EditableRoom | undefined {
-  // Most clients send the room's key as they got it, which needs no normalization.
-  const key = rooms.has(name) ? name : fold(roomName(name, state.limits) ?? '');
-  return rooms.has(key) ? state.editRoom(key) : undefined;
-}
-
-/** The room with this key. Creates it if necessary. */
-export function roomOfKey(state: ChatState, key: string, name: string, founder?: Person): EditableRoom {
-  if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state, founder));
-  return state.editRoom(key);
-}
-
-/** Refuses a new room or conversation if its founder has used up their share, or the cluster is full. */
-export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
-  const { roomsByKey, permissions, limits } = state;
-  if (roomsByKey.has(key)) return undefined;
-  const raise = 'an operator can raise limits.rooms';
-  if (state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson && !permissions.isUnlimited(founder.key)) {
-    const who = shareOf(founder, key) === founder.key ? 'you' : 'guests';
-    const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
-    return { code: 'too-many-rooms', message };
-  }
-  // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
-  const most = founder.guest ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size < most || permissions.isOperator(founder.key)) return undefined;
-  return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
-}
-
 function noSuchNick(name: string): Refusal {
   return { code: 'no-such-nick', message: `nobody has the nick ${excerpt(name)}` };
-}
-
-export function notInRoom(name: string): Refusal {
-  return { code: 'not-in-room', message: `you are not in ${excerpt(name) || 'any room'}; /join it first` };
 }
 
 /** The result of `count` lines in a row: all added, or one refused. */

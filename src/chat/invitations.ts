@@ -3,11 +3,11 @@
  * first device joins, as any other device would (apply-open.ts). If none does in time, the person is forgotten (forgetting.ts).
  */
 import type { Application } from './apply';
-import type { Request } from './apply-command';
+import { type Request, refuseMuted } from './checks';
 import type { CommandOf, PersonKey } from './commands';
 import type { Refusal } from './events';
 import { endLink, madeUpKey } from './forgetting';
-import { moderate, refuseMuted, refuseNonOperator } from './moderation';
+import { moderate, refuseNonOperator } from './moderation';
 import { nickName } from './names';
 import { claimNick, refuseNick } from './nicks';
 import { BAD_CODE, hasLink, MAX_CODE_UNITS, newPerson, type Person } from './people';

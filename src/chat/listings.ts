@@ -1,9 +1,10 @@
 /** Answers to what people look up: rooms, members, nicks, rulings, and how far they have read. */
+
+import { invitedTo } from './checks';
 import type { PersonKey } from './commands';
 import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from './events';
 import { MAX_NAME_UNITS } from './limits';
 import { AUDIT_ROOM, fold, isConversation, matches } from './names';
-import { invitedTo } from './room-rules';
 import type { ChatState } from './state';
 
 /** How many conversations with unread lines are listed: the latest ones. */

@@ -4,7 +4,7 @@
  */
 import { unreachable } from '../lib/assert';
 import type { Application, Author } from './apply';
-import { type Request, roomOfKey } from './apply-command';
+import { invitedTo, type Request, roomOfKey } from './checks';
 import {
   type AccessRules,
   type CommandOf,
@@ -18,10 +18,9 @@ import { endLinksOf } from './forgetting';
 import { AUDIT_ROOM, fold, roomName } from './names';
 import { keyOf, type NamedPerson, noSuchPerson, personWith, stripAllNicks, stripNick } from './nicks';
 import { endMembership } from './people';
-import { invitedTo } from './room-rules';
 import type { EditableRoom } from './rooms';
 import type { ChatState } from './state';
-import { excerpt, refuseNote } from './text';
+import { excerpt, refuseNote, withReason } from './text';
 
 /** What was done, in words for the audit room; or why it was refused. */
 type Result = string | Refusal;
@@ -76,12 +75,6 @@ export function refuseAccess(
   if (guest || permissions.mode === 'open' || permissions.isListed(key)) return undefined;
   const message = `only people on the list may use this cluster; ask an operator to /admit ${key}, which is your key`;
   return { code: 'not-listed', message };
-}
-
-/** Says why a person cannot post at all; undefined: the person is not muted. */
-export function refuseMuted({ permissions }: ChatState, key: PersonKey): Refusal | undefined {
-  const mute = permissions.isOperator(key) ? undefined : permissions.ruling('mute', key);
-  return mute && { code: 'muted', message: `you are muted by ${withReason(mute.by, mute.text)}` };
 }
 
 /** Ends the sessions of people who may not connect any more. */
@@ -292,9 +285,4 @@ function noSuchRoom(name: string): Refusal {
 /** Names a person in the audit room, always with the key: a nick may belong to somebody else later. */
 function nameOf({ nicks: [nick], key }: NamedPerson): string {
   return nick === undefined ? key : `${nick} (${key})`;
-}
-
-/** @param reason '' for none */
-function withReason(what: string, reason: string): string {
-  return reason === '' ? what : `${what}: ${reason}`;
 }

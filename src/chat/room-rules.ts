@@ -4,11 +4,11 @@
  * can also make the room invite-only. Then only its members read it. An invitation lets somebody join once, and read nothing before.
  */
 import type { Application } from './apply';
-import { notInRoom, type Request, refuseRoom, roomOf, roomOfKey } from './apply-command';
+import { notInRoom, type Request, refuseMuted, refuseRoom, requireOperator, roomOf, roomOfKey } from './checks';
 import { type CommandOf, type PersonKey, ROOM_RULES } from './commands';
 import type { Refusal } from './events';
 import { dropForgotten } from './forgetting';
-import { refuseMuted, removeFrom } from './moderation';
+import { removeFrom } from './moderation';
 import { keyOf, noSuchPerson } from './nicks';
 import { conversationKey, type EditableRoom, type Room } from './rooms';
 import type { ChatState } from './state';
@@ -16,28 +16,8 @@ import { refuseNote } from './text';
 
 /** How many operators a room has at most, and how many people it mutes. */
 const MAX_LISTED = 64;
-/** How many operators a refusal names, at most. */
-const MAX_NAMED = 4;
 /** How many invitations into an invite-only room can be open at a time. */
 const MAX_INVITED = 500;
-
-/** @param what completes `only operators of #lobby may …` */
-export function refuseOthers(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  const present = room.operators.filter((one) => state.people.has(one));
-  if (present.length === 0 || present.includes(key) || state.permissions.isOperator(key)) return undefined;
-  const named = present.slice(0, MAX_NAMED).map((one) => state.nickOf(one));
-  const who = [...named, ...(present.length > MAX_NAMED ? ['…'] : [])].join(', ');
-  return { code: 'not-operator', message: `only operators of #${room.name} (${who}) may ${what}` };
-}
-
-/** Says why a person cannot post in this room although they can elsewhere; undefined: they can. */
-export function refuseQuiet({ permissions }: ChatState, room: Room, key: PersonKey): Refusal | undefined {
-  const { name, quiet, rules, operators, speakers } = room;
-  if ((quiet.length === 0 && rules.length === 0) || permissions.isOperator(key)) return undefined;
-  if (quiet.includes(key)) return { code: 'muted', message: `an operator of #${name} has muted you there` };
-  if (!rules.includes('moderated') || operators.includes(key) || speakers.includes(key)) return undefined;
-  return { code: 'muted', message: `#${name} is moderated: only its operators and those whom they let speak may post` };
-}
 
 /**
  * The list of a room that each command changes. `name`: as refusals call it. `what` completes `only operators of #lobby may …`.
@@ -78,25 +58,13 @@ export function setRule(
   const { state } = application;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const refusal = refuseOthers(state, room, person.key, 'do that');
+  const refusal = requireOperator(state, room, person.key, 'do that');
   if (refusal) return refusal;
   if (room.rules.includes(rule) === on) return undefined;
   room.rules = ROOM_RULES.filter((one) => (one === rule ? on : room.rules.includes(one)));
   if (rule === 'invite-only') room.invited = [];
   application.addEvent(room, { kind: on ? 'rule' : 'no-rule', author, seq, text: rule });
   return undefined;
-}
-
-/** Who is not in an invite-only room, and may join it: its operators, then whoever is invited. */
-export function invitedTo({ people }: ChatState, { key, rules, operators, invited }: Room): readonly PersonKey[] {
-  if (!rules.includes('invite-only')) return [];
-  return [...new Set([...operators, ...invited])].filter((one) => people.get(one)?.rooms.has(key) === false);
-}
-
-/** Whether a person who is not in a room may join it. Operators of the cluster always may. */
-export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
-  if (!room.rules.includes('invite-only') || state.permissions.isOperator(key)) return true;
-  return invitedTo(state, room).includes(key);
 }
 
 /** Invites somebody into a room. */
@@ -110,7 +78,8 @@ export function askIn(
   if (!room) return notInRoom(name);
   const isClosed = room.rules.includes('invite-only');
   const refusal =
-    refuseMuted(state, person.key) ?? (isClosed ? refuseOthers(state, room, person.key, 'invite people') : undefined);
+    refuseMuted(state, person.key) ??
+    (isClosed ? requireOperator(state, room, person.key, 'invite people') : undefined);
   if (refusal) return refusal;
   const key = keyOf(state, nick);
   if (key === undefined || !state.people.has(key)) return noSuchPerson(nick);
@@ -154,7 +123,7 @@ function findIn(
   const person = state.people.get(by);
   const room = person && roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const refusal = refuseOthers(state, room, by, what);
+  const refusal = requireOperator(state, room, by, what);
   if (refusal) return refusal;
   const key = keyOf(state, who);
   return key !== undefined && state.people.has(key) ? { room, key } : noSuchPerson(who);

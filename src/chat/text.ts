@@ -242,3 +242,8 @@ function isPrintable(bytes: Uint8Array): boolean {
 function isPrintableByte(byte: number): boolean {
   return (byte >= SPACE && byte <= TILDE) || byte === TAB || byte === LINE_BREAK;
 }
+
+/** @param reason '' for none */
+export function withReason(what: string, reason: string): string {
+  return reason === '' ? what : `${what}: ${reason}`;
+}

@@ -5,7 +5,7 @@
  * them over, with their rooms and conversations (chat/invitations.ts).
  */
 import { Application } from '../chat/apply';
-import { roomOfKey } from '../chat/apply-command';
+import { roomOfKey } from '../chat/checks';
 import { type AccessRules, NO_SESSION, type PersonKey, ROOM_RULES } from '../chat/commands';
 import type { ChainedRun } from '../chat/events';
 import type { ChatLimits } from '../chat/limits';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePorts } from '../../bench/ports';
 import { EXIT } from '../../src/lib/exit';
-import { BIN } from '../e2e/cluster';
+import { BIN } from '../e2e/constants';
 import type { Network } from './network';
 import type { Processes } from './processes';
 import { PATIENCE_S, run, untilNone } from './tools';

@@ -4,7 +4,8 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { freePorts } from '../../bench/ports';
-import { BIN, Cluster, synod } from './cluster';
+import { Cluster, synod } from './cluster';
+import { BIN } from './constants';
 
 jest.setTimeout(120_000);
 

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { Terminal } from '@xterm/headless';
-import { BIN, PATIENCE_MS } from './cluster';
+import { BIN, PATIENCE_MS } from './constants';
 
 export interface ChatWindowOptions {
   /** The file of the cluster's configuration. */

@@ -5,15 +5,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../../bench/ports';
 import { childEnv } from '../../src/cli/supervise';
+import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
-
-export const BIN = path.resolve(__dirname, '../../src/bin.js');
 
 /** Between two looks at the status: each takes a process of its own. */
 const LOOK_MS = 100;
-
-/** Generous: what a test waits for comes as an event; this is only the bound at which it is given up. */
-export const PATIENCE_MS = 60_000;
 
 const FAULTY_DISK = path.resolve(__dirname, 'faulty-disk.js');
 

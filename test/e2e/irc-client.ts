@@ -1,7 +1,7 @@
 /** An IRC client as a test drives it: lines out, lines in. */
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { PATIENCE_MS } from './cluster';
+import { PATIENCE_MS } from './constants';
 
 export class IrcClient {
   /** Everything that came, except PING. */

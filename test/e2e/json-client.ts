@@ -1,7 +1,7 @@
 /** `synod chat --json` as a test drives it: posts in, events out. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { BIN, PATIENCE_MS } from './cluster';
+import { BIN, PATIENCE_MS } from './constants';
 
 export interface ClientEvent {
   readonly type: string;

@@ -6,7 +6,8 @@ import { createInterface } from 'node:readline';
 import { freePorts } from '../../bench/ports';
 import { synod as commandLine } from '../../src/cli/supervise';
 import { until } from '../transport/until';
-import { BIN, Cluster, synod } from './cluster';
+import { Cluster, synod } from './cluster';
+import { BIN } from './constants';
 import { testWith } from './programs';
 
 const WATCHED = ['server 1', 'balancer', 'door'];

@@ -3,7 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Shell } from '../client/terminal/shell';
-import { BIN, Cluster, synod } from './cluster';
+import { Cluster, synod } from './cluster';
+import { BIN } from './constants';
 
 jest.setTimeout(240_000);
 

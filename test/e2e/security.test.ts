@@ -10,7 +10,8 @@ import { readMonitor } from '../../src/transport/connection';
 import { type KeyPair, newKeyPair } from '../../src/transport/security';
 import { Shell } from '../client/terminal/shell';
 import { until } from '../transport/until';
-import { BIN, Cluster, synod } from './cluster';
+import { Cluster, synod } from './cluster';
+import { BIN } from './constants';
 import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);

@@ -4,7 +4,8 @@ import { installNextVersion } from '../../bench/next-version';
 import { EXIT } from '../../src/lib/exit';
 import { FORMAT } from '../../src/storage/folder';
 import { PROTOCOL_VERSION } from '../../src/wire/frames';
-import { BIN, Cluster, synod } from './cluster';
+import { Cluster, synod } from './cluster';
+import { BIN } from './constants';
 import { checkTranscripts, Load } from './load';
 
 let cluster: Cluster;

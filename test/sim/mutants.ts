@@ -29,7 +29,7 @@ export const mutants: readonly Mutant[] = [
     to: '        session.lastSeq = firstSeq + count - 1;\n        break;',
   }),
   mutant('rooms-without-a-share', {
-    path: 'src/chat/apply-command.ts',
+    path: 'src/chat/checks.ts',
     from: 'state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson',
     to: 'false',
   }),

@@ -1,0 +1,6 @@
+import path from 'node:path';
+
+export const BIN = path.resolve(__dirname, '../../src/bin.js');
+
+/** Generous: what a test waits for comes as an event; this is only the bound at which it is given up. */
+export const PATIENCE_MS = 60_000;
