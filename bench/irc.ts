@@ -37,7 +37,7 @@ endWith(run());
 async function run(): Promise<void> {
   const cluster = await BenchCluster.start({ servers: 3, storage: 'disk' });
   const port = await freePorts(1);
-  const [program, ...args] = synod(['irc', '--shared', '--config', cluster.config.file, '--port', String(port)]);
+  const [program, ...args] = synod(['door', '--shared', '--config', cluster.config.file, '--port', String(port)]);
   const env = { ...childEnv(), SYNOD_LOG: 'error' };
   const door = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env });
   try {

@@ -46,7 +46,7 @@ async function run(): Promise<void> {
   const port = await freePorts(1);
   const flags = ['--config', file, '--identity', `${file}.pem`];
   process.env.SYNOD_LOG = 'error';
-  const door = spawnBound(synod(['irc', ...flags, '--port', '0', '--web-port', String(port)]), 'inherit');
+  const door = spawnBound(synod(['door', ...flags, '--port', '0', '--web-port', String(port)]), 'inherit');
   try {
     const writer = cluster.client('writer', () => {});
     let lines = 0;

@@ -39,7 +39,7 @@ const HEAPS = { MALLOC_ARENA_MAX: '2' };
  *   memory. The bytes of posts count as old objects, so long ones need this most.
  */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
-/** A door for IRC clients has thousands of sessions, so its heap is not small, and must not grow to four times its size. */
+/** A door has thousands of sessions, so its heap is not small, and must not grow to four times its size. */
 const DOOR_FLAGS = ['--max-semi-space-size=4'];
 
 /** A program and its arguments. */
@@ -127,7 +127,7 @@ class Supervisor {
 
 /** The command line that runs a synod command, from the source or from the built files. */
 export function synod(args: readonly string[]): CommandLine {
-  const flags = args[0] === 'irc' ? DOOR_FLAGS : NODE_FLAGS;
+  const flags = args[0] === 'door' ? DOOR_FLAGS : NODE_FLAGS;
   return [process.execPath, ...flags, path.resolve(__dirname, '../../src/bin.js'), ...args];
 }
 

@@ -74,7 +74,7 @@ export class Cluster {
     this.watch();
     await this.untilHealthy();
     this.doorPort = await this.freePair();
-    this.processes.start('door', [process.execPath, ...this.command('irc', '--port', `${this.doorPort}`)]);
+    this.processes.start('door', [process.execPath, ...this.command('door', '--port', `${this.doorPort}`)]);
     await this.untilDoorWorks();
   }
 

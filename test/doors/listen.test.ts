@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { devNull } from 'node:os';
 import WebSocket from 'ws';
-import { irc } from '../../src/cli/irc';
+import { door } from '../../src/cli/door';
 import type { ClientSocket } from '../../src/doors/front';
 import { type Listener, listenForLines, listenForWebSockets, originOf } from '../../src/doors/listen';
 import { EXIT } from '../../src/lib/exit';
@@ -101,11 +101,11 @@ test('a pause holds from the next line on, and loses none', async () => {
 test('a sender that closes without reading loses no line, though writes to it fail', async () => {
   const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
   const [lines, ends] = [[] as string[], [] as string[]];
-  let door: ClientSocket | undefined;
+  let held: ClientSocket | undefined;
   listener = await listenForLines(
     PLACE,
     (socket) => {
-      door = socket;
+      held = socket;
       return {
         onLine: (line) => lines.push(String(line)) === 1 && socket.pause(),
         onDeaf: () => ends.push('deaf'),
@@ -118,10 +118,10 @@ test('a sender that closes without reading loses no line, though writes to it fa
   client.write(`${sent.join('\r\n')}\r\n`, () => client.destroy());
   await until('a line', () => lines.length > 0 && client.closed);
   await until('a write fails', () => {
-    door?.send(['unread']);
+    held?.send(['unread']);
     return ends.length > 0;
   });
-  door?.resume();
+  held?.resume();
   await until('it is closed', () => ends.at(-1) !== 'deaf');
   expect(ends).toEqual(['deaf', '800 lines, clean: false']);
   expect(lines).toEqual(sent);
@@ -135,7 +135,7 @@ test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is 
 });
 
 test('IRC clients and browsers cannot have the same port', async () => {
-  await expect(irc({ ...PLACE, port: 6667, webPort: 6667 })).rejects.toMatchObject({ status: EXIT.usage });
+  await expect(door({ ...PLACE, port: 6667, webPort: 6667 })).rejects.toMatchObject({ status: EXIT.usage });
 });
 
 test.each([

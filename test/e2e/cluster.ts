@@ -149,7 +149,7 @@ export class Cluster {
   async startDoor(...flags: readonly string[]): Promise<number> {
     const port = await freePorts(1);
     this.logs.delete('door');
-    this.spawn('door', ['irc', '--config', this.config, '--port', String(port), ...flags, ...this.security]);
+    this.spawn('door', ['door', '--config', this.config, '--port', String(port), ...flags, ...this.security]);
     await this.untilLogged('door', /open for IRC clients/);
     return port;
   }

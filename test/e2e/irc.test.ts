@@ -147,9 +147,9 @@ test('a web page cannot talk as the owner of the door', async () => {
 
 test('at a shared door people log in with a password, and guests leave nothing behind', async () => {
   const port = await cluster.startDoor('--shared');
-  const made = await synod(['irc', '--config', cluster.config, '--register', 'dora'], 'open sesame\n');
+  const made = await synod(['door', '--config', cluster.config, '--register', 'dora'], 'open sesame\n');
   expect([made.status, made.stderr]).toEqual([0, 'synod: dora can now log in with this password, as dora\n']);
-  const taken = await synod(['irc', '--config', cluster.config, '--register', 'dora'], 'another\n');
+  const taken = await synod(['door', '--config', cluster.config, '--register', 'dora'], 'another\n');
   expect([taken.status, taken.stderr]).toEqual([1, expect.stringContaining('belongs to somebody else')]);
 
   const login = (password: string) => Buffer.from(`\0dora\0${password}`).toString('base64');

@@ -84,7 +84,7 @@ test('with --log json every line is JSON, also the last words', async () => {
 test.each([
   ['server@', 'server'],
   ['balancer@', 'balancer'],
-  ['door', 'irc'],
+  ['door', 'door'],
 ])('the unit synod-%s gives Node the flags that synod supervise gives it', (unit, command) => {
   const flags = commandLine([command]).slice(1, -2).join(' ');
   expect(ops(`systemd/synod-${unit}.service`)).toContain(`=node ${flags} /usr/local/bin/synod ${command} `);

@@ -1,4 +1,4 @@
-"""Runs irctest, the test suite that IRC servers share, on the door of Synod (`synod irc`). docs/TESTING.md has the commands.
+"""Runs irctest, the test suite that IRC servers share, on the door of Synod (`synod door`). docs/TESTING.md has the commands.
 
 Each test gets a cluster with an empty log, because nicks belong to people: in an old log the `foo` of the test before would refuse the
 next one. The cluster is started while the test before runs (DOOR_SPARE=0: not). It has DOOR_SERVERS servers (1), which keep their data
@@ -29,12 +29,12 @@ SPARE = os.environ.get("DOOR_SPARE", "1") == "1" and not SHARED
 BIN = ["node", str(SYNOD / "src" / "bin.js")]
 
 # Some tests want the server to call itself My.Little.Server.
-DOOR = ["irc", "--shared", "--secret", "{secret}", "--config", "{config}", "--host", "{host}", "--port", "{port}"]
+DOOR = ["door", "--shared", "--secret", "{secret}", "--config", "{config}", "--host", "{host}", "--port", "{port}"]
 DOOR += ["--name", "My.Little.Server"]
 DOOR_PASSWORD = ["--password-file", "{password}"]
 DOOR_TLS = ["--tls-cert", "{cert}", "--tls-key", "{key}"]
 DOOR_WEBSOCKET = ["--web-port", "{port}"]
-REGISTER = "irc --config {config} --secret {secret} --register {name}"
+REGISTER = "door --config {config} --secret {secret} --register {name}"
 # The tests log in as this operator. Its key follows from its password and the secret of the door.
 SECRET = "ab" * 32
 OPERATOR_KEY = """

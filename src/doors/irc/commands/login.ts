@@ -111,7 +111,7 @@ async function devices(connection: Connection, { params: [verb = '', ...name] }:
     const invited = await session.invite();
     if (invited.type === 'error') return connection.notice(invited.message);
     connection.notice(invitation(invited.code));
-    return connection.notice(`or, for another password: synod irc --register NAME --join ${invited.code}`);
+    return connection.notice(`or, for another password: synod door --register NAME --join ${invited.code}`);
   }
   if (verb === 'remove') {
     const outcome = await session.post({ type: 'remove', device: name.join(' ') });

@@ -1,4 +1,4 @@
-/** The parts of `synod irc` that talk to the cluster: the worker of a door, and `--register`. */
+/** The parts of `synod door` that talk to the cluster: the worker of a door, and `--register`. */
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -26,8 +26,8 @@ import type { ClientTransport, LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
 import { configOf, namesTo, tell } from './context';
+import type { DoorFlags } from './door';
 import { signerFor, signersFor } from './identity';
-import type { IrcFlags } from './irc';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
 import { isWatched } from './monitor';
@@ -43,7 +43,7 @@ const GOODBYE_MS = 5000;
 const CONNECT_MS = 10_000;
 
 /** Works for the front that started this process. @returns the exit status */
-export async function work(flags: IrcFlags): Promise<number> {
+export async function work(flags: DoorFlags): Promise<number> {
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
@@ -70,7 +70,7 @@ export async function work(flags: IrcFlags): Promise<number> {
     keeper: flags.shared ? sharedDoor(secretOf(flags), thisMachine) : PERSONAL_DOOR,
     connect: connectingTo(target, flags, transport),
     machine: thisMachine,
-    log: logOf('irc'),
+    log: logOf('door'),
   };
   const worker = new Worker(options, pages, (steps, onSent) => process.send?.(steps, onSent));
   process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
@@ -109,12 +109,12 @@ function sendPulses({ endpoints }: Target, transport: ClientTransport): void {
 }
 
 function transportTo({ limits, security }: Target): ClientTransport {
-  const onName = namesTo(logOf('irc'));
+  const onName = namesTo(logOf('door'));
   const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   return sharingConnections(sockets, CHANNELS);
 }
 
-function connectingTo({ endpoints, cluster, limits }: Target, flags: IrcFlags, transport: ClientTransport): Connect {
+function connectingTo({ endpoints, cluster, limits }: Target, flags: DoorFlags, transport: ClientTransport): Connect {
   const shared = { endpoints, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
   return ({ nick, key, guest }, hooks) => {
     const keys = key === '' ? signersFor(flags, nick) : { signer: signerOfKey(key) };
@@ -126,7 +126,7 @@ function connectingTo({ endpoints, cluster, limits }: Target, flags: IrcFlags, t
 // ---- Passwords ----------------------------------------------------------------------------------------------------
 
 /** Gives somebody a password: somebody new, or with a code whoever made it. */
-export async function register(flags: IrcFlags, wanted: string): Promise<number> {
+export async function register(flags: DoorFlags, wanted: string): Promise<number> {
   const target = targetOf(flags);
   const { limits } = target;
   const nick = nickName(wanted, limits.chat);
@@ -159,7 +159,7 @@ export async function register(flags: IrcFlags, wanted: string): Promise<number>
 }
 
 /** The secret that all doors of a cluster share. Made if there is none. @throws ConfigError, ExitError */
-function secretOf(flags: IrcFlags): Uint8Array {
+function secretOf(flags: DoorFlags): Uint8Array {
   const file = flags.secret ?? path.join(configOf(flags).keys, 'irc.secret');
   if (!existsSync(file)) {
     try {
@@ -183,7 +183,7 @@ function secretOf(flags: IrcFlags): Uint8Array {
 }
 
 /** The password of the door; '' for none. @throws ConfigError */
-function passwordOf({ passwordFile }: IrcFlags): string {
+function passwordOf({ passwordFile }: DoorFlags): string {
   if (passwordFile === undefined) return '';
   const password = firstLine(textOf(passwordFile, 'write the password into it'));
   if (password === '') throw new ConfigError([`${passwordFile}: the first line is empty; write the password there`]);

@@ -1,5 +1,5 @@
 /**
- * `synod irc`: a door for IRC clients. This process is its front (doors/front.ts), and keeps a worker running (irc-worker.ts). It loads
+ * `synod door`: a door for IRC clients and browsers. This process is its front (doors/front.ts), and keeps a worker running (door-worker.ts). It loads
  * neither the configuration nor ZeroMQ, so that it stays small and need not be updated with them.
  */
 import type { ChildProcess } from 'node:child_process';
@@ -18,7 +18,7 @@ import { type MonitorFlags, monitor } from './monitor';
 import { exitWithParent, RestartPause, spawnBound, synod } from './supervise';
 import type { TargetFlags } from './target';
 
-export interface IrcFlags extends TargetFlags, IdentityFlags, MonitorFlags {
+export interface DoorFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly host: string;
   readonly port: number;
   readonly name?: string;
@@ -44,14 +44,14 @@ const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
 const RETRY_MS = 3000;
 
 /** @returns the exit status */
-export async function irc(flags: IrcFlags): Promise<number> {
-  if (flags.register !== undefined) return (await import('./irc-worker')).register(flags, flags.register);
-  if (flags.worker) return (await import('./irc-worker')).work(flags);
+export async function door(flags: DoorFlags): Promise<number> {
+  if (flags.register !== undefined) return (await import('./door-worker')).register(flags, flags.register);
+  if (flags.worker) return (await import('./door-worker')).work(flags);
   if (flags.join !== undefined) throw new ExitError(EXIT.usage, '--join: say with --register NAME who gets a password');
   checkPlace(flags);
   exitWithParent();
   const signalled = nextSignal().then((signal) => 128 + constants.signals[signal]);
-  const log = logOf('irc');
+  const log = logOf('door');
   const watch = await monitor('door', flags, log);
   const front = new Front(thisMachine.timers);
   const workers = new Workers(front, log);
@@ -168,7 +168,7 @@ class Workers {
   }
 }
 
-async function listen(flags: IrcFlags, onClient: OnClient, log: Logger): Promise<readonly Listener[]> {
+async function listen(flags: DoorFlags, onClient: OnClient, log: Logger): Promise<readonly Listener[]> {
   const { host, port, shared, tlsCert, tlsKey, webPort, passwordFile } = flags;
   const tls = tlsCert !== undefined && tlsKey !== undefined && { tls: { cert: tlsCert, key: tlsKey } };
   const warn = (text: string) => log.warn(text);
@@ -205,7 +205,7 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
 }
 
 /** @throws ExitError if the flags do not fit together, or if strangers could come in as somebody else, or read passwords on their way */
-function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey }: IrcFlags): void {
+function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey }: DoorFlags): void {
   if (port !== 0 && webPort === port)
     throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))

@@ -1,0 +1,341 @@
+/** The command line: all commands with their options and help. */
+import { Argument, Command, InvalidArgumentError, Option } from 'commander';
+import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
+import { VERSION } from '../lib/version';
+
+const CHAT_STATUSES = `
+A window keeps looking for its cluster. --plain and --json exit with
+   0  everything is confirmed
+   1  a line was refused
+   2  wrong command line
+  69  no server is reachable
+  74  the output cannot be written
+  75  something was not confirmed in time
+In every mode:
+  78  wrong configuration, or your key cannot be written to your home folder
+ 129  the terminal has closed
+`;
+const MEMBERS_EXAMPLES = `
+A cluster has 3, 5 or 7 members. A server uses its port and the next one.
+  synod members add 4=node4:7420 5=node5:7422
+  synod members remove 4 5
+  synod members replace 3 6=node6:7424
+`;
+const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
+const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
+const KEYGEN = 'first create the keys of the cluster if it has none';
+const KEY = 'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration)';
+/** The highest line number that the servers can calculate with. */
+const MAX_INDEX = 2 ** 52;
+/** The commands that run until they are stopped, and can be watched. */
+const SERVICES = ['server', 'balancer', 'door'];
+
+// Not with Option.env: commander would take an empty variable for the name of a file.
+const config = () =>
+  new Option(
+    '-c, --config <file>',
+    'the configuration file or its folder (default: SYNOD_CONFIG, else config/cluster-3.json in a checkout)',
+  );
+const insecure = () =>
+  new Option('--insecure', 'use no keys and no encryption; only allowed for addresses of this host');
+const storage = () =>
+  new Option('--storage <kind>', 'where to keep the log, instead of what the configuration says').choices([
+    'disk',
+    'memory',
+  ]);
+
+/** Takes the exit status of the command that ran. */
+type OnEnd = (status: number) => void;
+
+/** All commands. The code of a command is loaded only when it runs, so that short commands start quickly. */
+export function commandLine(onEnd: OnEnd): Command {
+  const program = new Command('synod')
+    .description('A chat service for the terminal that loses nothing.')
+    .version(VERSION)
+    // The list has only names, so that each command fits one line, and leaves out `help`, which belongs to no group.
+    .configureHelp({ subcommandTerm: (command) => command.name(), visibleCommands: ({ commands }) => [...commands] })
+    .exitOverride()
+    // Everything after `supervise` belongs to another command.
+    .enablePositionalOptions()
+    .configureOutput({ writeErr: writeError, outputError: (text, write) => write(usageError(text)) });
+  chatCommands(program.commandsGroup('Chat:'), onEnd);
+  runCommands(program.commandsGroup('Run a cluster:'), onEnd);
+  lookAfterCommands(program.commandsGroup('Look after it:'), onEnd);
+  moveDataCommands(program.commandsGroup('Move data:'), onEnd);
+  for (const command of program.commands) if (SERVICES.includes(command.name())) serviceOptions(command);
+  return program;
+}
+
+function chatCommands(program: Command, onEnd: OnEnd): void {
+  chatOptions(program.command('demo').description('try it: start a private cluster of three and chat on it')).action(
+    async (flags) => onEnd(await (await import('./demo')).demo(flags)),
+  );
+  chatOptions(program.command('chat').description('chat in a window, or line by line'))
+    .argument('[link]', 'a synod:// link to the message at which the window opens')
+    .addOption(config())
+    .option('--connect <endpoint>', CONNECT)
+    .option('--key <file>', KEY)
+    .addOption(insecure())
+    .action(async (link, flags) => onEnd(await (await import('./chat')).chat({ ...flags, link })));
+  program
+    .command('history')
+    .description('print the messages of a room, or search them')
+    .addOption(config())
+    .option('--connect <endpoint>', CONNECT)
+    .option('--key <file>', KEY)
+    .option('--identity <file>', IDENTITY)
+    .addOption(insecure())
+    .option('-r, --room <room>', 'the room', 'lobby')
+    .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))
+    .option('--to <index>', 'the number of the last message', wholeNumber(1, MAX_INDEX))
+    .option('--search <text>', 'only messages that contain this text, in upper or lower case')
+    .option('--json', 'print one JSON object per line')
+    .action(async (flags) => onEnd(await (await import('./history')).history(flags)));
+  program
+    .command('invite')
+    .description('print a link with which somebody chats in a browser')
+    .argument('<nick>', 'what they are called; your own nick for a browser of yours')
+    .addOption(config())
+    .option('--connect <endpoint>', CONNECT)
+    .option('--key <file>', KEY)
+    .option('--identity <file>', IDENTITY)
+    .addOption(insecure())
+    .option('--url <address>', 'where browsers reach the --web-port of synod door', 'http://localhost:6680')
+    .option('-r, --room <room>', 'the room that they join', 'lobby')
+    .option('--day', 'the link works on any number of devices for a day, instead of once')
+    .option('--revoke', 'take the link back')
+    .action(async (nick, flags) => onEnd(await (await import('./invite')).invite(nick, flags)));
+  program
+    .command('identity')
+    .description('print your public key, which identifies you in every cluster')
+    .option('--identity <file>', IDENTITY)
+    .action(async (flags) => say((await import('./identity')).identity(flags)));
+}
+
+function runCommands(program: Command, onEnd: OnEnd): void {
+  program
+    .command('init')
+    .description('create the configuration and keys of a new cluster, on one host or on several')
+    .option('--servers <n>', 'the number of servers on this host: 1, 3, 5 or 7', wholeNumber(1, 7))
+    .option('--hosts <names>', 'one server on each of these hosts, by names that all of them know: node1,node2,node3')
+    .option('--balancers <n>', 'the number of balancers (default: 1, on several hosts 2)', wholeNumber(1, 7))
+    .option('--base-port <port>', 'the first of the ports to use', wholeNumber(1, 65_535), 7400)
+    .requiredOption('--out <folder>', 'the folder for cluster.json')
+    .addOption(storage())
+    .option('--cluster <name>', 'the name of the cluster')
+    .option('--operator <key>', 'the public key of its operator (default: yours, as synod identity prints it)')
+    .option('--identity <file>', IDENTITY)
+    .action(async (flags) => say(await (await import('./init')).init(flags)));
+  program
+    .command('server')
+    .description('run one server of the cluster')
+    .addOption(config())
+    .addOption(storage())
+    .requiredOption('--id <n>', 'its id in the configuration', wholeNumber(1, 65_535))
+    .option('--keygen', KEYGEN)
+    .addOption(insecure())
+    .action(async (flags) => onEnd(await (await import('./server')).server(flags)));
+  program
+    .command('balancer')
+    .description('run one balancer of the cluster')
+    .addOption(config())
+    .option('--id <n>', 'its id in the configuration (default: the first one there)', wholeNumber(1, 65_535))
+    .option('--keygen', KEYGEN)
+    .addOption(insecure())
+    .action(async (flags) => onEnd(await (await import('./balancer')).balancer(flags)));
+  program
+    .command('door')
+    .description('let IRC clients and browsers take part in the chat')
+    .addOption(config())
+    .option('--connect <endpoint>', CONNECT)
+    .option('--key <file>', KEY)
+    .option('--identity <file>', IDENTITY)
+    .addOption(insecure())
+    .option('--keygen', KEYGEN)
+    .option('--host <address>', 'where to listen; :: is everywhere, with IPv4 and IPv6', '127.0.0.1')
+    .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
+    .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
+    .option('--name <name>', 'what the door calls itself (default: the name of the cluster and .synod)')
+    .option('--shared', 'for everybody, with a password or as a guest, and not only for you')
+    .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
+    .option('--tls-key <file>', 'the key of the certificate')
+    .option('--password-file <file>', 'a file with a password that every client has to send')
+    .option('--secret <file>', 'what the doors of a cluster share (default: irc.secret among the keys of the cluster)')
+    .option('--register <name>', 'give somebody a password for a shared door, read from standard input, and exit')
+    .option('--join <code>', 'with --register: for the person whose device gave this code with /devices add')
+    .addOption(new Option('--worker').hideHelp())
+    .action(async (flags) => onEnd(await (await import('./door')).door(flags)));
+  program
+    .command('supervise')
+    .description('run a synod command, and start it again if it crashes')
+    .argument('<command...>', 'the command and its options')
+    .passThroughOptions()
+    .action(async (command) => onEnd(await (await import('./supervise')).supervise(command)));
+}
+
+function lookAfterCommands(program: Command, onEnd: OnEnd): void {
+  program
+    .command('status')
+    .description('show the state of all servers and everything that is wrong')
+    .addOption(config())
+    .option('--json', 'print one JSON object per line')
+    .option('-w, --watch', 'update every second, with plots of posts, time to agree and lag')
+    .option('--check', 'for monitoring: print one line, and exit with 0 only if everything is well')
+    .addOption(insecure())
+    .action(async (flags) => onEnd(await (await import('./status')).status(flags)));
+  program
+    .command('doctor')
+    .description('check ports, keys, versions, clocks and disks on the hosts of all servers, and say what to do')
+    .addOption(config())
+    .option('--json', 'print one JSON object per line')
+    .addOption(insecure())
+    .action(async (flags) => onEnd(await (await import('./doctor')).doctor(flags)));
+  program
+    .command('members')
+    .description('show which servers vote, or change them while the cluster runs')
+    .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
+    .argument('[servers...]', 'the id of each one that leaves, and ID=HOST:PORT of each one that comes')
+    .addOption(config())
+    .option('--json', 'without an action: print one JSON object')
+    .option(
+      '--timeout <seconds>',
+      'exit with 75 after this time; the same command goes on later',
+      wholeNumber(1, 86_400),
+    )
+    .addOption(insecure())
+    .addHelpText('after', MEMBERS_EXAMPLES)
+    .action(async (action, servers, flags) => (await import('./members')).members(action, servers, flags));
+  program
+    .command('keygen')
+    .description('create the keys of a cluster, or a new key for one server or client')
+    .addOption(config())
+    .option('--for <holder>', 'who gets a new key: balancer, server-N, client or client-NAME; replaces an old one')
+    .option('--remove <client>', 'remove the key of this client, which can then no longer connect')
+    .addOption(
+      new Option('--addresses', "write the balancers' addresses into the clients' key files").conflicts([
+        'for',
+        'remove',
+      ]),
+    )
+    .action(async (flags) => say(await (await import('./keygen')).keygen(flags)));
+  program
+    .command('verify')
+    .description('check the data folders of stopped servers: checksums, gaps, and whether they agree')
+    .addOption(config())
+    .option('--repair', 'with a single server: go on without what is damaged, and say what is lost')
+    .option('--json', 'print one JSON object')
+    .action(async (flags) => onEnd(await (await import('./verify')).verify(flags)));
+  program
+    .command('log')
+    .description('print the rounds in the log of a stopped server')
+    .addOption(config())
+    .requiredOption('--id <n>', 'its id in the configuration', wholeNumber(1, 65_535))
+    .option('--from <round>', 'the first round to print', wholeNumber(0, Number.MAX_SAFE_INTEGER))
+    .option('--to <round>', 'the last round to print', wholeNumber(0, Number.MAX_SAFE_INTEGER))
+    .option('--json', 'print one JSON object per line')
+    .action(async (flags) => onEnd(await (await import('./log')).log(flags)));
+}
+
+function moveDataCommands(program: Command, onEnd: OnEnd): void {
+  program
+    .command('backup')
+    .description('copy the running cluster into a folder; the next time only what is new')
+    .argument('<folder>', 'an empty folder, or an earlier backup')
+    .addOption(config())
+    .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
+    .addOption(
+      new Option('--id <n>', 'copy from the data folder of this stopped server')
+        .argParser(wholeNumber(1, 65_535))
+        .conflicts('withoutMajority'),
+    )
+    .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
+    .addOption(insecure())
+    .action(async (folder, flags) => say(await (await import('./backup')).backup(folder, flags)));
+  program
+    .command('restore')
+    .description('begin a cluster from a backup: fill the empty data folders on this host')
+    .argument('<folder>', 'what synod backup or import made')
+    .addOption(config())
+    .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
+    .action(async (folder, flags) => say(await (await import('./backup')).restore(folder, flags)));
+  program
+    .command('export')
+    .description('print the people, rooms and lines of a backup as JSON Lines')
+    .argument('<folder>', 'what synod backup made')
+    .action(async (folder) => onEnd(await (await import('./transfer')).exportChat(folder)));
+  program
+    .command('import')
+    .description('make a backup for synod restore from an export, or from the history of another chat')
+    .argument('<paths...>', 'JSON Lines, logs of irssi, WeeChat or ZNC, folders of these, or an unpacked Slack export')
+    .addOption(config())
+    .requiredOption('--out <folder>', 'an empty folder for the backup')
+    .option('--me <nick>', 'who you are in these files')
+    .option('--identity <file>', IDENTITY)
+    .action(async (paths, flags) => say(await (await import('./transfer')).importChat(paths, flags)));
+}
+
+function serviceOptions(command: Command): void {
+  command
+    .option('--metrics <[host:]port>', 'serve /metrics, /healthz and /readyz; without a host, to this host only')
+    .option('--metrics-token-file <file>', 'a file with the bearer token for /metrics; needed to serve other hosts')
+    .addOption(new Option('--log <format>', 'the form of log lines').choices(LOG_FORMATS).default('text'))
+    .hook('preAction', () => setLogFormat(command.opts().log));
+}
+
+function say(text: string): void {
+  if (text !== '') process.stdout.write(`${text}\n`);
+}
+
+function chatOptions(command: Command): Command {
+  return command
+    .option('-n, --nick <name>', 'your nick (default: your user name)')
+    .option('--join <code>', 'be the person whose other device gave this code with /devices add')
+    .option('--guest', 'chat without a lasting nick or key; you are forgotten a minute after you leave')
+    .option(
+      '-r, --room <room>',
+      'a room to join; may be given several times (default: lobby; in a window the rooms that you are in)',
+      (room, before: readonly string[] = []) => [...before, room],
+    )
+    .option('--identity <file>', IDENTITY)
+    .option('--plain', 'read and write plain lines: for pipes, dumb terminals and screen readers')
+    .option('--json', 'read and write one JSON object per line: for bots')
+    .option('--commands', 'run lines that begin with a slash as commands, even from a pipe or a file')
+    .option('--stay', 'keep running after the input has ended')
+    .option(
+      '--history <n>',
+      'how many earlier messages to show when joining (default: 100 in a window, 20 with --plain, 0 with --json)',
+      wholeNumber(0, 500),
+    )
+    .option(
+      '--timeout <seconds>',
+      'how long to wait for each confirmation after the input has ended (default: 30)',
+      wholeNumber(1, 86_400),
+    )
+    .option(
+      '--connect-timeout <seconds>',
+      'how long --plain and --json look for a server at the start (default: 10)',
+      wholeNumber(1, 86_400),
+    )
+    .addHelpText('after', CHAT_STATUSES);
+}
+
+/** Puts commander's error into one line. */
+function usageError(text: string): string {
+  const message = text
+    .replace(/^error: /, '')
+    .trim()
+    .replace(/[.\s]*\n\s*/g, ' ')
+    .replace(/\.$/, '');
+  return `synod: ${message}; see --help\n`;
+}
+
+/** Parses a whole number from `least` to `most`. Anything else is a usage error. */
+function wholeNumber(least: number, most: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text);
+    if (text.trim() === '' || !Number.isInteger(value) || value < least || value > most) {
+      throw new InvalidArgumentError(`Allowed: a whole number from ${least} to ${most}.`);
+    }
+    return value;
+  };
+}
