@@ -193,7 +193,6 @@ const SHELLS = [
   'doors/listen.ts',
   'balancer/process.ts',
   'client/files/window-files.ts',
-  'client/files/room-logs.ts',
   'client/lines/',
   'client/session/client.ts',
   'client/terminal/',

@@ -46,7 +46,6 @@ async function run(): Promise<void> {
     wallMs: () => Date.now(),
     prefer: (preferences) => preferences,
     keepDrafts: () => '',
-    logsIn: (logs) => logs,
     connect: (onEvent, ready) => {
       const newClient = clientsOf(config, transport, newSigner, { trusting: false, history: HISTORY, ready });
       client = newClient('alice', (event) => {

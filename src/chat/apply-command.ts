@@ -21,15 +21,7 @@ import { invitePerson, uninvite } from './invitations';
 import { moderate, record } from './moderation';
 import { badRoom, fold, isConversation, nickName, roomName } from './names';
 import { claimNick, give, refuseNick, release } from './nicks';
-import {
-  BAD_CODE,
-  type Device,
-  type EditablePerson,
-  keepDraft,
-  MAX_CODE_UNITS,
-  type Person,
-  refuseDevice,
-} from './people';
+import { BAD_CODE, type Device, type EditablePerson, MAX_CODE_UNITS, type Person, refuseDevice } from './people';
 import { forecast, keepsLess, type Retention, retentionText } from './retention';
 import { askIn, changeList, dismiss, setRule } from './room-rules';
 import type { EditableRoom } from './rooms';
@@ -74,8 +66,6 @@ export function applyCommand(
       return give(application, person, command);
     case 'read':
       return read(application.state, person, command);
-    case 'draft':
-      return draft(application.state, person, command);
     case 'invite':
       return invite(application, person, command);
     case 'remove':
@@ -331,21 +321,6 @@ function refuseDeletion(room: EditableRoom, retention: Retention, steady: number
       ? `this would later delete up to ${later} ${ofAll}`
       : `this would delete ${through - floor.index} ${ofAll}, up to line ${through}${more}`;
   return { code: 'deletes-lines', message };
-}
-
-/** Keeps unfinished text, also for a conversation that has not begun. */
-function draft(
-  state: ChatState,
-  person: EditablePerson,
-  { room: name, text }: CommandOf<'draft'>,
-): Refusal | undefined {
-  const key = isConversation(name)
-    ? state.conversationWith(person.key, name.slice(1))
-    : state.resolveRoom(person.key, name);
-  if (key === undefined || !(isConversation(key) || person.rooms.has(key))) return notInRoom(name);
-  const refusal = text === '' ? undefined : refuseText(text, state.limits);
-  if (!refusal) keepDraft(person, { room: key, text });
-  return refusal;
 }
 
 /** Moves a person's read marker forward. It stays where it is if they have read farther on another device. */

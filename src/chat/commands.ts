@@ -132,8 +132,6 @@ export const GroupCommand = union(
   typed('appoint', { room: text, who: text, on: flag }),
   /** Mutes somebody in one room, or lets them speak there again. */
   typed('silence', { room: text, who: text, on: flag }),
-  /** Keeps unfinished text of the person for their other devices; an empty text: there is none. */
-  typed('draft', { room: text, text }),
   ...OPERATOR_COMMANDS,
   /** Invites somebody into a room. They read it in their conversation with whoever invites them. */
   typed('ask-in', { room: text, nick: text }),

@@ -152,11 +152,6 @@ export function listReadMarkers(state: ChatState, key: PersonKey): readonly Row[
   return state.markers.of(key).map(({ room, index }) => fact(state.nameFor(key, room), '', index));
 }
 
-/** The unfinished text of each room; '' if it was posted or deleted. */
-export function listDrafts(state: ChatState, key: PersonKey): readonly Row[] {
-  return (state.people.get(key)?.drafts ?? []).map(({ room, text }) => fact(state.nameFor(key, room), text));
-}
-
 function fact(name: string, text: string, count = 0): Row {
   return { name, text, count };
 }

@@ -27,14 +27,6 @@ export const Membership = record({
 });
 export type Membership = Of<typeof Membership>;
 
-/** Unfinished text for a room or conversation. An empty text says that it was posted or deleted. */
-export const Draft = record({
-  /** The room's key. */
-  room: text,
-  text,
-});
-export type Draft = Of<typeof Draft>;
-
 const facts = {
   key: PersonKey,
   nick: text,
@@ -73,8 +65,6 @@ export const Person = record({
   ),
   /** Rooms that the person has left. Their devices may still have to read events there. */
   past: listOf(Membership),
-  /** At most one for each room. The one that changed last comes last. */
-  drafts: listOf(Draft),
 });
 export type Person = Of<typeof Person>;
 
@@ -91,16 +81,12 @@ export const MAX_DEVICES = 64;
 export const MAX_DEVICES_EVER = 1024;
 /** How many ended memberships are kept for a person. */
 const MAX_PAST = 256;
-/** How many drafts are kept for a person. Beyond that, the one that changed least recently is dropped. */
-export const MAX_DRAFTS_OF_ONE = 64;
-/** The same for the UTF-16 units of their texts together. The latest draft always stays. */
-const MAX_DRAFT_UNITS = 16 * 1024;
 /** The longest hash of a code. */
 export const MAX_CODE_UNITS = 64;
 export const BAD_CODE: Refusal = { code: 'bad-code', message: 'this code cannot be used' };
 
 export function newPerson(device: Device, nick: string, guest = false): Person {
-  const lists = { devices: [device], removed: [], rooms: new Map(), past: [], drafts: [] };
+  const lists = { devices: [device], removed: [], rooms: new Map(), past: [] };
   return {
     key: device.key,
     number: 0,
@@ -118,8 +104,7 @@ export function newPerson(device: Device, nick: string, guest = false): Person {
 
 /** A copy that can be changed. Copied field by field, which is much faster than spreading. */
 export function editablePerson(person: Person, edition: number): EditablePerson {
-  const { key, nick, guest, away, code, codeUntil, isCodeReusable, inviter, devices, removed, rooms, past, drafts } =
-    person;
+  const { key, nick, guest, away, code, codeUntil, isCodeReusable, inviter, devices, removed, rooms, past } = person;
   return {
     key,
     number: person.number,
@@ -135,7 +120,6 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
     removed,
     rooms: new Map(rooms),
     past,
-    drafts,
     edition,
   };
 }
@@ -151,22 +135,6 @@ export function endMembership(person: EditablePerson, room: string, position: nu
   if (from === undefined) return;
   person.rooms.delete(room);
   person.past = [...person.past, { room, from, to: position }].slice(-MAX_PAST);
-  dropDraft(person, room);
-}
-
-export function dropDraft(person: EditablePerson, room: string): void {
-  person.drafts = person.drafts.filter((draft) => draft.room !== room);
-}
-
-/** Replaces the draft of a room. */
-export function keepDraft(person: EditablePerson, draft: Draft): void {
-  const others = person.drafts.filter(({ room }) => room !== draft.room);
-  let units = draft.text.length;
-  const lastDropped = others.findLastIndex(({ text }) => {
-    units += text.length;
-    return units > MAX_DRAFT_UNITS;
-  });
-  person.drafts = [...others.slice(lastDropped + 1), draft].slice(-MAX_DRAFTS_OF_ONE);
 }
 
 /** Whether a link that somebody else made lets devices in as this person, or did until it was too old. */

@@ -229,13 +229,12 @@ class Consistency {
     this.owners.set(folded, claim);
   }
 
-  people({ key, nick, devices, removed, code, drafts, rooms }: Person): void {
+  people({ key, nick, devices, removed, code, rooms }: Person): void {
     const folded = fold(nick);
     this.once('person', key);
     this.once('nick', folded);
     for (const device of [...devices.map((one) => one.key), ...removed]) this.once('device', device);
     if (code !== '') this.once('code for a device', code);
-    if (hasRoomTwice(drafts)) throw twice(`draft of ${key} in a room`);
     if (this.owners.get(folded)?.key !== key) throw new SchemaError(`${nick} does not belong to whoever is called so`);
     for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
   }

@@ -17,7 +17,6 @@ import { AUDIT_ROOM, fold, isConversation, roomName } from './names';
 import { type Claim, Claims } from './nicks';
 import {
   type Device,
-  dropDraft,
   type EditablePerson,
   editablePerson,
   hasLink,
@@ -386,7 +385,6 @@ export class ChatState {
       if (others.length > 0) this.conversationTable.set(person, others);
       else this.conversationTable.delete(person);
       this.markers.remove(person, key);
-      if (this.people.has(person)) dropDraft(this.editPerson(person), key);
     }
   }
 
@@ -592,9 +590,8 @@ function nextChain(
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));
   for (const person of people) {
-    const { devices, removed, rooms: present, past, drafts } = person;
+    const { devices, removed, rooms: present, past } = person;
     digest.row(toRow(PersonFacts, person)).row([devices.length, removed.length, present.size, past.length]);
-    digest.row(drafts.flatMap(({ room, text }) => [room, text]));
   }
   for (const session of sessions) {
     const { outcomes: known } = session;

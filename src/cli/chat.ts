@@ -1,6 +1,5 @@
 /** `synod chat`: opens a window if there is a terminal for it, and reads and writes lines if there is none. */
 import { hostname } from 'node:os';
-import path from 'node:path';
 import { badNick, badRoom, DEFAULT_ROOM, fold, nickName, roomName } from '../chat/names';
 import { parseLink } from '../client/commands/place';
 import { DRAFTS_FILE, OUTBOX_FILE, openWindowFile, ownerOf, stateFolder, TOUCH_MS } from '../client/files/window-files';
@@ -10,15 +9,8 @@ import type { ConnectOptions } from '../client/session/client';
 import type { SavedSession } from '../client/session/saved-session';
 import type { Limits } from '../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
-import {
-  changePreference,
-  logsFolder,
-  preferencesFile,
-  type ReadPreferences,
-  readPreferences,
-} from '../config/preferences-file';
+import { changePreference, preferencesFile, type ReadPreferences, readPreferences } from '../config/preferences-file';
 import { EXIT, ExitError } from '../lib/exit';
-import { fileName } from '../lib/files';
 import { writeError } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
 import { keyText } from '../lib/signer';
@@ -149,7 +141,6 @@ export async function chat(
         greeting: [...greeting, ...warned, HELP],
         preferences,
         prefer: (now, key, text) => changePreference(file, now, key, text),
-        logsIn: (logs) => path.join(logsFolder(logs), fileName(cluster || endpoint)),
       });
       stopTouching();
       return status;

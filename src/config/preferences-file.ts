@@ -7,7 +7,7 @@ import { existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, w
 import path from 'node:path';
 import { z } from 'zod';
 import { makeFolder } from '../lib/directories';
-import { homeFolder, xdgFolder } from '../lib/files';
+import { xdgFolder } from '../lib/files';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,
@@ -24,10 +24,9 @@ const FILE_MODE = 0o600;
 /** The most that a client can ask for at once. The limits of the cluster are not known here. */
 const MAX_HISTORY = 500;
 const MAX_NAME_CHARS = 64;
-const MAX_PATH_CHARS = 4096;
 const MAX_IGNORED = 200;
-/** The most problems that are reported for one file. */
 const MAX_HIGHLIGHTS = 20;
+/** The most problems that are reported for one file. */
 const MAX_PROBLEMS = 8;
 /** Typed instead of a value, this restores the default. */
 const RESET = '-';
@@ -52,14 +51,6 @@ const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
   mouse: oneOf(PREFERENCE_CHOICES.mouse),
   notify: oneOf(PREFERENCE_CHOICES.notify),
   highlights: words(MAX_HIGHLIGHTS, 'words'),
-  logs: {
-    schema: z
-      .string()
-      .max(MAX_PATH_CHARS)
-      .refine((text) => text === 'off' || text.startsWith('~/') || path.isAbsolute(text)),
-    allowed: 'off, or a folder that begins with / or ~/',
-    read: asTyped,
-  },
   ignored: words(MAX_IGNORED, 'nicks'),
   nick: { schema: name, allowed: 'a nick', read: asTyped },
   room: { schema: name, allowed: 'a room', read: asTyped },
@@ -85,17 +76,6 @@ function oneOf(values: readonly string[]): Preference {
 /** `synod/config.json` in the configuration folder of the XDG Base Directory Specification. */
 export function preferencesFile(environment: NodeJS.ProcessEnv = process.env): string {
   return path.join(xdgFolder(environment, 'XDG_CONFIG_HOME', '.config'), 'synod', 'config.json');
-}
-
-/**
- * The folder for logs.
- * @param logs the preference; 'off' stands for the default folder, `synod/logs` in the data folder of the same
- * specification
- */
-export function logsFolder(logs: string, environment: NodeJS.ProcessEnv = process.env): string {
-  if (logs.startsWith('~/')) return path.join(homeFolder(), logs.slice(2));
-  if (logs !== 'off') return logs;
-  return path.join(xdgFolder(environment, 'XDG_DATA_HOME', '.local/share'), 'synod', 'logs');
 }
 
 export interface ReadPreferences {

@@ -16,8 +16,6 @@ export interface Preferences {
   readonly notify: 'off' | 'bell' | 'desktop';
   /** Words that count as the person's nick does: a line with one of them mentions the person. */
   readonly highlights: readonly string[];
-  /** The folder for logs of all rooms, absolute or starting with `~/`; or `off`. */
-  readonly logs: string;
   /** Nicks whose lines are hidden. */
   readonly ignored: readonly string[];
   /** Used if there is no flag `--nick`. */
@@ -32,7 +30,7 @@ export type PreferenceName = keyof Preferences;
 
 /** All preferences, in the order in which the chat lists them. */
 export const PREFERENCE_NAMES: readonly PreferenceName[] = [
-  ...(['theme', 'timestamps', 'panes', 'joins', 'mouse', 'notify', 'highlights', 'logs', 'ignored'] as const),
+  ...(['theme', 'timestamps', 'panes', 'joins', 'mouse', 'notify', 'highlights', 'ignored'] as const),
   ...(['nick', 'room', 'history'] as const),
 ];
 
@@ -54,6 +52,5 @@ export const DEFAULT_PREFERENCES: Preferences = {
   mouse: 'off',
   notify: 'bell',
   highlights: [],
-  logs: 'off',
   ignored: [],
 };

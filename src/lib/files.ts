@@ -35,7 +35,7 @@ const MAX_NAME_BYTES = 200;
 const SHORT_NAME_CHARS = 32;
 
 /**
- * Turns a name that somebody chose, such as a room's, into a file name. Letters and digits stay, everything else
+ * Turns a name that somebody chose, such as a nick, into a file name. Letters and digits stay, everything else
  * becomes `%` and its bytes. Different names give different file names, and none of them leads to another folder.
  */
 export function fileName(name: string): string {

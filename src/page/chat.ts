@@ -272,8 +272,6 @@ export class Chat {
         );
       case 'open-link':
         return void open(effect.address, '_blank', 'noreferrer');
-      case 'show-log-file':
-        return this.act((model) => notice(model, 'a browser writes no files'));
     }
   }
 }
@@ -281,7 +279,7 @@ export class Chat {
 /** Without the commands that do nothing in a browser. */
 function help(operators: boolean): string {
   return helpLines(operators ? 'operators' : '', 'window')
-    .filter((line) => !/^\/(theme|log) /.test(line))
+    .filter((line) => !line.startsWith('/theme '))
     .join('\n');
 }
 

@@ -75,7 +75,6 @@ const QueryKind = oneOf([
   /** The person's devices. */
   'devices',
   /** What the person has not finished writing. An empty text: it was posted, or deleted. */
-  'drafts',
   /** Who is here. */
   'people',
   /** Which rules of a room are on. */

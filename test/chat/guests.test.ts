@@ -89,14 +89,13 @@ test('guests who come, talk and go do not make the state grow', () => {
     enter(world, GUEST, 'gus');
     enter(world, id(2), 'gil');
     world.does(GUEST, direct('gil'), direct('gus'), direct('bob'));
-    if (visit < 10)
-      world.does(BOB, { type: 'read', room: '@gus', index: 1 }, { type: 'draft', room: '@gus', text: 'x' });
+    if (visit < 10) world.does(BOB, { type: 'read', room: '@gus', index: 1 });
     for (const who of [GUEST, id(2)]) world.does(who, DEPART);
   }
   expect(state.conversations(keyFor(BOB))).toHaveLength(MAX_ORPHANED);
   // Besides them there are the lobby and the audit room.
   expect([state.roomsByKey.size, state.people.size, state.claims.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
-  expect([state.markers.size, state.people.get(keyFor(BOB))?.drafts]).toEqual([0, []]);
+  expect(state.markers.size).toBe(0);
   expect(ChatState.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
 

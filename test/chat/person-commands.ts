@@ -72,8 +72,6 @@ export function personCommands(
   const ruling = fc.constantFrom(...RULINGS);
   return fc.oneof(
     fc.record({ type: fc.constant('release' as const), nick }),
-    fc.record({ type: fc.constant('draft' as const), room, text }),
-    fc.record({ type: fc.constant('draft' as const), room: nick.map((called) => `@${called}`), text }),
     fc.record({ type: fc.constant('give' as const), nick, to: who }),
     fc.record({ type: fc.constant('kick' as const), room, who, text }),
     fc.record({

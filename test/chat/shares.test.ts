@@ -119,12 +119,9 @@ test('if a person keeps too many outcomes, the session with the most ends', () =
   ]);
 });
 
-test('a long code is refused, and old drafts make room for new ones', () => {
-  const world = World.withTwo({ textBytes: 10_000 });
-  const drafts = ['lobby', '@bob'].map((room): Command => ({ type: 'draft', room, text: 'x'.repeat(10_000) }));
-  const done = world.does(ALICE, { type: 'invite', code: 'x'.repeat(65) }, ...drafts);
-  expect(verdicts(done)).toEqual(['bad-code', 'ok', 'ok']);
-  expect(world.state.people.get(keyFor(ALICE))?.drafts.map(({ room }) => room[0])).toEqual(['@']);
+test('a long code is refused', () => {
+  const done = World.withTwo().does(ALICE, { type: 'invite', code: 'x'.repeat(65) });
+  expect(verdicts(done)).toEqual(['bad-code']);
 });
 
 describe('guests, of whom anybody can be many,', () => {

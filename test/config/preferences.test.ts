@@ -45,7 +45,7 @@ test('without a file, all preferences have their defaults', () => {
 });
 
 test('invalid and unknown preferences are reported with file and key, and the others are used', () => {
-  written('{"theme":"pink","timestamps":"seconds","histroy":5,"history":-1,"ignored":["a b"],"logs":"here"}');
+  written('{"theme":"pink","timestamps":"seconds","histroy":5,"history":-1,"ignored":["a b"]}');
   const { preferences, problems } = readPreferences(file);
   expect(preferences).toEqual({ ...DEFAULT_PREFERENCES, timestamps: 'seconds' });
   expect(problems).toEqual([
@@ -53,7 +53,6 @@ test('invalid and unknown preferences are reported with file and key, and the ot
     `${file}: histroy: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}; did you mean history?`,
     `${file}: history: found -1, allowed: 0 to 500`,
     `${file}: ignored: found a list of 1, allowed: at most 200 nicks`,
-    `${file}: logs: found "here", allowed: off, or a folder that begins with / or ~/`,
   ]);
 });
 
@@ -103,7 +102,6 @@ test.each([
   ['colour', 'x', /^colour: unknown key, allowed: theme/],
   ['theme', 'pink', /^theme: found "pink", allowed: dark, light/],
   ['history', 'many', /^history: found "many", allowed: 0 to 500/],
-  ['logs', 'here', /^logs: found "here"/],
   ['__proto__', 'x', /^__proto__: unknown key/],
 ])('%s %s is refused, and nothing is written', (key, text, problem) => {
   expect(changed(key, text)).toEqual({ problem: expect.stringMatching(problem) });

@@ -38,9 +38,6 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.rooms.room': roomKey,
     'people.past': 256,
     'people.past.room': roomKey,
-    'people.drafts': 64,
-    'people.drafts.room': roomKey,
-    'people.drafts.text': limits.textBytes,
     'sessions.attachment': 32,
     'sessions.outcomes.runs': limits.sessionWindow,
     'sessions.outcomes.runs.refusal.message': 300,
@@ -104,7 +101,7 @@ export function beyondBounds(state: ChatState): readonly string[] {
     else if (row) visitAll(LISTS[kind], row, kind);
   }
   const { limits, permissions, claims } = state;
-  for (const { key, drafts } of state.people.values()) {
+  for (const { key } of state.people.values()) {
     if (permissions.isUnlimited(key)) continue;
     const sessions = state.sessionsOf(key);
     const sum = (sizes: readonly number[]) => sizes.reduce((all, size) => all + size, 0);
@@ -113,7 +110,6 @@ export function beyondBounds(state: ChatState): readonly string[] {
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
     check('nicks of a person', claims.countOf(key), limits.nicksPerPerson);
     check('rooms that a person has founded', state.foundedBy(key), limits.foundedPerPerson);
-    check('drafts of a person', sum(drafts.map(({ text }) => text.length)), Math.max(16_384, limits.textBytes));
   }
   return [...found];
 }

@@ -161,10 +161,10 @@ test('after one member has taken all that they can, others post, make a room and
 });
 
 test('a snapshot reads back however large the state is', async () => {
-  const world = new World({ textBytes: 65_536, sessions: 200, nicks: 200 });
+  const world = new World({ topicBytes: 65_536, sessions: 200, nicks: 200 });
   for (let number = 1; number <= 140; number += 1) {
     world.open(id(number), `n${number}`);
-    world.does(id(number), { type: 'draft', room: `@n${number}`, text: 'x'.repeat(65_536) });
+    world.does(id(number), { type: 'away', text: 'x'.repeat(65_536) });
   }
   expect(await readBack(world.state)).toBe(world.state.fullDigest());
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:
 import os, { tmpdir, userInfo } from 'node:os';
 import path from 'node:path';
 import { makeFolder } from '../../src/lib/directories';
-import { homeFolder, xdgFolder } from '../../src/lib/files';
+import { fileName, homeFolder, xdgFolder } from '../../src/lib/files';
 
 let folder: string;
 beforeEach(() => {
@@ -54,4 +54,24 @@ test('makeFolder fails at once if a file or a broken link is in the way, or if t
   expect(() => makeFolder(path.join(file, 'a'))).toThrow('ENOTDIR');
   expect(() => makeFolder(link)).toThrow('EEXIST');
   expect(() => makeFolder('/proc/nothing/a')).toThrow('ENOENT');
+});
+
+describe('a name of a file', () => {
+  test.each([
+    ['lobby', 'lobby'],
+    ['@bob', '@bob'],
+    ['..', '%2e%2e'],
+    ['a/b', 'a%2fb'],
+    ['été', 'été'],
+    ['%2f', '%252f'],
+  ])('%s: %s', (name, expected) => {
+    expect(fileName(name)).toBe(expected);
+  });
+
+  test('is never too long, and different for each name', () => {
+    const [one, other] = [`${'😀'.repeat(90)}a`, `${'😀'.repeat(90)}b`].map(fileName);
+    expect(one).not.toBe(other);
+    expect(Buffer.byteLength(one ?? '')).toBeLessThan(255);
+    expect(fileName('')).not.toBe('');
+  });
 });

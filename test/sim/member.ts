@@ -172,7 +172,6 @@ export class Member {
     else if (dice < 0.9) this.command({ type: 'topic', room, text: `topic ${this.said}` });
     else if (dice < 0.93) this.direct();
     else if (dice < 0.94) this.command({ type: 'away', text: dice < 0.935 ? 'for a while' : '' });
-    else if (dice < 0.942) this.command({ type: 'draft', room, text: dice < 0.941 ? 'half a thought' : '' });
     else if (dice < 0.945)
       this.command({ type: 'nick', nick: this.pick([this.person, this.person + SECOND, this.pickNick()]) });
     else if (dice < 0.95) this.wander();

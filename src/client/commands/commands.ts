@@ -40,9 +40,7 @@ export type WindowCommand =
   /** Opens a link of this room, counted from its end. */
   | { readonly type: 'open'; readonly back: number }
   /** Shows the first unread line. */
-  | { readonly type: 'since' }
-  /** Switches the log of this room on or off. Without `on`, says whether the room is logged. */
-  | { readonly type: 'log'; readonly on?: boolean };
+  | { readonly type: 'since' };
 
 export type Mode = 'window' | 'plain' | 'json';
 
@@ -444,16 +442,6 @@ export const COMMANDS: readonly CommandEntry[] = [
     ...onlyInWindow('/history shows the last lines'),
     help: 'go to the first line that you have not read',
     action: () => window({ type: 'since' }),
-  },
-  {
-    name: 'log',
-    usage: '[on|off]',
-    ...onlyInWindow('redirect the output to a file, or use synod history'),
-    help: 'start or stop writing this room to a file; for all rooms: /set logs',
-    action: (on) => {
-      if (on === '') return window({ type: 'log' });
-      return on === 'on' || on === 'off' ? window({ type: 'log', on: on === 'on' }) : needs('log', 'on or off');
-    },
   },
   {
     name: 'help',

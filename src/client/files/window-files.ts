@@ -18,18 +18,7 @@ import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
 import { thisMachine } from '../../lib/machine';
 import { processMark, stateOfProcess } from '../../lib/processes';
-import {
-  checked,
-  flag,
-  fromRow,
-  isCount,
-  listOf,
-  record,
-  type Schema,
-  SchemaError,
-  textTo,
-  toRow,
-} from '../../lib/schema';
+import { checked, fromRow, isCount, listOf, record, type Schema, SchemaError, textTo, toRow } from '../../lib/schema';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../session/limits';
 import { SavedSession } from '../session/saved-session';
 import { MAX_DRAFT_UNITS } from '../window/draft';
@@ -70,9 +59,9 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
   maxBytes: 8 * MAX_SAVED_BYTES,
   schema: SavedSession,
   isWorth: ({ settled, done, commands }) => {
-    // Nobody misses read markers, or commands that join rooms. Drafts have a file of their own.
+    // Nobody misses read markers, or commands that join rooms.
     return commands.some(({ type }, at) => {
-      return type !== 'join' && type !== 'read' && type !== 'draft' && !done.includes(settled + at + 1);
+      return type !== 'join' && type !== 'read' && !done.includes(settled + at + 1);
     });
   },
   warnings: {
@@ -89,7 +78,7 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
   maxBytes: 8 * 1024 * 1024,
   schema: listOf(
     checked(
-      record({ name: textTo(MAX_NAME_UNITS), text: textTo(MAX_DRAFT_UNITS), isShared: flag }),
+      record({ name: textTo(MAX_NAME_UNITS), text: textTo(MAX_DRAFT_UNITS) }),
       ({ name, text }) => name.isWellFormed() && text.isWellFormed(),
       'not well-formed Unicode',
     ),

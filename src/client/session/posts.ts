@@ -425,7 +425,7 @@ function isChange(command: Command): boolean {
 
 /** Whether nothing is emitted about a command, because the person did not ask for it. */
 function isSilent({ type }: Command): boolean {
-  return type === 'read' || type === 'draft';
+  return type === 'read';
 }
 
 /** The error for a command of an earlier process. It quotes the command, which is on no screen any more. */

@@ -25,7 +25,7 @@ export class DraftSaver {
   }
 
   onChange(model: WindowModel): void {
-    if (model.rooms === this.model?.rooms && model.sharedDrafts === this.model.sharedDrafts) return;
+    if (model.rooms === this.model?.rooms) return;
     this.model = model;
     this.timer ??= setTimeout(() => this.saveNow(), SAVE_MS);
   }

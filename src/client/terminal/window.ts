@@ -7,11 +7,10 @@ import { constants } from 'node:os';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
-import { RoomLogs, whereLogged } from '../files/room-logs';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
-import { type Drafts, hasUnsharedDraft } from '../window/drafts';
+import type { Drafts } from '../window/drafts';
 import type { WindowEffect } from '../window/model';
 import { hasUnread } from '../window/read-markers';
 import { isTroubled } from '../window/status';
@@ -45,8 +44,6 @@ export interface Personal {
   prefer(preferences: Preferences, key: string, text: string): Preferences | { readonly problem: string };
   /** Saves the drafts for the next window. @returns one line that says what went wrong; '' for nothing */
   keepDrafts(drafts: Drafts): string;
-  /** The folder for the files of rooms. @param logs the preference; 'off' for the default folder */
-  logsIn(logs: string): string;
 }
 
 export interface WindowParts extends Opening, Personal {
@@ -91,10 +88,6 @@ class ChatWindow {
     unicode: this.unicode,
     links: takesLinks(process.env),
   });
-  private readonly logs = new RoomLogs(
-    (text) => this.notice(text),
-    () => this.parts.wallMs(),
-  );
   private readonly drafts: DraftSaver;
   private readonly keyboard: Keyboard;
   private readonly editor = new ExternalEditor(process.env);
@@ -205,7 +198,7 @@ class ChatWindow {
     const { model } = this;
     const showsTimes = isTroubled(model) || model.overlay?.type === 'cluster';
     // What is unread here may have been read elsewhere.
-    if (!showsTimes && !hasUnread(model) && !hasUnsharedDraft(model) && model.markersInTicks === 0) return;
+    if (!showsTimes && !hasUnread(model) && model.markersInTicks === 0) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
   }
 
@@ -235,12 +228,6 @@ class ChatWindow {
           break;
         case 'notify':
           this.painter.signal(notificationSequence(effect, process.env));
-          break;
-        case 'log':
-          this.logs.add(this.parts.logsIn(this.model.preferences.logs), effect.line);
-          break;
-        case 'show-log-file':
-          this.notice(whereLogged(this.parts.logsIn(this.model.preferences.logs), effect.room, this.parts.wallMs()));
           break;
         case 'open-link':
           openInBrowser(effect.address, process.env, (text) => this.notice(text));
@@ -329,7 +316,6 @@ class ChatWindow {
     this.drafts.saveNow();
     this.editor.dispose();
     this.stopDrawing();
-    this.logs.end();
     if (this.stopped === statusOf('SIGHUP')) this.keyboard.abandon();
     else this.keyboard.stop();
     this.painter.destroy();

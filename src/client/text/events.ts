@@ -200,7 +200,6 @@ export function answerLines({ what, name, rows, device }: AnswerEvent): readonly
     whois: `whois ${name}`,
     nicks: 'your nicks',
     devices: 'your devices',
-    drafts: 'your drafts',
     rulings: 'access, bans and mutes',
     people: 'who is here',
     conversations: 'your conversations',

@@ -64,9 +64,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
   ...Object.entries(PREFERENCE_CHOICES).map(
     ([name, choices]) => [new RegExp(`^/set +${name} +\\S*$`, 'i'), () => choices] as const,
   ),
-  [/^\/set +logs +\S*$/i, () => ['off', '~/']],
   [/^\/set +\S+ .*$/i, () => []],
-  [/^\/log +\S*$/i, () => ['on', 'off']],
   [/^\/goto +\S*$/i, () => ['today', 'yesterday', 'synod://']],
   [/^\/(msg|query|whois|ignore) +\S*$/i, ({ people }) => people],
   [/^\/unignore +\S*$/i, ({ ignored }) => ignored],

@@ -5,14 +5,7 @@
 import type { Command } from '../../chat/commands';
 import { fold } from '../../chat/names';
 import type { PreferenceName, Preferences } from '../../config/preferences';
-import type {
-  ClusterEvent,
-  DigestDiffersEvent,
-  DiscontinuityEvent,
-  MessageEvent,
-  PresenceEvent,
-  StatusEvent,
-} from '../session/events';
+import type { ClusterEvent, DigestDiffersEvent, DiscontinuityEvent, StatusEvent } from '../session/events';
 import type { Question } from '../session/questions';
 import type { Menu } from './completion';
 import type { Drafts } from './drafts';
@@ -47,12 +40,8 @@ export interface WindowModel {
   readonly current: string;
   /** The room that was shown before, for Alt-/. */
   readonly previous: string;
-  /** Drafts of an earlier window or another device, for rooms that are not open yet. */
+  /** Drafts of an earlier window, for rooms that are not open yet. */
   readonly drafts: Drafts;
-  /** The drafts that the servers have, by the folded name of the room, as far as this window knows. */
-  readonly sharedDrafts: ReadonlyMap<string, string>;
-  /** When the person last typed, milliseconds since the epoch. */
-  readonly typedAt: number;
   readonly kills: KillRing;
   /** What covers the conversation. */
   readonly overlay: Overlay | undefined;
@@ -167,10 +156,6 @@ export type WindowEffect =
   | { readonly type: 'set-preference'; readonly key: string; readonly text: string }
   /** Ring the bell, or show a notification. Both texts are one line each, and safe to print. */
   | { readonly type: 'notify'; readonly how: Preferences['notify']; readonly title: string; readonly text: string }
-  /** Write a line to the file of its room, unless it is there already. */
-  | { readonly type: 'log'; readonly line: MessageEvent | PresenceEvent }
-  /** Say which file a room is written to. The answer comes back as an event `notice`. */
-  | { readonly type: 'show-log-file'; readonly room: string }
   /** Make a code for a new device of the person, and show it. */
   | { readonly type: 'invite' }
   /** Open a link in the browser. */
@@ -253,10 +238,7 @@ export function renameConversation(model: WindowModel, from: string, to: string)
   const renamed = { ...(second ? withConversation(first, second) : first), name: to };
   const rooms = model.rooms.filter((each) => each !== second).map((each) => (each === first ? renamed : each));
   const isShown = model.current === room.name || model.current === other?.name;
-  const sharedDrafts = new Map(
-    Array.from(model.sharedDrafts, ([name, text]) => [name === fold(from) ? fold(to) : name, text]),
-  );
-  return { ...model, rooms, sharedDrafts, current: isShown ? to : model.current };
+  return { ...model, rooms, current: isShown ? to : model.current };
 }
 
 /** Closes a room. If it was shown, the one before it is shown instead. */
@@ -318,9 +300,4 @@ export function readerOf(model: WindowModel, name = model.current): Reader {
   const room = isLooking(model) ? findRoom(model, name) : undefined;
   const seesEnd = room !== undefined && room.name === model.current && !room.scrolled;
   return { session, nick, ignored, highlights, seesEnd, time };
-}
-
-/** Whether a room is written to a file. */
-export function isLogged({ preferences }: WindowModel, { logged }: RoomModel): boolean {
-  return logged ?? preferences.logs !== 'off';
 }

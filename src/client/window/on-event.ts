@@ -19,7 +19,7 @@ import { answerLines, auditLines, digestLine, foundLines, invitation, outageText
 import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
 import { onAllRooms } from './completion';
-import { leaveRoom, takeDraftAlong, takeSharedDrafts } from './drafts';
+import { leaveRoom, takeDraftAlong } from './drafts';
 import { addEcho, failEcho, hasMessage, roomOfPost } from './echoes';
 import { hasDraft } from './editor';
 import { fetchLastLines, fetchNewGap, onFetchError, onHistory } from './fetch-lines';
@@ -32,7 +32,6 @@ import {
   closeRoom,
   currentRoom,
   findRoom,
-  isLogged,
   joinId,
   joinRoom,
   NO_ROOM,
@@ -46,7 +45,7 @@ import {
   type WindowModel,
 } from './model';
 import { onCluster, onClusterError } from './overlay';
-import { askMarkers, askMarkersSoon, onMarkers, onMarkersError } from './read-markers';
+import { askMarkers, onMarkers, onMarkersError } from './read-markers';
 import { afterAttendance, forgetLog, type RoomEvent, type RoomModel, roomAfter } from './room';
 import { notIn } from './run-command';
 import { onFoundInOne } from './search-all';
@@ -118,12 +117,7 @@ export function onEvent(model: WindowModel, event: ClientEvent): Updated {
 }
 
 function onMessage(before: WindowModel, event: MessageEvent): Updated {
-  const isFromElsewhere = event.nick === before.nick && event.session !== before.session;
-  const mayBeDraft = isFromElsewhere && Boolean(before.sharedDrafts.get(fold(event.room)));
-  const seen = {
-    ...(mayBeDraft ? askMarkersSoon(before) : before),
-    position: Math.max(before.position, event.position),
-  };
+  const seen = { ...before, position: Math.max(before.position, event.position) };
   const isNewConversation = isConversation(event.room) && !findRoom(before, event.room);
   // Somebody who is ignored cannot start a conversation.
   if (isNewConversation && isIgnored(before.preferences.ignored, event.nick)) return noEffects(seen);
@@ -132,7 +126,7 @@ function onMessage(before: WindowModel, event: MessageEvent): Updated {
   const notification = notificationOf(before, event);
   return {
     model: notification ? { ...model, notifiedAt: model.time } : model,
-    effects: [...effects, ...logEffects(before, model, event), ...(notification ? [notification] : [])],
+    effects: [...effects, ...(notification ? [notification] : [])],
   };
 }
 
@@ -172,16 +166,6 @@ function closeIdleConversation(model: WindowModel): WindowModel {
   return notice(without, `too many conversations: closed ${name} with ${many}; /query ${partner} opens it again`);
 }
 
-/** Writes a line to the file of its room. That includes the line which says that the person left the room. */
-function logEffects(
-  before: WindowModel,
-  model: WindowModel,
-  line: MessageEvent | PresenceEvent,
-): readonly WindowEffect[] {
-  const room = findRoom(model, line.room) ?? findRoom(before, line.room);
-  return room && isLogged(model, room) ? [{ type: 'log', line }] : [];
-}
-
 /** The notification for a new message that is for this person or mentions them; undefined if they see it arrive. */
 function notificationOf(model: WindowModel, event: MessageEvent): WindowEffect | undefined {
   const { preferences, notifiedAt, time } = model;
@@ -203,10 +187,7 @@ function onPresence(before: WindowModel, event: PresenceEvent): Updated {
   }
   if (event.again) return noEffects(showJoined(before, event) ?? before);
   const isOwn = event.nick === before.nick;
-  if (isOwn && event.event === 'leave') {
-    const left = leaveRoom(before, event.room);
-    return { model: left, effects: logEffects(before, left, event) };
-  }
+  if (isOwn && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
   const open = isConversation(event.room) ? followNick(before, event) : before;
   const room = findRoom(open, event.room);
   // A change of nick opens no conversation.
@@ -220,7 +201,7 @@ function onPresence(before: WindowModel, event: PresenceEvent): Updated {
     position: Math.max(entered.position, event.position),
   };
   const questions = isOwn && event.event === 'join' ? askAbout(event.room) : [];
-  const done = { model, effects: [...questions, ...logEffects(before, model, event)] };
+  const done = { model, effects: questions };
   return isEntering ? andThen(done, (next) => goOnAfterJoin(next, event.room)) : done;
 }
 
@@ -346,7 +327,6 @@ function forgetLogs(model: WindowModel): WindowModel {
     position: 0,
     readMarkers: undefined,
     areMarkersAsked: false,
-    sharedDrafts: new Map(),
     alarm: undefined,
     alarmHidden: false,
     allRooms: [],
@@ -390,7 +370,6 @@ function onPostError(model: WindowModel, id: string, reason: string): WindowMode
 
 /** Answers about open rooms update their topic and people. They are printed only if the person asked. */
 function onAnswer(model: WindowModel, event: AnswerEvent): WindowModel {
-  if (event.what === 'drafts') return takeSharedDrafts(model, event.rows);
   const completed = onAllRooms(model, event);
   if (completed) return completed;
   const text = answerLines(event).join('\n');

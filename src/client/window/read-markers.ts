@@ -21,7 +21,7 @@ import { visibleMessages } from './viewport';
 
 /** How often the servers are asked while something is unread, milliseconds. */
 const MARKERS_MS = 60_000;
-/** How many ticks another window may need until its drafts and read markers are in the log. */
+/** How many ticks another window may need until its read markers are in the log. */
 const SOON_TICKS = 3;
 
 const ID = 'markers';
@@ -30,10 +30,10 @@ export function hasUnread({ rooms }: WindowModel): boolean {
   return rooms.some(({ unread }) => unread > 0);
 }
 
-/** Asks how far this person has read elsewhere, and what they were writing there. */
+/** Asks how far this person has read elsewhere. */
 export function askMarkers(model: WindowModel): Updated {
   if (model.areMarkersAsked || model.link.state !== 'online') return noEffects(model);
-  const effects = (['drafts', 'markers'] as const).map((what) => ask({ type: 'query', what, name: '' }, ID));
+  const effects = [ask({ type: 'query', what: 'markers', name: '' }, ID)];
   return { model: { ...model, areMarkersAsked: true, markersAskedAt: model.time }, effects };
 }
 

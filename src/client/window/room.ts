@@ -65,8 +65,6 @@ export interface RoomModel {
   readonly scrolled: Scrolled | undefined;
   /** Whether there are earlier lines to fetch. `unasked`: none were fetched yet, so the last lines are fetched unasked. */
   readonly earlier: 'unasked' | 'maybe' | 'asked' | 'none';
-  /** Whether the room is written to a file; undefined if the preferences decide that. */
-  readonly logged: boolean | undefined;
   /** Whether the person asked who is here. Then the answer is printed; otherwise it only updates the list of people. */
   readonly namesAsked: boolean;
   readonly editor: Editor;
@@ -132,7 +130,6 @@ export function newRoom(name: string): RoomModel {
     topic: '',
     people: [],
     scrolled: undefined,
-    logged: undefined,
     namesAsked: false,
     editor: EMPTY_EDITOR,
   };

@@ -4,13 +4,13 @@ import { fold, isConversation } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
 import type { Preferences } from '../../config/preferences';
 import type { Action, WindowCommand } from '../commands/commands';
-import { JOIN_FIRST, say } from '../commands/commands';
+import { say } from '../commands/commands';
 import { helpLines, parseInput } from '../commands/input';
 import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
 import { presenceText, roomLabel } from '../text/events';
 import { ignoredAfter, ignoredInWords, isIgnored } from '../text/relevance';
-import { leaveRoom, shareDrafts } from './drafts';
+import { leaveRoom } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { enterLine } from './editor';
 import { withEmoji } from './emoji';
@@ -25,9 +25,7 @@ import {
   currentRoom,
   editorOf,
   findRoom,
-  isLogged,
   joinRoom,
-  NO_ROOM,
   noEffects,
   notice,
   openRoom,
@@ -195,8 +193,7 @@ export function showHelp(model: WindowModel, about: string): WindowModel {
 
 export function quit(model: WindowModel): Updated {
   if (model.quitting) return noEffects(model);
-  const shared = shareDrafts({ ...model, quitting: true, quitWarned: false }, true);
-  return { ...shared, effects: [...shared.effects, { type: 'close' }] };
+  return { model: { ...model, quitting: true, quitWarned: false }, effects: [{ type: 'close' }] };
 }
 
 /** Posts failed posts of this room again. @param which `all`, a number counted from the last one, or '' for the last one */
@@ -251,8 +248,6 @@ function changeWindow(model: WindowModel, command: WindowCommand): Updated {
       return openLink(model, command.back);
     case 'since':
       return goToFirstUnread(model);
-    case 'log':
-      return setLogging(model, command.on);
   }
 }
 
@@ -281,14 +276,6 @@ export function follow(model: WindowModel, address: string): Updated {
  */
 function clear(room: RoomModel): RoomModel {
   return { ...markAllRead(scrollToEnd(room)), lines: List.of(room.failed), earlier: 'maybe', divider: undefined };
-}
-
-function setLogging(model: WindowModel, on: boolean | undefined): Updated {
-  const { name } = currentRoom(model);
-  if (name === NO_ROOM) return noEffects(notice(model, JOIN_FIRST));
-  const next = on === undefined ? model : changeRoom(model, name, (room) => ({ ...room, logged: on }));
-  if (!isLogged(next, currentRoom(next))) return noEffects(notice(next, 'this room is not written to a file'));
-  return { model: next, effects: [{ type: 'show-log-file', room: name }] };
 }
 
 /** `/set`: shows all preferences without a key, and one preference without a value. */

@@ -8,7 +8,7 @@ import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
-import { type Drafts, shareDrafts } from './drafts';
+import type { Drafts } from './drafts';
 import { EMPTY_KILL_RING } from './editor';
 import { fetchFirstLines } from './fetch-lines';
 import { goToPlace } from './goto';
@@ -52,7 +52,7 @@ export type WindowEvent =
       readonly result: Preferences | { readonly problem: string };
       readonly time: number;
     }
-  /** A message about files: what failed, or where a room is written to. */
+  /** What failed outside the window, such as a file. */
   | { readonly type: 'notice'; readonly text: string; readonly time: number };
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
@@ -115,8 +115,6 @@ function emptyModel(how: Opening, size: Size, time: number): WindowModel {
     current: room,
     previous: room,
     drafts,
-    sharedDrafts: new Map(drafts.flatMap(({ name, text, isShared }) => (isShared ? [[fold(name), text]] : []))),
-    typedAt: 0,
     kills: EMPTY_KILL_RING,
     overlay: undefined,
     bareRoom: undefined,
@@ -171,7 +169,7 @@ function handle(model: WindowModel, event: WindowEvent): Updated {
     case 'client':
       return onEvent(model, event.event);
     case 'key':
-      return onKey({ ...model, typedAt: event.time }, event.key);
+      return onKey(model, event.key);
     case 'mouse':
       return onMouse(model, event.mouse);
     case 'paste':
@@ -193,13 +191,13 @@ function handle(model: WindowModel, event: WindowEvent): Updated {
 
 export function onTick(model: WindowModel, nextTryMs: number | undefined): Updated {
   const nextTry = nextTryMs === undefined ? undefined : model.time + nextTryMs;
-  return andThen(andThen(askCluster({ ...model, nextTry }), askMarkersAgain), shareDrafts);
+  return andThen(askCluster({ ...model, nextTry }), askMarkersAgain);
 }
 
 /** Asks for read markers when the terminal gets the focus: the person may have read on in another window. */
 export function onFocus(model: WindowModel, focused: boolean): Updated {
   const next = { ...model, focused };
-  if (!focused) return andThen(shareDrafts(next, true), tellReadNow);
+  if (!focused) return tellReadNow(next);
   const isBack = !model.focused && findRoom(model, model.current) !== undefined;
   return askMarkers(askMarkersSoon(isBack ? changeRoom(next, model.current, withoutOldDivider) : next));
 }

@@ -3,8 +3,7 @@ import { Component, createRef } from 'preact';
 import { roomLabel } from '../../client/text/events';
 import { choose, menuFor, onCompletionKey } from '../../client/window/completion';
 import { textOf } from '../../client/window/draft';
-import { shareDrafts } from '../../client/window/drafts';
-import { andThen, editorOf, type Updated, type WindowModel, withEditor } from '../../client/window/model';
+import { editorOf, type Updated, type WindowModel, withEditor } from '../../client/window/model';
 import { enterCommand } from '../../client/window/run-command';
 import type { Chat } from '../chat';
 
@@ -39,7 +38,6 @@ export class Composer extends Component<{ chat: Chat }> {
     this.props.chat.act((model) => ({
       ...withEditor(model, { ...editorOf(model), ...draft }),
       menu: undefined,
-      typedAt: model.time,
     }));
   };
 
@@ -71,9 +69,7 @@ export class Composer extends Component<{ chat: Chat }> {
   private readonly onSubmit = (event: Event) => {
     event.preventDefault();
     const { value } = this.input;
-    // The servers drop the draft at once. Otherwise it would come back if the page is closed now.
-    if (value.trim() !== '')
-      this.finish((model) => andThen(enterCommand({ ...model, menu: undefined }, value), shareDrafts));
+    if (value.trim() !== '') this.finish((model) => enterCommand({ ...model, menu: undefined }, value));
   };
 
   private finish(change: (model: WindowModel) => Updated | WindowModel): void {

@@ -9,7 +9,6 @@ import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
 import {
   listConversations,
   listDevices,
-  listDrafts,
   listInvited,
   listMembers,
   listNicks,
@@ -382,8 +381,6 @@ export class ClientRequests {
         return listReadMarkers(chat, client.person).slice(-limit);
       case 'devices':
         return listDevices(chat, client.person);
-      case 'drafts':
-        return listDrafts(chat, client.person);
       default:
         return unreachable(request.what);
     }

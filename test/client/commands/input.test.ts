@@ -207,7 +207,7 @@ test('the help of line modes has no commands of the window', () => {
   const listed = (mode: Mode) => helpLines('', mode).flatMap((row) => /^\/([a-z]+)/.exec(row)?.[1] ?? []);
   const missing = (mode: Mode) => listed('window').filter((name) => !listed(mode).includes(name));
   expect(parseInput('/search -all x', 'lobby', 'plain')).toMatchObject({ type: 'problem' });
-  expect(missing('plain').sort()).toEqual(['cancel', 'clear', 'goto', 'log', 'open', 'retry', 'set', 'since', 'theme']);
+  expect(missing('plain').sort()).toEqual(['cancel', 'clear', 'goto', 'open', 'retry', 'set', 'since', 'theme']);
   expect(missing('json').filter((name) => !missing('plain').includes(name))).toEqual(['ignore', 'unignore']);
 });
 

@@ -11,8 +11,8 @@ import { GONE, leftBehind } from '../session/left-behind';
 import { OWN, presence, Story } from '../window/window-model';
 
 const DRAFTS: Drafts = [
-  { name: 'lobby', text: 'half a\nthought 👍', isShared: false },
-  { name: '@bob', text: '', isShared: true },
+  { name: 'lobby', text: 'half a\nthought 👍' },
+  { name: '@bob', text: '' },
 ];
 
 let folder: string;
@@ -47,15 +47,9 @@ describe('the file', () => {
 
   test.each([
     ['{', 'it is not JSON'],
-    [JSON.stringify({ version: 3, content: [['lobby', 7, false]] }), 'text: not a text'],
-    [
-      encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '', isShared: false }]),
-      'name: not a text of at most 256',
-    ],
-    [
-      encodeFile(DRAFTS_FILE, [{ name: 'x', text: 'x'.repeat(65_537), isShared: false }]),
-      'text: not a text of at most 65536',
-    ],
+    [JSON.stringify({ version: 3, content: [['lobby', 7]] }), 'text: not a text'],
+    [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
+    [encodeFile(DRAFTS_FILE, [{ name: 'x', text: 'x'.repeat(65_537) }]), 'text: not a text of at most 65536'],
   ])('is put aside if it is damaged: %.40s', (content, why) => {
     open().save(DRAFTS);
     writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), content);
@@ -75,7 +69,7 @@ describe('the file', () => {
   test('of a second window stays for a third one if it has unfinished text', () => {
     left(1, DRAFTS);
     left(2, DRAFTS);
-    left(3, [{ name: '@bob', text: '', isShared: false }]);
+    left(3, [{ name: '@bob', text: '' }]);
     const { found, warnings } = open();
     expect(found).toEqual(DRAFTS);
     expect(warnings).toEqual([DRAFTS_FILE.warnings.more]);
@@ -86,7 +80,7 @@ describe('the file', () => {
     [1, 2],
     [2, 1],
   ])('with unfinished text comes before one without: %i, %i', (first, second) => {
-    left(first, [{ name: '@bob', text: '', isShared: false }]);
+    left(first, [{ name: '@bob', text: '' }]);
     left(second, DRAFTS);
     expect(open()).toMatchObject({ found: DRAFTS, warnings: [] });
     expect(open().found).toEqual(DRAFTS);
@@ -96,27 +90,27 @@ describe('the file', () => {
 
 describe('a window', () => {
   test('restores unfinished text and open conversations', () => {
-    const story = openedWith([...DRAFTS, { name: 'dev', text: 'later', isShared: false }]);
+    const story = openedWith([...DRAFTS, { name: 'dev', text: 'later' }]);
     expect(story.model.rooms.map(({ name }) => name)).toEqual(['lobby', '@bob']);
     expect(story.model.current).toBe('lobby');
     expect(currentRoom(story.model).editor.before.join('')).toBe('half a\nthought 👍');
-    expect(draftsOf(story.model)).toEqual([...DRAFTS, { name: 'dev', text: 'later', isShared: false }]);
+    expect(draftsOf(story.model)).toEqual([...DRAFTS, { name: 'dev', text: 'later' }]);
     story.hear(presence({ room: 'Dev', nick: 'alice', session: OWN })).press('M-3');
     expect(currentRoom(story.model).editor.before.join('')).toBe('later');
-    expect(draftsOf(story.model).at(-1)).toEqual({ name: 'Dev', text: 'later', isShared: false });
+    expect(draftsOf(story.model).at(-1)).toEqual({ name: 'Dev', text: 'later' });
   });
 
   test('saves unfinished text, not the earlier line that is shown instead', () => {
     const story = Story.online().enter('said').type('unsaid').press('up');
-    expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'unsaid', isShared: false }]);
+    expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
     story.press('down', 'C-u').enter('/query bob');
-    expect(draftsOf(story.model)).toEqual([{ name: '@bob', text: '', isShared: true }]);
+    expect(draftsOf(story.model)).toEqual([{ name: '@bob', text: '' }]);
     story.enter('/leave');
     expect(draftsOf(story.model)).toEqual([]);
   });
 
   test('takes nothing from the file that could control a terminal', () => {
-    const story = openedWith([{ name: 'lobby', text: 'a\u001b[31mb\u202ec', isShared: false }]);
+    const story = openedWith([{ name: 'lobby', text: 'a\u001b[31mb\u202ec' }]);
     expect(currentRoom(story.model).editor.before.join('')).toBe('abc');
   });
 
@@ -134,15 +128,13 @@ describe('a window', () => {
     const all = Array.from({ length: MAX_DRAFTS + 9 }, (_, at) => ({
       name: `r${at}`,
       text: 'x'.repeat(8000),
-      isShared: false,
     }));
     const saved = draftsOf(openedWith(all).model);
     expect(saved.length).toBeLessThan(MAX_DRAFTS);
-    const withBob = [...all, { name: '@bob', text: '', isShared: false }];
+    const withBob = [...all, { name: '@bob', text: '' }];
     expect(draftsOf({ ...openedWith([]).model, drafts: withBob }).at(-1)).toEqual({
       name: '@bob',
       text: '',
-      isShared: true,
     });
     open().save(saved);
     expect(open().found).toEqual(saved);
@@ -166,7 +158,7 @@ test('drafts are written soon, and at once at the end, and an error is reported 
   for (const character of 'abc') keeper.onChange(story.type(character).model);
   expect(written).toEqual([]);
   jest.runAllTimers();
-  expect(written).toEqual([[{ name: 'lobby', text: 'abc', isShared: false }]]);
+  expect(written).toEqual([[{ name: 'lobby', text: 'abc' }]]);
   trouble = 'full';
   keeper.onChange(story.type('d').model);
   keeper.saveNow();

@@ -73,7 +73,6 @@ describe('a refused line', () => {
       '/theme dark',
       'line 2: there is no /theme here: lines have no colours; config.json has nick, room, history, ignored and notify',
     ],
-    ['/log on', 'line 2: there is no /log here: redirect the output to a file, or use synod history'],
     ['/RETRY all', 'line 2: there is no /retry here: post again what an error names'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
   ])('%.20s gives an error with its number, and the status 1', async (line, expected) => {

@@ -1,6 +1,6 @@
 /** What a person sees: the view painted by neo-blessed on a terminal in memory. */
 
-import { Painter, takesLinks } from '../../../src/client/terminal/painter';
+import { notificationSequence, Painter, takesLinks } from '../../../src/client/terminal/painter';
 import type { Size } from '../../../src/client/window/model';
 import { UNICODE_GLYPHS } from '../../../src/client/window/style';
 import { view } from '../../../src/client/window/view';
@@ -353,4 +353,19 @@ test('the terminal is given back as it was', async () => {
   shown.story.press('M-1');
   expect((await shown.lines())[23]).toBe('> draft 漢');
   expect(shown.screen.terminal.modes.bracketedPasteMode).toBe(true);
+});
+
+describe('a call', () => {
+  const call = { type: 'notify', title: 'synod #a;b', text: 'bob: hi;' } as const;
+
+  test.each([
+    ['off', {}, ''],
+    ['bell', {}, '\u0007'],
+    ['desktop', { TERM: 'xterm-256color' }, '\u001b]9;synod #a;b: bob: hi;\u0007'],
+    ['desktop', { TERM: 'rxvt-unicode' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
+    ['desktop', { VTE_VERSION: '7600' }, '\u001b]777;notify;synod #a,b;bob: hi;\u0007'],
+    ['desktop', { TMUX: '/tmp/x' }, '\u001bPtmux;\u001b\u001b]9;synod #a;b: bob: hi;\u0007\u001b\\'],
+  ] as const)('%s on %j', (how, environment, expected) => {
+    expect(notificationSequence({ ...call, how }, environment)).toBe(expected);
+  });
 });

@@ -65,7 +65,6 @@ function connect(onEvent) {
 const own = {
   prefer: (preferences, key, text) => ({ ...preferences, [key]: text }),
   keepDrafts: () => '',
-  logsIn: (logs) => logs,
 };
 
 // With the mouse on, there is more to put back.

@@ -45,7 +45,6 @@ test.each([
   ['/set timestamps se', '/set timestamps seconds |'],
   ['/set notify b', '/set notify bell |'],
   ['/set nick b', '/set nick b|'],
-  ['/log o', '/log on |'],
   ['/goto ye', '/goto yesterday |'],
   ['see (@car', 'see (@carla |'],
   ['(car', '(carla |'],
@@ -77,7 +76,6 @@ test('people who spoke last come first, silent ones last', () => {
 
 test.each([
   ['/set theme ', ['dark', 'light', '16', 'none']],
-  ['/log ', ['on', 'off']],
   ['/msg ', ['bob', 'Bobby', 'carla']],
   ['/ignore ', ['bob', 'Bobby', 'carla']],
   ['/leave ', ['lobby', 'dev']],

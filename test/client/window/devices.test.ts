@@ -165,7 +165,7 @@ describe('a conversation', () => {
 
   test('of the last window is looked up at once, because the nick may have changed since', () => {
     const story = new Story();
-    const drafts = [{ name: '@bob', text: '', isShared: true }];
+    const drafts = [{ name: '@bob', text: '' }];
     story.model = opening({ nick: 'alice', room: 'lobby', greeting: [], drafts }, story.model.size, 0).model;
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['lobby', '@rob'] });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });

@@ -125,7 +125,6 @@ describe('a window that continues an earlier one', () => {
     ];
     story.hear(online);
     expect(asked()).toMatchObject([
-      { what: 'drafts' },
       { what: 'markers' },
       ...people,
       { type: 'history', room: 'Lobby', before: 7 },
@@ -136,7 +135,7 @@ describe('a window that continues an earlier one', () => {
     expect(asked()).toEqual([]);
     // Nobody says who came and went meanwhile.
     story.hear({ type: 'markers', markers: [] }, { ...online, state: 'waiting' }, online);
-    expect(asked()).toMatchObject([{ what: 'drafts' }, { what: 'markers' }, ...people]);
+    expect(asked()).toMatchObject([{ what: 'markers' }, ...people]);
   });
 
   test('shows a post once when its line comes before the session is known', () => {

@@ -8,7 +8,6 @@ const SGR = /\u001b\[[\d;]*m/g;
 const rows = (story: Story) =>
   view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 const QUESTION = { type: 'ask', question: { type: 'query', what: 'markers', name: '' }, id: 'markers' };
-const QUESTIONS = [{ ...QUESTION, question: { type: 'query', what: 'drafts', name: '' } }, QUESTION];
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
 const join = presence({ nick: 'alice', session: OWN, index: 9 });
@@ -31,13 +30,13 @@ test('read markers are fetched when the window comes online, and when it gets th
   story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
   expect(story.effects().filter(({ type }) => type === 'ask')).toEqual([]);
   story.hear({ type: 'status', state: 'online', server: 2, reason: '' });
-  expect(story.effects().filter((effect) => effect.type === 'ask' && effect.id === QUESTION.id)).toEqual(QUESTIONS);
+  expect(story.effects().filter((effect) => effect.type === 'ask' && effect.id === QUESTION.id)).toEqual([QUESTION]);
   // That has no answer yet.
   story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
   expect(story.effects().filter(({ type }) => type === 'ask')).toEqual([]);
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'markers' });
   story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects()).toEqual(QUESTIONS);
+  expect(story.effects()).toEqual([QUESTION]);
 });
 
 test.each(['before', 'behind'])(
@@ -112,4 +111,28 @@ test('while something is unread, markers are fetched once a minute', () => {
   expect(tick(300_002)).not.toContainEqual(QUESTION);
   markers(story, 10);
   expect(tick(900_000)).not.toContainEqual(QUESTION);
+});
+
+describe('going from one window to another', () => {
+  const answer = (story: Story) => story.hear({ type: 'markers', markers: [] });
+  const asksAt = (story: Story, seconds: number) => {
+    story.effects();
+    story.happen({ type: 'tick', time: TIME + 1000 * seconds, nextTryMs: undefined });
+    return story.effects().some(({ type }) => type === 'ask');
+  };
+
+  test('the one that is left says at once how far the person has read, once', () => {
+    const story = answer(Story.online()).hear(message({ index: 2 }));
+    story.effects();
+    const leave = () => story.happen({ type: 'focus', focused: false }).effects();
+    expect(leave()).toEqual([{ type: 'post', command: { type: 'read', room: 'lobby', index: 2 }, id: '' }]);
+    expect(leave()).toEqual([]);
+  });
+
+  test('the other one asks a second time, because its first question may overtake that', () => {
+    const story = answer(Story.online())
+      .happen({ type: 'focus', focused: false })
+      .happen({ type: 'focus', focused: true });
+    expect([1, 2, 3, 4].map((second) => asksAt(answer(story), second))).toEqual([false, false, true, false]);
+  });
 });

@@ -1,4 +1,4 @@
-/** Settings, ignored people, files of rooms, and notifications. */
+/** Settings, ignored people, and notifications. */
 
 import { CALL_PAUSE_MS } from '../../../src/client/text/relevance';
 import { colourOf, UNICODE_GLYPHS } from '../../../src/client/window/style';
@@ -37,7 +37,7 @@ describe('/set', () => {
   test('lists all settings, or shows one', () => {
     expect(lastNotice(Story.online().enter('/set'))).toBe(
       'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: on\n  mouse: off\n  notify: bell\n' +
-        '  highlights: not set\n  logs: off\n  ignored: not set\n' +
+        '  highlights: not set\n  ignored: not set\n' +
         '  nick: not set\n  room: not set\n  history: not set',
     );
     expect(lastNotice(Story.online().enter('/set notify'))).toBe('notify: bell');
@@ -46,7 +46,6 @@ describe('/set', () => {
 
   test.each([
     ['/set timestamps seconds', { type: 'set-preference', key: 'timestamps', text: 'seconds' }],
-    ['/set logs ~/a folder', { type: 'set-preference', key: 'logs', text: '~/a folder' }],
     ['/set colour', { type: 'set-preference', key: 'colour', text: '' }],
     ['/theme light', { type: 'set-preference', key: 'theme', text: 'light' }],
   ])('%s changes the configuration file', (line, effect) => {
@@ -293,43 +292,6 @@ describe("the title of the terminal's window", () => {
     const story = Story.online().hear(message({ room: `@\u001b]0;x\u0007${'y'.repeat(200)}`, index: 1 }));
     expect(title(story.press('M-2'))).toMatch(/^@y+… - synod$/);
     expect(title(story).length).toBeLessThan(80);
-  });
-});
-
-describe('the file of a room', () => {
-  const logged = (story: Story) => story.effects().filter(({ type }) => type === 'log');
-
-  test('is started and stopped with /log, which says where it is', () => {
-    const story = Story.online();
-    const line = message({ index: 2 });
-    expect(logged(story.hear(line))).toEqual([]);
-    expect(lastNotice(story.enter('/log'))).toBe('this room is not written to a file');
-    story.effects();
-    expect(story.enter('/log on').effects()).toEqual([{ type: 'show-log-file', room: 'lobby' }]);
-    expect(story.enter('/log').effects()).toEqual([{ type: 'show-log-file', room: 'lobby' }]);
-    expect(logged(story.hear(line, message({ room: '@bob', index: 1 })))).toEqual([{ type: 'log', line }]);
-    expect(logged(story.enter('/log off').hear(line))).toEqual([]);
-    expect(lastNotice(story.enter('/log maybe'))).toBe('/log needs on or off');
-  });
-
-  test('needs a room: without one /log says so', () => {
-    const story = Story.online().hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
-    story.effects();
-    story.enter('/log on');
-    expect(conversation(story).at(-1)).toContain('join a room first: /join NAME');
-    expect(story.effects()).toEqual([]);
-  });
-
-  test('has everything that happens in the room, also that the person leaves, unless /log off was said', () => {
-    const story = preferring({ logs: '/logs' }).enter('/log off');
-    const lines = [
-      message({ room: '@bob', index: 1 }),
-      presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }),
-    ];
-    const leave = presence({ room: 'dev', nick: 'alice', session: OWN, event: 'leave', index: 2 });
-    story.effects();
-    story.hear(message({ index: 2 }), ...lines, leave);
-    expect(logged(story)).toEqual([...lines, leave].map((line) => ({ type: 'log', line })));
   });
 });
 

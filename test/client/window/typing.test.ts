@@ -275,7 +275,7 @@ describe("the person's own editor", () => {
 
 test('a joined room keeps the draft that an earlier window left in it', () => {
   const story = Story.online();
-  story.model = { ...story.model, drafts: [{ name: 'dev', text: 'precious', isShared: false }] };
+  story.model = { ...story.model, drafts: [{ name: 'dev', text: 'precious' }] };
   story.enter('/leave').hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
   story.enter('/join dev').type('nowhere');
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
@@ -285,8 +285,8 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
 
 test('saved drafts include one below a recalled line, and a paste that waits', () => {
   const story = Story.online().enter('earlier').type('my draft').press('up');
-  expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'my draft', isShared: false }]);
-  expect(draftsOf(story.type('!').model)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!', isShared: false }]);
+  expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'my draft' }]);
+  expect(draftsOf(story.type('!').model)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!' }]);
   story.happen({ type: 'paste', text: SIX, time: TIME });
   expect(draftsOf(story.model)[0]?.text).toBe(`my draft\nearlier!\n${SIX}`);
 });
