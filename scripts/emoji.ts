@@ -1,7 +1,7 @@
 /**
- * Writes src/client/window/emoji-names.ts: the short names of emoji. The package that has them takes 49 MB, so it is no dependency.
+ * Writes src/generated/emoji-names.ts: the short names of emoji. The package that has them takes 49 MB, so it is no dependency.
  *   npm pack emojibase-data && tar xzf emojibase-data-*.tgz
- *   node -r ts-node/register/transpile-only scripts/emoji.ts package > src/client/window/emoji-names.ts
+ *   node -r ts-node/register/transpile-only scripts/emoji.ts package > src/generated/emoji-names.ts
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -59,6 +59,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   // A client may not know how the state machine works, but what a name and a text may be.
   client: {
+    generated: 'all',
     lib: 'all',
     wire: 'all',
     paxos: ['ballot'],
@@ -116,7 +117,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['problems'],
     'data-folder': 'types',
     doors: ['irc/message', 'irc/text'],
-    client: ['window/emoji'],
+    client: ['text/emoji'],
   },
   cli: {
     backup: 'all',
@@ -192,10 +193,10 @@ const SHELLS = [
   'doors/accounts.ts',
   'doors/listen.ts',
   'balancer/process.ts',
-  'client/files/window-files.ts',
   'client/lines/',
   'client/session/client.ts',
-  'client/terminal/',
+  ...['browser', 'draft-saver', 'external-editor', 'keyboard', 'painter', 'window', 'window-files'].map(
+(name) => `client/terminal/${name}.ts`),
   'server/disk/group-commit.ts',
   'server/perform.ts',
   'server/process.ts',

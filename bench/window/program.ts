@@ -7,7 +7,7 @@ import { statusKeys } from '../../src/cli/security';
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { showWindow } from '../../src/client/terminal/window';
-import { MAX_LINES_SCROLLED } from '../../src/client/window/lines';
+import { MAX_LINES_SCROLLED } from '../../src/client/model/lines';
 import { loadConfig } from '../../src/config/load';
 import { seededRandom } from '../../src/lib/prng';
 import { createZeroMqTransport } from '../../src/transport/zeromq';

@@ -7,8 +7,8 @@ import type { DeviceKey } from '../client/session/identity';
 import type { Outbox } from '../client/session/saved-session';
 import { roomLabel } from '../client/text/events';
 import { concerns, isOfOthers } from '../client/text/relevance';
-import { draftsOf } from '../client/window/drafts';
-import { goToPlace } from '../client/window/goto';
+import { draftsOf } from '../client/model/drafts';
+import { goToPlace } from '../client/model/goto';
 import {
   currentRoom,
   findRoom,
@@ -18,12 +18,12 @@ import {
   type Updated,
   type WindowEffect,
   type WindowModel,
-} from '../client/window/model';
-import { onEvent } from '../client/window/on-event';
-import { onPreferenceSet, run } from '../client/window/run-command';
-import { onFoundInOne } from '../client/window/search-all';
-import { passToSession } from '../client/window/to-session';
-import { onFocus, onTick, opening, updateBy } from '../client/window/update';
+} from '../client/model/model';
+import { onEvent } from '../client/model/on-event';
+import { onPreferenceSet, run } from '../client/model/run-command';
+import { onFoundInOne } from '../client/model/search-all';
+import { passToSession } from '../client/model/to-session';
+import { onFocus, onTick, opening, updateBy } from '../client/model/update';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../doors/web/page-link';
 import { systemClock } from '../lib/machine';

@@ -4,7 +4,7 @@
  * It takes any JSON, as exports and the senders of webhooks differ in what they write, and Slack keeps adding kinds of blocks.
  * What a reader at Slack would see is kept, or reported to `leaveOut`.
  */
-import { emojiOf } from '../client/window/emoji';
+import { emojiOf } from '../client/text/emoji';
 
 /** What is known beyond the message. */
 export interface Workspace {

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import os from 'node:os';
 import path from 'node:path';
 import { demo, greetingOf, makeDemoFolder, removeDeadDemos } from '../../src/cli/demo';
-import { UNICODE_GLYPHS } from '../../src/client/window/style';
-import { opening } from '../../src/client/window/update';
-import { view } from '../../src/client/window/view';
+import { UNICODE_GLYPHS } from '../../src/client/terminal/view/style';
+import { opening } from '../../src/client/model/update';
+import { view } from '../../src/client/terminal/view/view';
 
 const parent = mkdtempSync(path.join(os.tmpdir(), 'synod-demos-'));
 afterAll(() => rmSync(parent, { recursive: true }));

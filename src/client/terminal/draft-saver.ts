@@ -1,6 +1,6 @@
 /** Saves the drafts for the next window: soon after a change, and at the end. */
-import { type Drafts, draftsOf } from '../window/drafts';
-import type { WindowModel } from '../window/model';
+import { type Drafts, draftsOf } from '../model/drafts';
+import type { WindowModel } from '../model/model';
 
 /** How long a change may wait to be saved, milliseconds. A process that is killed may lose the changes of this time. */
 const SAVE_MS = 500;

@@ -6,9 +6,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { MAX_DRAFT_UNITS } from '../window/draft';
-import { draftInFile } from '../window/editor';
-import type { EditedDraft } from '../window/on-input';
+import { MAX_DRAFT_UNITS } from './input/draft';
+import { draftInFile } from './input/editor';
+import type { EditedDraft } from './input/on-key';
 
 /** How long an editor may take to restore the terminal after SIGTERM, milliseconds. */
 const GRACE_MS = 500;

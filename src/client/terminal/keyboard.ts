@@ -5,7 +5,7 @@
 import { emitKeypressEvents } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
-import type { Key, Mouse } from '../window/keys';
+import type { Key, Mouse } from './input/keys';
 
 /** An escape character with no other character after it for this long is the Escape key, milliseconds. */
 const ESCAPE_MS = 50;

@@ -5,11 +5,11 @@
  */
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
-import { cellsOf, cellsOfCharacter } from '../window/cells';
-import { CODES } from '../window/links';
-import type { Size, WindowEffect } from '../window/model';
-import { SGR, withoutColours } from '../window/style';
-import type { View } from '../window/view';
+import { cellsOf, cellsOfCharacter } from './view/cells';
+import { CODES } from './view/links';
+import type { Size, WindowEffect } from '../model/model';
+import { SGR, withoutColours } from './view/style';
+import type { View } from './view/view';
 
 type Notification = Extract<WindowEffect, { readonly type: 'notify' }>;
 

@@ -1,6 +1,6 @@
 /** Instead of client/window/viewport.ts. The browser lays out the lines, and `size.rows` says how many of them it shows. */
-import { logLineBefore } from '../../client/window/lines';
-import type * as Terminal from '../../client/window/viewport';
+import { logLineBefore } from '../../client/model/lines';
+import type * as Terminal from '../../client/terminal/view/viewport';
 
 export const scrollToShow: typeof Terminal.scrollToShow = (_, { lines }, at) => {
   return { below: lines.length - 1 - at, hidden: 0, notices: [] };

@@ -5,8 +5,8 @@
 import { Component, createRef } from 'preact';
 import { dayInWords, isSameDay } from '../../client/text/dates';
 import { isOwn } from '../../client/text/relevance';
-import { fetchGap, scrollTo } from '../../client/window/fetch-lines';
-import { gapBefore, isLogLine, type Line, linesBefore } from '../../client/window/lines';
+import { fetchGap, scrollTo } from '../../client/model/fetch-lines';
+import { gapBefore, isLogLine, type Line, linesBefore } from '../../client/model/lines';
 import {
   andThen,
   changeRoom,
@@ -16,10 +16,10 @@ import {
   readerOf,
   type Updated,
   type WindowModel,
-} from '../../client/window/model';
-import { earlierLines, type RoomModel } from '../../client/window/room';
-import { isHidden, isMention } from '../../client/window/room-view';
-import { isFirstUnread } from '../../client/window/unread';
+} from '../../client/model/model';
+import { earlierLines, type RoomModel } from '../../client/model/room';
+import { isHidden, isMention } from '../../client/terminal/view/room-view';
+import { isFirstUnread } from '../../client/model/unread';
 import type { Chat } from '../chat';
 import { EchoView, LineView } from './line';
 

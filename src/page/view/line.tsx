@@ -4,10 +4,10 @@ import { linkTo } from '../../client/commands/place';
 import { clockOf } from '../../client/text/dates';
 import { outageText, presenceText } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
-import type { Echo } from '../../client/window/echoes';
-import type { Line, Said } from '../../client/window/lines';
-import { splitAtLinks } from '../../client/window/links';
-import { hashOfNick } from '../../client/window/style';
+import type { Echo } from '../../client/model/echoes';
+import type { Line, Said } from '../../client/model/lines';
+import { splitAtLinks } from '../../client/terminal/view/links';
+import { hashOfNick } from '../../client/terminal/view/style';
 
 const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */

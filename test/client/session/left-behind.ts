@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
-import { type FileKind, openWindowFile } from '../../../src/client/files/window-files';
+import { type FileKind, openWindowFile } from '../../../src/client/terminal/window-files';
 
 /** The number of a process that there is not any more. */
 export const GONE = spawnSync(process.execPath, ['-e', '']).pid;

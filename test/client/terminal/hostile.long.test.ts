@@ -1,5 +1,5 @@
 /** Text of others changes no cell but its own, and nothing else of the terminal, wherever the window shows it. */
-import type { Size } from '../../../src/client/window/model';
+import type { Size } from '../../../src/client/model/model';
 import { message, presence, Story, TIME } from '../window/window-model';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';

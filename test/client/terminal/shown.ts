@@ -1,8 +1,8 @@
 /** A window's view on a terminal in memory: painted by neo-blessed, read cell by cell. */
 import { Painter } from '../../../src/client/terminal/painter';
-import type { Size } from '../../../src/client/window/model';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import type { Size } from '../../../src/client/model/model';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import type { Story } from '../window/window-model';
 import { Screen } from './terminal';
 

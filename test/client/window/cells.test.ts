@@ -7,7 +7,7 @@ import {
   truncate,
   wrap,
   wrapContinued,
-} from '../../../src/client/window/cells';
+} from '../../../src/client/terminal/view/cells';
 
 test.each([
   ['plain text', 'plain text', 10],

@@ -1,7 +1,7 @@
 /** Own posts before the log has them: restored, failed and posted again, cancelled. */
 
-import { MAX_LINES } from '../../../src/client/window/lines';
-import type { RoomModel } from '../../../src/client/window/room';
+import { MAX_LINES } from '../../../src/client/model/lines';
+import type { RoomModel } from '../../../src/client/model/room';
 import { message, OWN, Story, TIME } from './window-model';
 
 const lobby = (story: Story) => story.model.rooms[0] as RoomModel;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { graphemes } from '../../../src/client/window/cells';
-import { draftOf, MAX_DRAFT_UNITS, textOf } from '../../../src/client/window/draft';
+import { graphemes } from '../../../src/client/terminal/view/cells';
+import { draftOf, MAX_DRAFT_UNITS, textOf } from '../../../src/client/terminal/input/draft';
 import {
   type Edited,
   type Editor,
@@ -10,8 +10,8 @@ import {
   enterLine,
   insert,
   replaceDraft,
-} from '../../../src/client/window/editor';
-import type { Key } from '../../../src/client/window/keys';
+} from '../../../src/client/terminal/input/editor';
+import type { Key } from '../../../src/client/terminal/input/keys';
 
 /** Cells of a row: more than most lines here have. */
 const WIDTH = 40;

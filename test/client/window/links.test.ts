@@ -1,6 +1,6 @@
-import { linksIn } from '../../../src/client/window/links';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import { linksIn } from '../../../src/client/terminal/view/links';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { message, presence, Story } from './window-model';
 
 test.each([

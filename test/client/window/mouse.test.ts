@@ -1,4 +1,4 @@
-import type { Mouse } from '../../../src/client/window/keys';
+import type { Mouse } from '../../../src/client/terminal/input/keys';
 import { message, presence, Story, TIME } from './window-model';
 
 const LINK = `https://example.org/${'x'.repeat(80)}`;

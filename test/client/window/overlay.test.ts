@@ -1,7 +1,7 @@
 /** The help that covers the conversation. */
 import { COMMANDS } from '../../../src/client/commands/commands';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours

@@ -1,7 +1,7 @@
 /** A log that was begun anew or restored from a backup while a window was open. */
-import type { RoomModel } from '../../../src/client/window/room';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import type { RoomModel } from '../../../src/client/model/room';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours

@@ -1,7 +1,7 @@
 /** Alt-J: going to a room by its number. */
-import { currentRoom } from '../../../src/client/window/model';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import { currentRoom } from '../../../src/client/model/model';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { OWN, presence, Story } from './window-model';
 
 const ROOMS = 12;

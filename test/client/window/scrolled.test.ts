@@ -1,9 +1,9 @@
 /** What happens while the pane is scrolled up. */
 import fc from 'fast-check';
-import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/window/lines';
-import type { RoomModel } from '../../../src/client/window/room';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/lines';
+import type { RoomModel } from '../../../src/client/model/room';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for

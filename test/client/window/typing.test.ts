@@ -1,10 +1,10 @@
 /** Typing, pasting, searching, and editing elsewhere, as a person sees it in the window. */
-import { MAX_DRAFT_UNITS } from '../../../src/client/window/draft';
-import { draftsOf } from '../../../src/client/window/drafts';
-import { draftInFile } from '../../../src/client/window/editor';
-import { currentRoom } from '../../../src/client/window/model';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
+import { draftsOf } from '../../../src/client/model/drafts';
+import { draftInFile } from '../../../src/client/terminal/input/editor';
+import { currentRoom } from '../../../src/client/model/model';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';
 
 const SIX = 'one\ntwo\n\n/quit\nfive\nsix\n';

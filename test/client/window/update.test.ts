@@ -1,9 +1,9 @@
 import type { PresenceEvent } from '../../../src/client/session/events';
-import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/window/lines';
-import { editorOf } from '../../../src/client/window/model';
-import { newRoom, type RoomModel } from '../../../src/client/window/room';
-import { UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { view } from '../../../src/client/window/view';
+import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/lines';
+import { editorOf } from '../../../src/client/model/model';
+import { newRoom, type RoomModel } from '../../../src/client/model/room';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, presence, Story, TIME } from './window-model';
 
 function room(story: Story, name = story.model.current): RoomModel {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
-import { cellsOf } from '../../../src/client/window/cells';
-import { layoutOf } from '../../../src/client/window/layout';
-import type { WindowModel } from '../../../src/client/window/model';
-import { NO_ROOM } from '../../../src/client/window/model';
-import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/window/style';
-import { opening, update } from '../../../src/client/window/update';
-import { type View, view } from '../../../src/client/window/view';
+import { cellsOf } from '../../../src/client/terminal/view/cells';
+import { layoutOf } from '../../../src/client/terminal/view/layout';
+import type { WindowModel } from '../../../src/client/model/model';
+import { NO_ROOM } from '../../../src/client/model/model';
+import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { opening, update } from '../../../src/client/model/update';
+import { type View, view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours

@@ -1,7 +1,7 @@
 /** For tests: a window's model after a story of events. */
 import type { ClientEvent, MessageEvent, PresenceEvent } from '../../../src/client/session/events';
-import type { Size, WindowEffect, WindowModel } from '../../../src/client/window/model';
-import { opening, update, type WindowEvent } from '../../../src/client/window/update';
+import type { Size, WindowEffect, WindowModel } from '../../../src/client/model/model';
+import { opening, update, type WindowEvent } from '../../../src/client/model/update';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();

@@ -1,0 +1,213 @@
+/**
+ * `/goto` and similar commands: show a message of a room, wherever it is in the log. The server is asked where a position or a
+ * time is, and for the lines around the message if they are not loaded. Pure.
+ */
+import { fold, isConversation } from '../../chat/names';
+import { JOIN_FIRST } from '../commands/commands';
+import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
+import type { DigestEvent, HistoryEvent, PlaceEvent } from '../session/events';
+import { roomLabel } from '../text/events';
+import { findAfter, lastLogLine, scrollToEnd } from './lines';
+import {
+  ask,
+  changeRoom,
+  currentRoom,
+  findRoom,
+  joinRoom,
+  NO_ROOM,
+  noEffects,
+  notice,
+  openRoom,
+  readerOf,
+  showRoom,
+  type Updated,
+  type WindowModel,
+} from './model';
+import { markVisibleRead } from './read-markers';
+import type { RoomModel } from './room';
+import { firstUnreadAfter, recountUnread } from './unread';
+import { scrollToShow } from '../terminal/view/viewport';
+
+/** How many lines are fetched around a message, and how many of them come before it. */
+const LINES_AROUND = 100;
+const LINES_BEFORE = 40;
+
+const GOTO = 'goto ';
+
+/** Shows the first unread message. If all are read, shows the first one after the divider, or else the end of the room. */
+export function goToFirstUnread(model: WindowModel): Updated {
+  const room = currentRoom(model);
+  const { name, divider, unread, readThrough } = room;
+  if (name === NO_ROOM) return noEffects(model);
+  const after = unread > 0 ? readThrough : divider;
+  if (after === undefined)
+    return noEffects(changeRoom(notice(model, 'you have read everything here'), name, scrollToEnd));
+  return goToIndex(setOut(model), name, firstUnreadAfter(room, after, readerOf(model)));
+}
+
+/** Shows a place. @param typed a position, an index, a time or a link */
+export function goToPlace(model: WindowModel, typed: string): Updated {
+  const place = parsePlace(typed, model.time);
+  if (!place) return noEffects(notice(model, placeProblem(typed)));
+  const room = roomOfPlace(model, place);
+  if (room === undefined) return noEffects(notice(model, 'this link leads into a conversation of other people'));
+  if (room === NO_ROOM) return noEffects(notice(model, JOIN_FIRST));
+  if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
+  const isTime = place.type === 'time';
+  const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
+  const going = setOut(model, id, isTime ? undefined : place.position);
+  const question = isTime
+    ? ask({ type: 'place', room, time: place.time }, id)
+    : ask({ type: 'digest', room, index: 0, position: place.position }, id);
+  if (findRoom(model, room)) return { model: going, effects: [question] };
+  if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
+  // Only members can ask about a room: join it first.
+  const joining = { ...going, joinedFrom: model.current };
+  return { model: joining, effects: [joinRoom(room), question] };
+}
+
+/** A link names its room. A position may be of a line that `/search -all` found in another room. */
+function roomOfPlace({ search, current, nick }: WindowModel, place: Place): string | undefined {
+  if (place.type !== 'position') return current;
+  const found = search?.lines.find(({ position }) => position === place.position);
+  return place.room === undefined ? (found?.room ?? current) : linkedRoom(place.room, nick);
+}
+
+/** @param position the position that the person typed, if they typed one */
+function setOut(model: WindowModel, id = '', position?: number): WindowModel {
+  return { ...model, destination: { id, from: model.current, position, index: undefined, remark: '' } };
+}
+
+function gotoId(room: string, place: string): string {
+  return `${GOTO}${place} ${room}`;
+}
+
+/** The room that a question was about; undefined if the question did not come from here. */
+function roomOfId(id: string): string | undefined {
+  return id.startsWith(GOTO) ? id.slice(id.indexOf(' ', GOTO.length) + 1) : undefined;
+}
+
+/** The server says where a position or a time is. @returns undefined if the question did not come from here */
+export function onPlace(model: WindowModel, event: DigestEvent | PlaceEvent): Updated | undefined {
+  const { room: name, index, id = '' } = event;
+  if (!id.startsWith(GOTO)) return undefined;
+  if (id !== model.destination?.id) return noEffects(model);
+  if (index > 0) return goToIndex(withRemark(model, remarkOn(model, event)), name, index);
+  const room = findRoom(model, name);
+  const isEmpty = !room || (lastLogLine(room)?.index ?? 0) === 0;
+  const when = event.type === 'place' ? 'since then' : 'up to there: /goto #1 shows its first line';
+  return noEffects(notice(model, `${roomLabel(name)} has no lines ${isEmpty ? 'yet' : when}`));
+}
+
+/** The server could not answer. @returns undefined if the error is about something else */
+export function onGotoError(model: WindowModel, id: string, message: string): WindowModel | undefined {
+  const room = roomOfId(id);
+  if (room === undefined) return undefined;
+  // The room could not be joined, and the person has read why.
+  if (!isConversation(room) && !findRoom(model, room)) return model;
+  return notice(model, `error: ${message}`);
+}
+
+/** What to say if the server found another place than the person asked for. */
+function remarkOn({ destination }: WindowModel, event: DigestEvent | PlaceEvent): string {
+  // The message was deleted, so the server was asked for the oldest one that is left.
+  if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
+  const position = destination?.position;
+  if (event.type === 'place' || position === undefined || event.position >= position) return '';
+  return `position ${position} is not in ${roomLabel(event.room)}: this is the line before it, at ${event.position}`;
+}
+
+function withRemark(model: WindowModel, remark: string): WindowModel {
+  return { ...model, destination: model.destination && { ...model.destination, remark } };
+}
+
+function sayRemark(model: WindowModel): WindowModel {
+  const { destination } = model;
+  return destination && destination.remark !== '' ? notice(withRemark(model, ''), destination.remark) : model;
+}
+
+/** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
+function goToIndex(model: WindowModel, name: string, index: number): Updated {
+  const room = findRoom(model, name);
+  // The answer may come before the join, which waits for the last lines of the room.
+  if (!room)
+    return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
+  const at = findAfter(room.lines, index - 1);
+  const line = at === undefined ? undefined : room.lines.at(at);
+  if (at !== undefined && line?.type === 'message' && line.index === index) return noEffects(scrollTo(model, room, at));
+  const before = index + LINES_AROUND - LINES_BEFORE;
+  const id = gotoId(room.name, `#${index}`);
+  return {
+    model: { ...model, destination: model.destination && { ...model.destination, id, index } },
+    effects: [ask({ type: 'history', room: room.name, before, limit: LINES_AROUND }, id)],
+  };
+}
+
+/** The person has joined a room: goes on to the destination, if it has waited for that. */
+export function goOnAfterJoin(model: WindowModel, name: string): Updated {
+  if (!model.destination) return noEffects(model);
+  const { joining = '', ...destination } = model.destination;
+  return fold(joining) === fold(name)
+    ? goToIndex({ ...model, destination }, name, destination.index ?? 0)
+    : noEffects(model);
+}
+
+/** Whether these are the lines around the destination. */
+export function isArrival({ destination }: WindowModel, { id }: HistoryEvent): boolean {
+  return id?.startsWith(GOTO) === true && id === destination?.id;
+}
+
+/** The lines around the destination have come: shows the message, or says why it cannot be shown. */
+export function arrive(model: WindowModel, event: HistoryEvent): Updated {
+  const room = findRoom(model, event.room) as RoomModel;
+  const { name } = room;
+  const { destination } = model;
+  const index = destination?.index ?? 0;
+  // Without the id, a second copy of the answer does not move the person again.
+  const done: WindowModel = { ...model, destination: destination && { ...destination, id: '' } };
+  const at = findAfter(room.lines, index - 1);
+  const line = at === undefined ? undefined : room.lines.at(at);
+  if (at === undefined || line?.type !== 'message') {
+    const last = lastLogLine(room)?.index ?? 0;
+    const what = last > 0 ? `line #${index} yet: the last one is #${last}` : 'lines yet';
+    return noEffects(countHidden(notice(done, `${roomLabel(name)} has no ${what}`), name));
+  }
+  if (line.index === index) return noEffects(countHidden(scrollTo(done, room, at), name));
+  const remark = `line #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
+  if (event.lines.length > 0) {
+    return noEffects(countHidden(scrollTo(withRemark(done, `${remark} #${line.index}`), room, at), name));
+  }
+  // The server knows which message is the oldest one left.
+  const id = gotoId(name, 'first');
+  const asking = withRemark(done, remark);
+  return {
+    model: { ...asking, destination: asking.destination && { ...asking.destination, id } },
+    effects: [ask({ type: 'place', room: name, time: 0 }, id)],
+  };
+}
+
+/** Marks what is visible at the destination as read, and then counts the unread messages. */
+function countHidden(model: WindowModel, name: string): WindowModel {
+  const { unread = 0, divider } = findRoom(model, name) ?? {};
+  const seen = markVisibleRead(model);
+  const reader = readerOf(seen, name);
+  if (reader.seesEnd) return seen;
+  return changeRoom(seen, name, (room) => {
+    const counted = recountUnread(room, reader);
+    // There were unread messages before: the divider stays before the first of them.
+    return unread > 0 && counted.unread > 0 ? { ...counted, divider } : counted;
+  });
+}
+
+/** @param at the index of the message in the list of lines */
+function scrollTo(model: WindowModel, room: RoomModel, at: number): WindowModel {
+  const line = room.lines.at(at);
+  const highlighted = line?.type === 'message' ? line.index : undefined;
+  const scrolled = scrollToShow(model, room, at);
+  const moved = changeRoom(model, room.name, (same) => ({ ...same, highlighted, scrolled }));
+  if (moved.current === room.name) return sayRemark(moved);
+  // The person has switched to another room meanwhile. What they type there must not go elsewhere.
+  return model.destination?.from === model.current
+    ? sayRemark(showRoom(moved, room.name))
+    : notice(moved, `${roomLabel(room.name)} now shows the place that you asked for`);
+}

@@ -1,0 +1,312 @@
+/**
+ * One room or conversation of the window: its lines, its people, how far it was read, and its draft. `roomAfter` returns the
+ * room after an event that concerns it. Pure.
+ */
+import { IS_OPERATOR } from '../../chat/events';
+import type { QueryRow } from '../../wire/client';
+import type {
+  AckEvent,
+  AnswerEvent,
+  CancelledEvent,
+  HistoryEvent,
+  MessageEvent,
+  PresenceEvent,
+  SentEvent,
+} from '../session/events';
+import { kindOf, marksOf } from '../session/rooms';
+import { presenceText } from '../text/events';
+import type { Viewer } from '../text/relevance';
+import { textOf } from '../terminal/input/draft';
+import { afterPostNews, type Echo, hasMessage, withoutEchoOf } from './echoes';
+import { type Editor, EMPTY_EDITOR, replaceDraft } from '../terminal/input/editor';
+import {
+  addEarlierLine,
+  addNewLine,
+  dropNewest,
+  dropOldest,
+  type FailedLine,
+  firstLogLine,
+  insertLines,
+  isLogLine,
+  type Line,
+  List,
+  lastLogLine,
+  linesBefore,
+  MAX_LINES_SCROLLED,
+} from './lines';
+import { afterNewMessage, recountUnread } from './unread';
+
+export interface RoomModel {
+  /** `@nick` for a conversation. */
+  readonly name: string;
+  readonly lines: List<Line>;
+  /** Own posts that are not in the log yet, in the order in which they were posted. */
+  readonly echoes: readonly Echo[];
+  /** Posts that failed, even if their lines were dropped: their text is stored nowhere else. */
+  readonly failed: readonly FailedLine[];
+  readonly topic: string;
+  /** The people in the room, in the order of joining. */
+  readonly people: readonly Person[];
+  /** How many messages of others are unread, including those that are not loaded. */
+  readonly unread: number;
+  /** How many of the unread messages mention this person, or are for them alone. */
+  readonly mentions: number;
+  /** The index of the last message that was read; undefined if it is not known yet. */
+  readonly readThrough: number | undefined;
+  /** Messages after this index were unread when the room was shown; undefined if there is no divider. */
+  readonly divider: number | undefined;
+  /** Messages up to this index are known to be deleted. */
+  readonly deletedThrough: number;
+  /** While a gap is being filled: messages before this index were asked for. */
+  readonly gapAsked: number | undefined;
+  /** The index of the message that the last `/goto` found. */
+  readonly highlighted: number | undefined;
+  /** undefined if the end of the room is shown. */
+  readonly scrolled: Scrolled | undefined;
+  /** Whether there are earlier lines to fetch. `unasked`: none were fetched yet, so the last lines are fetched unasked. */
+  readonly earlier: 'unasked' | 'maybe' | 'asked' | 'none';
+  /** Whether the person asked who is here. Then the answer is printed; otherwise it only updates the list of people. */
+  readonly namesAsked: boolean;
+  readonly editor: Editor;
+}
+
+/** How far a room is scrolled up. This is counted from the end, so that earlier lines can be added without moving anything. */
+export interface Scrolled {
+  /** How many lines come after the last visible one. */
+  readonly below: number;
+  /** How many rows of the last visible line are below the pane. */
+  readonly hidden: number;
+  /** The window's notices since the last scrolling. Their lines are at the end of the room, out of sight. */
+  readonly notices: readonly string[];
+}
+
+export interface Person {
+  readonly nick: string;
+  /** Whether they have marked themselves away. */
+  readonly away: boolean;
+  /** Whether their client has no connection. */
+  readonly offline: boolean;
+  /** Whether they are an operator of this room. */
+  readonly operator: boolean;
+}
+
+/** What a room has to know about the person at this window. */
+export interface Reader extends Viewer {
+  /** Whether they look at the end of this room. */
+  readonly seesEnd: boolean;
+  /** The present time, milliseconds since the epoch. */
+  readonly time: number;
+}
+
+/** An event that changes a room. An event about own posts goes to every room, but changes only the one that has them. */
+export type RoomEvent =
+  | MessageEvent
+  | PresenceEvent
+  | HistoryEvent
+  | AnswerEvent
+  | SentEvent
+  | AckEvent
+  | CancelledEvent;
+
+/** The state of a room when nothing is known of its log yet. */
+const NOTHING_HEARD = {
+  unread: 0,
+  mentions: 0,
+  readThrough: undefined,
+  divider: undefined,
+  deletedThrough: 0,
+  gapAsked: undefined,
+  highlighted: undefined,
+  earlier: 'unasked',
+} as const;
+
+export function newRoom(name: string): RoomModel {
+  return {
+    ...NOTHING_HEARD,
+    name,
+    lines: List.of(),
+    echoes: [],
+    failed: [],
+    topic: '',
+    people: [],
+    scrolled: undefined,
+    namesAsked: false,
+    editor: EMPTY_EDITOR,
+  };
+}
+
+export function roomAfter(room: RoomModel, event: RoomEvent, reader: Reader): RoomModel {
+  switch (event.type) {
+    case 'message':
+      return afterMessage(withLogName(room, event.room), event, reader);
+    case 'presence':
+      return afterPresence(withLogName(room, event.room), event, reader);
+    case 'history':
+      return afterHistory(room, event, reader);
+    case 'answer':
+      return event.what === 'names'
+        ? { ...room, people: peopleOf(event.rows), namesAsked: false }
+        : { ...room, topic: event.rows[0]?.text ?? '' };
+    case 'sent':
+    case 'ack':
+    case 'cancelled':
+      return afterPostNews(room, event);
+  }
+}
+
+/** Takes the room's name as the log writes it. The person may have typed it with other capital letters. */
+function withLogName(room: RoomModel, name: string): RoomModel {
+  return room.name === name ? room : { ...room, name };
+}
+
+function afterMessage(room: RoomModel, event: MessageEvent, reader: Reader): RoomModel {
+  const echoes = withoutEchoOf(room.echoes, event, event.session === reader.session);
+  const longer = event.earlier ? addEarlierLine(room, event) : addNewLine(room, event);
+  if (longer === room) return { ...room, echoes };
+  // The message belongs before lines that are here already, so it was counted as one that is not loaded.
+  const isInserted = !event.earlier && lastLogLine(longer) !== event;
+  if (isInserted) return recountUnread({ ...longer, echoes }, reader);
+  // The person was not here for lines from before the join.
+  const isSeen = reader.seesEnd && event.earlier !== true;
+  return { ...longer, echoes, ...afterNewMessage(room, event, reader, isSeen) };
+}
+
+function afterPresence(room: RoomModel, event: PresenceEvent, reader: Reader): RoomModel {
+  const isOwn = event.nick === reader.nick;
+  const next = {
+    ...addNewLine(room, event),
+    // Somebody who was kicked out no longer sees who is in the room.
+    people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
+    topic: event.event === 'topic' ? event.text : room.topic,
+  };
+  if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
+  // If this person has never read here, nothing from before the join counts as unread.
+  return recountUnread({ ...next, readThrough: next.readThrough || event.index }, reader);
+}
+
+/** Adds lines that were fetched. */
+function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, reader: Reader): RoomModel {
+  const oldest = firstLogLine(room.lines);
+  const [first] = lines;
+  const isOldest = id === earlierId(room.name) || (first && oldest && first.position < oldest.position);
+  const earlier = isOldest ? (more ? 'maybe' : 'none') : room.earlier;
+  const isStart = !more && first !== undefined;
+  const deletedThrough = isStart ? Math.max(room.deletedThrough, linesBefore(first)) : room.deletedThrough;
+  const positions = new Set(lines.map(({ position }) => position));
+  const echoes = room.echoes.filter(({ position }) => !positions.has(position));
+  const longer = { ...insertLines(room, lines), echoes, earlier, deletedThrough };
+  const counted = reader.seesEnd ? longer : recountUnread(longer, reader);
+  // If there are too many lines, drops those at the other end, not those that were just fetched.
+  return isOldest ? dropNewest(counted, MAX_LINES_SCROLLED) : dropOldest(counted, MAX_LINES_SCROLLED);
+}
+
+/** Adds what another room has of the same conversation. */
+export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
+  const both = insertLines(room, [...other.lines].filter(isLogLine));
+  const drafts = new Set([room, other].map(({ editor }) => textOf(editor)).filter((text) => text !== ''));
+  const draft = [...drafts].join('\n');
+  return {
+    ...both,
+    echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.lines, position)),
+    readThrough: room.readThrough ?? other.readThrough,
+    failed: [...room.failed, ...other.failed],
+    unread: room.unread + other.unread,
+    mentions: room.mentions + other.mentions,
+    editor: draft === textOf(room.editor) ? room.editor : replaceDraft(room.editor, draft),
+  };
+}
+
+/** The id of the question for earlier lines of a room. */
+export function earlierId(room: string): string {
+  return `earlier ${room}`;
+}
+
+/** Whether there are earlier lines to fetch. There are none before the room's first message. */
+export function earlierLines({ lines, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unasked'> {
+  const oldest = firstLogLine(lines);
+  if (oldest && linesBefore(oldest) === 0) return 'none';
+  return earlier === 'unasked' ? 'maybe' : earlier;
+}
+
+/** Moves the divider to the first unread message, or removes it: the person has seen the old one. */
+export function withoutOldDivider(room: RoomModel): RoomModel {
+  return { ...room, divider: room.unread > 0 ? room.readThrough : undefined };
+}
+
+/**
+ * Prepares a room for a new log. Lines of the old log stay on the screen, but they are no longer counted, fetched or sorted
+ * together with new ones.
+ */
+export function forgetLog(room: RoomModel): RoomModel {
+  return { ...room, ...NOTHING_HEARD, lines: List.of([...room.lines].map(asPast)) };
+}
+
+function asPast(line: Line): Line {
+  const { time } = line;
+  switch (line.type) {
+    case 'message':
+      return { type: 'past', nick: line.nick, text: line.text, ...marksOf(kindOf(line)), time };
+    case 'presence':
+      return { type: 'notice', text: presenceText(line), time };
+    default:
+      return line;
+  }
+}
+
+/** Somebody came, went, or marked themselves away. */
+export function afterAttendance(room: RoomModel, event: PresenceEvent): RoomModel {
+  const isHere = room.people.some(({ nick }) => nick === event.nick);
+  return isHere ? { ...room, people: peopleAfter(room.people, event) } : room;
+}
+
+/** The text that a server gives for somebody without a connection, instead of an away message. */
+const OFFLINE = 'offline';
+
+function peopleOf(rows: readonly QueryRow[]): readonly Person[] {
+  return rows.map(({ name: nick, text, count }) => ({
+    nick,
+    away: text !== '' && text !== OFFLINE,
+    offline: text === OFFLINE,
+    operator: (count & IS_OPERATOR) > 0,
+  }));
+}
+
+function peopleAfter(people: readonly Person[], { event, nick, text }: PresenceEvent): readonly Person[] {
+  const others = () => people.filter((person) => person.nick !== nick);
+  const changed = (change: Partial<Person>) =>
+    people.map((person) => (person.nick === nick ? { ...person, ...change } : person));
+  switch (event) {
+    case 'join':
+      return [...others(), { nick, away: false, offline: false, operator: false }];
+    case 'leave':
+    case 'quit':
+    case 'kick':
+      return others();
+    case 'nick':
+      return changed({ nick: text });
+    case 'offline':
+      return changed({ offline: true });
+    case 'online':
+    case 'away':
+      return changed({ offline: false, away: event === 'away' });
+    case 'shut':
+      return [];
+    case 'operator':
+    case 'no-operator':
+      return changed({ operator: event === 'operator' });
+    case 'topic':
+    case 'retain':
+    case 'mute':
+    case 'unmute':
+    case 'reopen':
+    case 'slow':
+    case 'rule':
+    case 'no-rule':
+    case 'speaker':
+    case 'no-speaker':
+    case 'uninvited':
+    case 'tags':
+    case 'tags-next':
+      return people;
+  }
+}

@@ -1,0 +1,325 @@
+/** Runs the line that the person entered: posts a text, asks the servers, or changes this window. Pure. */
+import type { Command } from '../../chat/commands';
+import { fold, isConversation } from '../../chat/names';
+import { utf8Length } from '../../chat/text';
+import type { Preferences } from '../../config/preferences';
+import type { Action, WindowCommand } from '../commands/commands';
+import { say } from '../commands/commands';
+import { helpLines, parseInput } from '../commands/input';
+import type { Question } from '../session/questions';
+import { kindOf } from '../session/rooms';
+import { presenceText, roomLabel } from '../text/events';
+import { ignoredAfter, ignoredInWords, isIgnored } from '../text/relevance';
+import { leaveRoom } from './drafts';
+import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
+import { enterLine } from '../terminal/input/editor';
+import { withEmoji } from '../text/emoji';
+import { fetchHistory } from './fetch-lines';
+import { goToFirstUnread, goToPlace } from './goto';
+import { List, scrollToEnd } from './lines';
+import { linksIn } from '../terminal/view/links';
+import {
+  andThen,
+  ask,
+  changeRoom,
+  currentRoom,
+  editorOf,
+  findRoom,
+  joinRoom,
+  noEffects,
+  notice,
+  openRoom,
+  readerOf,
+  showRoom,
+  type Updated,
+  type WindowEffect,
+  type WindowModel,
+  withEditor,
+} from './model';
+import type { RoomModel } from './room';
+import { searchAll } from './search-all';
+import { markAllRead, recountUnread } from './unread';
+
+/** Adds the draft to the history and runs it. A message that is too long for the servers stays, so that it can be shortened. */
+export function enterCommand(model: WindowModel, text: string): Updated {
+  const action = parseInput(text, model.current, 'window');
+  const problem = tooLong(action, model.maxTextBytes);
+  if (problem !== '') return noEffects(notice(model, problem));
+  const next = withEditor(model, enterLine(editorOf(model)));
+  const isRetain = action.type === 'command' && action.command.type === 'retain';
+  const done = isRetain ? retain(next, action.command, text) : run({ ...next, retainRequest: undefined }, action);
+  return { ...done, model: sayIfWaiting(done, text) };
+}
+
+/** @param most UTF-8 bytes of a message @returns one line that says how much too long a post is; '' if it is not */
+export function tooLong(action: Action, most: number): string {
+  if (action.type !== 'command' || !isPost(action.command)) return '';
+  const bytes = utf8Length(withEmoji(action.command.text));
+  if (bytes <= most) return '';
+  return `the message is ${bytes - most} bytes too long: shorten it to ${most} and press Enter again`;
+}
+
+/** Says which command has to wait while there is no connection. */
+function sayIfWaiting({ model, effects }: Updated, typed: string): WindowModel {
+  const { state, server } = model.link;
+  // A server without a majority answers questions, but no commands.
+  const waits = effects.some((effect) => {
+    if (effect.type === 'post') return !isPost(effect.command);
+    return effect.type === 'invite' || (effect.type === 'ask' && server === 0);
+  });
+  if (!waits || state === 'online' || state === 'slowed') return model;
+  const until = server === 0 ? 'you are connected' : 'a majority of the servers is up';
+  const [command = ''] = typed.trim().split(/\s/);
+  return notice(model, `${command} waits until ${until}`);
+}
+
+export function run(model: WindowModel, action: Action): Updated {
+  switch (action.type) {
+    case 'command':
+      return runCommand(model, action.command);
+    case 'switch':
+      return noEffects(switchTo(model, action.room));
+    case 'ask':
+      return askServer(model, action.question);
+    case 'help':
+      return noEffects(showHelp(model, action.about));
+    case 'retry':
+      return retry(model, action.which);
+    case 'cancel':
+      return cancel(model, action.which);
+    case 'window':
+      return changeWindow(model, action.command);
+    case 'invite':
+      return { model, effects: [{ type: 'invite' }] };
+    case 'quit':
+      return quit(model);
+    case 'problem':
+      return noEffects(notice(model, action.message));
+  }
+}
+
+function runCommand(model: WindowModel, command: Command): Updated {
+  if (command.type === 'join') {
+    const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
+    return post(showRoom({ ...model, joinedFrom: model.current, otherRooms }, command.room), command);
+  }
+  // The servers do not know a conversation as a room, so closing it here is enough.
+  if (command.type === 'leave' && isConversation(command.room))
+    return noEffects(closeConversation(model, command.room));
+  const done = post(model, command);
+  if (command.type !== 'leave') return done;
+  const leaving = { room: command.room, id: String(done.model.posts) };
+  return { ...done, model: { ...done.model, leaving } };
+}
+
+/** Posts a command. A message is shown at once, as an echo. */
+function post(model: WindowModel, command: Command): Updated {
+  const id = String(model.posts + 1);
+  let next: WindowModel = { ...model, posts: model.posts + 1 };
+  if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
+  const name = roomOfPost(command);
+  if (!isConversation(name) && !findRoom(model, name)) return noEffects(notice(model, notIn(name)));
+  const said = { ...command, text: withEmoji(command.text) };
+  const effects: WindowEffect[] = [{ type: 'post', command: said, id }];
+  // Whoever says something in the usual room before it is known whether they are there wants to be there.
+  if (fold(name) === fold(model.defaultRoom ?? '')) {
+    effects.unshift(joinRoom(name));
+    next = { ...next, defaultRoom: undefined };
+  }
+  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, said, 'queued')));
+  if (fold(name) === fold(model.current)) return { model: echoed, effects };
+  // The person stays in the present room: their next line is not for the other one.
+  const partner = name.slice(1);
+  const where = isConversation(name)
+    ? `sent to ${partner} only: /query ${partner} opens the conversation`
+    : `sent to ${roomLabel(name)}: /room ${name} shows it`;
+  return { model: notice(echoed, where), effects };
+}
+
+/** Deletes lines only after the person was told how many, and has entered the same command again. */
+function retain(model: WindowModel, command: Extract<Command, { readonly type: 'retain' }>, typed: string): Updated {
+  const { room } = command;
+  const request = model.retainRequest;
+  const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
+  return andThen(post(model, { ...command, confirmed }), (next) => {
+    const retainRequest = confirmed ? undefined : { typed, room, id: String(next.posts), isTold: false };
+    return noEffects({ ...next, retainRequest });
+  });
+}
+
+/** Closes a conversation, unless one of its posts has no outcome: nobody would see the outcome. */
+function closeConversation(model: WindowModel, name: string): WindowModel {
+  const isPosting = findRoom(model, name)?.echoes.some(({ state }) => state !== 'committed');
+  if (!isPosting) return leaveRoom(model, name);
+  return notice(
+    model,
+    `your last message to ${name.slice(1)} is not confirmed yet: /leave when it is, or /cancel it first`,
+  );
+}
+
+function switchTo(model: WindowModel, name: string): WindowModel {
+  if (findRoom(model, name)) return showRoom(model, name);
+  if (name === '@' || name === '') return notice(model, notIn(name));
+  const opened = showRoom(openRoom(model, name), name);
+  if (isConversation(name)) return opened;
+  // What the person types next is for this room, so it cannot wait until the servers say whether they are in it.
+  return model.session === '' ? { ...opened, assumedRooms: [...model.assumedRooms, name] } : notice(model, notIn(name));
+}
+
+export function notIn(room: string): string {
+  return `you are not in ${room}; /join ${room}`;
+}
+
+/** Asks the servers. Earlier lines are added to the room; other answers are printed. */
+function askServer(model: WindowModel, question: Question): Updated {
+  if (question.type === 'history' && question.room === model.current) return fetchHistory(model, question.limit);
+  if (question.type === 'why') {
+    // Without a place, the question is about the message that `/goto` highlighted.
+    const { highlighted } = currentRoom(model);
+    const isOpen = question.index === 0 && question.position === 0;
+    return { model, effects: [ask(isOpen && highlighted ? { ...question, index: highlighted } : question)] };
+  }
+  const isAboutPeople = question.type === 'query' && question.what === 'names' && findRoom(model, question.name);
+  const asked = isAboutPeople ? changeRoom(model, question.name, (room) => ({ ...room, namesAsked: true })) : model;
+  return { model: asked, effects: [ask(question)] };
+}
+
+/** Prints the help on one command. The list of all commands covers the conversation. */
+export function showHelp(model: WindowModel, about: string): WindowModel {
+  const operators = about === 'operators';
+  if (about !== '' && !operators) return notice(model, helpLines(about, 'window').join('\n'));
+  return { ...model, overlay: { type: 'help', operators, top: 0 } };
+}
+
+export function quit(model: WindowModel): Updated {
+  if (model.quitting) return noEffects(model);
+  return { model: { ...model, quitting: true, quitWarned: false }, effects: [{ type: 'close' }] };
+}
+
+/** Posts failed posts of this room again. @param which `all`, a number counted from the last one, or '' for the last one */
+function retry(model: WindowModel, which: string): Updated {
+  const room = currentRoom(model);
+  const chosen = choose(room.failed, which);
+  if (typeof chosen === 'string') return noEffects(notice(model, `/retry: ${chosen || 'nothing has failed here'}`));
+  const without = noEffects(changeRoom(model, room.name, (same) => withoutFailed(same, chosen)));
+  return chosen.reduce((done, failed) => {
+    const again = say(room.name, failed.text, kindOf(failed));
+    return again.type === 'command' ? andThen(done, (next) => post(next, again.command)) : done;
+  }, without);
+}
+
+/** Takes back posts of this room that were never sent. @param which as for `retry` */
+function cancel(model: WindowModel, which: string): Updated {
+  const { echoes } = currentRoom(model);
+  const queued = echoes.filter(({ state }) => state === 'queued');
+  const chosen = choose(queued, which);
+  if (typeof chosen !== 'string') return { model, effects: chosen.map(({ id }) => ({ type: 'cancel', id })) };
+  const none = echoes.length > 0 ? 'it was sent already' : 'nothing is waiting to be sent here';
+  return noEffects(notice(model, `/cancel: ${chosen || none}`));
+}
+
+/** @returns the chosen items in order; or a text that says what can be chosen; '' if there is nothing to choose from */
+function choose<Item>(items: readonly Item[], which: string): readonly Item[] | string {
+  if (items.length === 0) return '';
+  if (which === 'all') return items;
+  const back = which === '' ? 1 : Number(which);
+  const chosen = Number.isInteger(back) && back >= 1 ? items.at(-back) : undefined;
+  return chosen === undefined ? `choose all, or a number from 1 (the latest) to ${items.length}` : [chosen];
+}
+
+/** Runs a command about the window itself. */
+function changeWindow(model: WindowModel, command: WindowCommand): Updated {
+  switch (command.type) {
+    case 'set':
+      return set(model, command.key, command.value);
+    case 'ignore':
+    case 'unignore': {
+      const after = ignoredAfter(model.preferences.ignored, command, model.nick);
+      if ('say' in after) return noEffects(notice(model, after.say));
+      return { model, effects: [{ type: 'set-preference', key: 'ignored', text: after.ignored.join(' ') }] };
+    }
+    case 'clear':
+      return noEffects(changeRoom(model, model.current, clear));
+    case 'goto':
+      return goToPlace(model, command.place);
+    case 'search-all':
+      return searchAll(model, command.text);
+    case 'open':
+      return openLink(model, command.back);
+    case 'since':
+      return goToFirstUnread(model);
+  }
+}
+
+/** @param back 1 for the last link of the room */
+function openLink(model: WindowModel, back: number): Updated {
+  const { lines } = currentRoom(model);
+  let left = back;
+  for (let at = lines.length - 1; at >= 0; at -= 1) {
+    const line = lines.at(at);
+    if (!line || !('nick' in line) || isIgnored(model.preferences.ignored, line.nick)) continue;
+    const links = linksIn(line.type === 'presence' ? presenceText(line) : line.text);
+    const address = links.at(-left);
+    if (address !== undefined) return follow(model, address);
+    left -= links.length;
+  }
+  return noEffects(notice(model, `links here: ${back - left}`));
+}
+
+/** Opens a link in the browser, or goes to its place in the log. */
+export function follow(model: WindowModel, address: string): Updated {
+  return /^synod:/i.test(address) ? goToPlace(model, address) : { model, effects: [{ type: 'open-link', address }] };
+}
+
+/**
+ * Removes all lines but failed posts: the others can be fetched again, but the text of a failed post is stored nowhere else.
+ */
+function clear(room: RoomModel): RoomModel {
+  return { ...markAllRead(scrollToEnd(room)), lines: List.of(room.failed), earlier: 'maybe', divider: undefined };
+}
+
+/** `/set`: shows all preferences without a key, and one preference without a value. */
+function set(model: WindowModel, key: string, value: string): Updated {
+  const { preferences, preferenceNames } = model;
+  if (key === '') {
+    const rows = preferenceNames.map((name) => `  ${preferenceInWords(preferences, name)}`);
+    return noEffects(notice(model, ['your settings', ...rows].join('\n')));
+  }
+  const isKnown = preferenceNames.some((name) => name === key);
+  if (value === '' && isKnown) return noEffects(notice(model, preferenceInWords(preferences, key)));
+  return { model, effects: [{ type: 'set-preference', key, text: value }] };
+}
+
+/** The configuration file was changed, or could not be changed. */
+export function onPreferenceSet(
+  model: WindowModel,
+  key: string,
+  result: Preferences | { readonly problem: string },
+): WindowModel {
+  if ('problem' in result) return notice(model, `error: ${result.problem}`);
+  const changed = { ...model, preferences: result };
+  const text = key === 'ignored' ? ignoredInWords(result.ignored) : preferenceInWords(result, key);
+  if (key !== 'ignored' && key !== 'highlights') return notice(changed, text);
+  // Lines of ignored people do not count as unread, and lines with highlights count as mentions.
+  const rooms = model.rooms.map((room) => recountUnread(room, readerOf(changed)));
+  return notice({ ...changed, rooms }, text);
+}
+
+function preferenceInWords(preferences: Preferences, key: string): string {
+  const value = Object.hasOwn(preferences, key) ? preferences[key as keyof Preferences] : undefined;
+  const isUnset = value === undefined || (Array.isArray(value) && value.length === 0);
+  return `${key}: ${isUnset ? 'not set' : Array.isArray(value) ? value.join(', ') : value}`;
+}
+
+const NEXT_TIMESTAMPS: Readonly<Record<Preferences['timestamps'], Preferences['timestamps']>> = {
+  off: 'time',
+  time: 'seconds',
+  seconds: 'position',
+  position: 'off',
+};
+
+/** Alt-T: shows other timestamps, in this window only. */
+export function nextTimestamps(model: WindowModel): WindowModel {
+  const { preferences } = model;
+  return { ...model, preferences: { ...preferences, timestamps: NEXT_TIMESTAMPS[preferences.timestamps] } };
+}

@@ -1,0 +1,487 @@
+/**
+ * The input line of a room: the draft, its undo steps, the lines entered before, and what keys do to them. Pure: takes a key
+ * and returns a new state. The keys are those of Emacs, as in shells.
+ */
+import { inert } from '../../text/inert';
+import {
+  changeWord,
+  cutTo,
+  type Draft,
+  draftOf,
+  EMPTY_DRAFT,
+  insertText,
+  lineEnd,
+  lineStart,
+  moveCursor,
+  placeOf,
+  positionAt,
+  rowsOfText,
+  textOf,
+  transpose,
+  wordEnd,
+  wordStart,
+} from './draft';
+import { chordOf, type Key, typedBy } from './keys';
+
+export interface Editor extends Draft {
+  readonly lastAction: LastAction;
+  /** Earlier drafts to return to, and drafts that were undone. The last one of each comes next. */
+  readonly undos: readonly Step[];
+  readonly redos: readonly Step[];
+  /** Lines entered before, the oldest first. */
+  readonly history: readonly string[];
+  /** Which line of the history is shown; `history.length` if it is the draft. */
+  readonly historyAt: number;
+  /** The draft, while a line of the history is shown instead. */
+  readonly unsent: string;
+  /** A question to the person. While there is one, keys answer it and do not change the draft. */
+  readonly question: HistorySearch | PasteQuestion | undefined;
+}
+
+/** A draft, and the line of the history that it came from. */
+export interface Step extends Draft {
+  readonly historyAt: number;
+}
+
+/** What the last key did, if the next key may continue it. */
+export type LastAction =
+  | { readonly type: 'none' | 'typing' | 'erasing' | 'killing' }
+  /** Ctrl-X was pressed, which gives the next key another meaning. */
+  | { readonly type: 'ctrl-x' }
+  /** `from`: the draft without the text that was yanked. */
+  | { readonly type: 'yank'; readonly from: Draft }
+  /** `column`: the column in which the moves up or down started. */
+  | { readonly type: 'vertical-move'; readonly column: number };
+
+/** What a key may change. */
+export interface Edited {
+  readonly editor: Editor;
+  readonly kills: KillRing;
+}
+
+const MAX_HISTORY = 500;
+const MAX_STEPS = 200;
+/** The most UTF-16 units of the whole history, and of all undo steps. */
+const MAX_HISTORY_UNITS = 262_144;
+const MAX_STEP_UNITS = 262_144;
+
+const NO_ACTION: LastAction = { type: 'none' };
+
+export const EMPTY_EDITOR: Editor = {
+  ...EMPTY_DRAFT,
+  lastAction: NO_ACTION,
+  undos: [],
+  redos: [],
+  history: [],
+  historyAt: 0,
+  unsent: '',
+  question: undefined,
+};
+
+/** An editor with a draft that was saved. */
+export function editorWith(text: string): Editor {
+  return { ...EMPTY_EDITOR, ...draftOf(inert(text)) };
+}
+
+/** A position in a draft, in graphemes from the start. */
+type Target = (draft: Draft) => number;
+
+const back: Target = ({ before }) => before.length - 1;
+const forward: Target = ({ before }) => before.length + 1;
+/** The start or the end of the line. From there, a further step goes over the line break. */
+const toLineStart: Target = (draft) => (lineStart(draft) < draft.before.length ? lineStart(draft) : back(draft));
+const toLineEnd: Target = (draft) => (lineEnd(draft) > draft.before.length ? lineEnd(draft) : forward(draft));
+
+const MOVES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+  [['left', 'C-b'], back],
+  [['right', 'C-f'], forward],
+  [['home', 'C-a'], lineStart],
+  [['end', 'C-e'], lineEnd],
+  [['C-left', 'M-left', 'M-b'], wordStart],
+  [['C-right', 'M-right', 'M-f'], wordEnd],
+  [['C-home', 'M-<'], () => 0],
+  [['C-end', 'M->'], () => Number.POSITIVE_INFINITY],
+]);
+const ERASURES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+  [['backspace', 'C-h'], back],
+  [['delete', 'C-d'], forward],
+]);
+const KILLS: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+  [['C-w', 'M-backspace'], wordStart],
+  [['M-d', 'M-delete', 'C-delete'], wordEnd],
+  [['C-u'], toLineStart],
+  [['C-k'], toLineEnd],
+]);
+const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = /* @__PURE__ */ keyTable([
+  [['M-return', 'M-enter'], (draft) => insertText(draft, '\n')],
+  [['C-t'], transpose],
+  [['M-u'], (draft) => changeWord(draft, (word) => word.toUpperCase())],
+  [['M-l'], (draft) => changeWord(draft, (word) => word.toLowerCase())],
+  [['M-c'], (draft) => changeWord(draft, capitalize)],
+]);
+
+/** @param width cells in a row of the input @returns undefined if the editor does not use this key */
+export function edit(editor: Editor, kills: KillRing, key: Key, width: number): Edited | undefined {
+  const chord = chordOf(key);
+  const { lastAction } = editor;
+  if (lastAction.type === 'ctrl-x') return { editor: chord === 'C-u' ? undo(editor) : endAction(editor), kills };
+  const killed = KILLS.get(chord);
+  if (killed) return kill(editor, kills, killed(editor));
+  if (chord === 'C-y') return yank(editor, kills, editor);
+  if (chord === 'M-y')
+    return lastAction.type === 'yank' ? yank(editor, rotateKillRing(kills), lastAction.from) : undefined;
+  const edited = editWithoutKills(editor, chord, key, width);
+  return edited && { editor: edited, kills };
+}
+
+function editWithoutKills(editor: Editor, chord: string, key: Key, width: number): Editor | undefined {
+  const [move, erasure, change] = [MOVES.get(chord), ERASURES.get(chord), CHANGES.get(chord)];
+  if (move) return { ...editor, ...moveCursor(editor, move(editor)), lastAction: NO_ACTION };
+  if (erasure) return changeDraft(editor, cutTo(editor, erasure(editor)).draft, { type: 'erasing' });
+  if (change) return changeDraft(editor, change(editor));
+  switch (chord) {
+    case 'up':
+      return moveVertically(editor, -1, width);
+    case 'down':
+      return moveVertically(editor, 1, width);
+    case 'C-_':
+      return undo(editor);
+    case 'M-_':
+      return redo(editor);
+    case 'C-x':
+      return { ...editor, lastAction: { type: 'ctrl-x' } };
+    case 'C-r':
+      return { ...endAction(editor), question: newSearch(editor.history) };
+    default: {
+      const text = typedBy(key);
+      return text === '' ? undefined : changeDraft(editor, insertText(editor, text), { type: 'typing' });
+    }
+  }
+}
+
+/** Inserts text at the cursor, as one undo step. */
+export function insert(editor: Editor, text: string): Editor {
+  return changeDraft(editor, insertText(editor, text));
+}
+
+/** Replaces the draft, as one undo step, with the cursor at its end. */
+export function replaceDraft(editor: Editor, text: string): Editor {
+  return changeDraft(editor, draftOf(text));
+}
+
+/** Empties the draft and adds it to the history. */
+export function enterLine(editor: Editor): Editor {
+  const text = textOf(editor);
+  const isKept = text.trim() !== '' && text !== editor.history.at(-1);
+  const all = isKept ? [...editor.history, text] : editor.history;
+  const history = newest(all, MAX_HISTORY, MAX_HISTORY_UNITS, ({ length }) => length);
+  return { ...EMPTY_EDITOR, history, historyAt: history.length };
+}
+
+/** Makes the next key start something new, instead of continuing the last action. */
+export function endAction(editor: Editor): Editor {
+  return editor.lastAction.type === 'none' ? editor : { ...editor, lastAction: NO_ACTION };
+}
+
+/** Changes the draft, with an undo step back. Several typed characters in a row are one step, and so are erased ones. */
+export function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
+  const next = { ...editor, before, after, lastAction: action };
+  const mayContinue = action.type === 'typing' || action.type === 'erasing';
+  // A key that changed nothing must not count as the first of a row: the next change would have no undo step.
+  if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
+  const isInARow = mayContinue && action.type === editor.lastAction.type;
+  return { ...next, undos: isInARow ? editor.undos : withStep(editor.undos, editor), redos: [] };
+}
+
+/** Shows a line of the history, or the draft again. */
+function recallLine(editor: Editor, at: number): Editor {
+  const { history, historyAt } = editor;
+  if (at < 0 || at > history.length) return editor;
+  const text = at === history.length ? editor.unsent : (history[at] ?? '');
+  const unsent = historyAt === history.length ? textOf(editor) : editor.unsent;
+  return { ...changeDraft(editor, draftOf(text)), historyAt: at, unsent };
+}
+
+function kill(editor: Editor, kills: KillRing, position: number): Edited {
+  const { draft, text } = cutTo(editor, position);
+  if (text === '') return { editor, kills };
+  const side = position < editor.before.length ? 'before' : 'after';
+  const isInARow = editor.lastAction.type === 'killing';
+  return {
+    editor: changeDraft(editor, draft, { type: 'killing' }),
+    kills: isInARow ? extendKill(kills, text, side) : addKill(kills, text),
+  };
+}
+
+/** @param from the draft without the text that the last key yanked */
+function yank(editor: Editor, kills: KillRing, from: Draft): Edited {
+  const text = kills.texts[kills.at] ?? '';
+  const action: LastAction = { type: 'yank', from: { before: from.before, after: from.after } };
+  return { editor: text === '' ? endAction(editor) : changeDraft(editor, insertText(from, text), action), kills };
+}
+
+/** Moves the cursor a row up or down in the draft. Beyond the first or last row, moves through the history. */
+function moveVertically(editor: Editor, by: -1 | 1, width: number): Editor {
+  const text = [...editor.before, ...editor.after];
+  const rows = rowsOfText(text, width);
+  const place = placeOf(text, rows, editor.before.length);
+  if (!rows[place.row + by]) return recallLine(editor, editor.historyAt + by);
+  const column = editor.lastAction.type === 'vertical-move' ? editor.lastAction.column : place.column;
+  const position = positionAt(text, rows, { row: place.row + by, column });
+  return { ...editor, ...moveCursor(editor, position), lastAction: { type: 'vertical-move', column } };
+}
+
+function undo(editor: Editor): Editor {
+  const step = editor.undos.at(-1);
+  if (!step) return endAction(editor);
+  return { ...returnTo(editor, step), undos: editor.undos.slice(0, -1), redos: withStep(editor.redos, editor) };
+}
+
+function redo(editor: Editor): Editor {
+  const step = editor.redos.at(-1);
+  if (!step) return endAction(editor);
+  return { ...returnTo(editor, step), undos: withStep(editor.undos, editor), redos: editor.redos.slice(0, -1) };
+}
+
+function returnTo(editor: Editor, { before, after, historyAt }: Step): Editor {
+  return { ...editor, before, after, historyAt, lastAction: NO_ACTION };
+}
+
+function withStep(steps: readonly Step[], { before, after, historyAt }: Editor): readonly Step[] {
+  return newest([...steps, { before, after, historyAt }], MAX_STEPS, MAX_STEP_UNITS, (step) => textOf(step).length);
+}
+
+function capitalize(word: string): string {
+  return word.toLowerCase().replace(/[\p{L}\p{N}]/u, (first) => first.toUpperCase());
+}
+
+function keyTable<T>(rows: readonly (readonly [chords: readonly string[], what: T])[]): ReadonlyMap<string, T> {
+  return new Map(rows.flatMap(([chords, what]) => chords.map((chord): [string, T] => [chord, what])));
+}
+
+/** The newest items, in the same order: at most `most` of them, with at most `mostUnits` units together. */
+function newest<T>(all: readonly T[], most: number, mostUnits: number, unitsOf: (item: T) => number): readonly T[] {
+  let first = all.length;
+  for (let units = 0; first > Math.max(0, all.length - most); first -= 1) {
+    units += unitsOf(all[first - 1] as T);
+    if (units > mostUnits) break;
+  }
+  return all.slice(first);
+}
+
+// The kill ring: texts that were cut, to be inserted again in any room.
+
+export interface KillRing {
+  /** The oldest first. */
+  readonly texts: readonly string[];
+  /** The index of the text that Ctrl-Y inserts. */
+  readonly at: number;
+}
+
+const MAX_KILLS = 32;
+/** The most UTF-16 units of all texts in the ring. */
+const MAX_KILL_UNITS = 262_144;
+
+export const EMPTY_KILL_RING: KillRing = { texts: [], at: 0 };
+
+export function addKill({ texts }: KillRing, text: string): KillRing {
+  if (text === '') return { texts, at: texts.length - 1 };
+  const kept = newest([...texts, text], MAX_KILLS, MAX_KILL_UNITS, ({ length }) => length);
+  return { texts: kept, at: kept.length - 1 };
+}
+
+/** Adds to the last text, because several cuts in a row make one text. @param side of the cursor on which the new text was */
+function extendKill({ texts }: KillRing, text: string, side: 'before' | 'after'): KillRing {
+  const last = texts.at(-1) ?? '';
+  return addKill({ texts: texts.slice(0, -1), at: 0 }, side === 'before' ? text + last : last + text);
+}
+
+/** Chooses the next older text to insert; after the oldest, the newest. */
+function rotateKillRing({ texts, at }: KillRing): KillRing {
+  return { texts, at: at > 0 ? at - 1 : texts.length - 1 };
+}
+
+// Questions that keys answer: what to do with a long paste, and which line of the history to take.
+
+/** A long paste that waits for a decision. */
+export interface PasteQuestion {
+  readonly type: 'paste';
+  readonly text: string;
+}
+
+/** Ctrl-R: searches the history while the person types what to look for. */
+export interface HistorySearch {
+  readonly type: 'search';
+  readonly query: string;
+  /** The index of the line that is shown; `history.length` if there is none yet. */
+  readonly at: number;
+  /** Whether there is no further match. */
+  readonly isExhausted: boolean;
+}
+
+/** The result of a key that answers a question. */
+export interface Answer {
+  readonly editor: Editor;
+  /** Messages to post, each exactly as it is. */
+  readonly messages: readonly string[];
+}
+
+/** A paste with more lines than this raises a question. */
+const MAX_UNASKED_LINES = 4;
+/** The most messages that one paste can send. Nobody means to send more at once. */
+export const MAX_PASTED_MESSAGES = 200;
+/** The longest search query, in UTF-16 units. */
+const MAX_QUERY_UNITS = 256;
+/** A pasted tab becomes spaces: servers and terminals disagree about tabs. */
+const TAB = '    ';
+
+/** Text from elsewhere, ready for the draft: without colours and other control characters. */
+export function cleanText(text: string): string {
+  return inert(text.replace(/\r\n?/g, '\n').replaceAll('\t', TAB));
+}
+
+/** The draft that another program wrote to a file. Files end with a line break, messages do not. */
+export function draftInFile(file: string): string {
+  return cleanText(file).replace(/\n$/, '');
+}
+
+/** Inserts a paste, or asks about a long one. A second paste before the answer is added to the first. */
+export function paste(editor: Editor, text: string): Editor {
+  const { question } = editor;
+  if (question?.type === 'paste') return { ...editor, question: { type: 'paste', text: question.text + text } };
+  const accepted = acceptMatch(editor);
+  if (pastedLines(text).length <= MAX_UNASKED_LINES) return insertPaste(accepted, text);
+  return { ...endAction(accepted), question: { type: 'paste', text } };
+}
+
+/** Inserts a paste without its last line break, which comes along when somebody copies a whole line. */
+function insertPaste(editor: Editor, text: string): Editor {
+  return insert(editor, text.replace(/\n$/, ''));
+}
+
+export function pastedLines(text: string): readonly string[] {
+  return text.replace(/\n$/, '').split('\n');
+}
+
+/** The lines of a paste that can be posted: all that are not blank. */
+export function pastedMessages({ text }: PasteQuestion): readonly string[] {
+  return pastedLines(text).filter((line) => line.trim() !== '');
+}
+
+/** The length of the draft and of a paste that waits for a decision, in UTF-16 units. */
+export function draftUnits(editor: Editor): number {
+  return textOf(editor).length + (editor.question?.type === 'paste' ? editor.question.text.length : 0);
+}
+
+/** Whether unsent text would be lost with the editor. */
+export function hasDraft(editor: Editor): boolean {
+  return draftUnits(editor) > 0;
+}
+
+/** The draft, or the line that a search found. */
+export function visibleDraft(editor: Editor): Draft {
+  const { question, history } = editor;
+  const line = question?.type === 'search' ? history[question.at] : undefined;
+  return question?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, question.query)) : editor;
+}
+
+/** Ends a search: the line that was found becomes the draft. A paste keeps waiting for its answer. */
+export function acceptMatch(editor: Editor): Editor {
+  const { question, history } = editor;
+  if (question?.type !== 'search') return editor;
+  const done = { ...editor, question: undefined };
+  if (question.at === history.length) return done;
+  const { before, after } = visibleDraft(editor);
+  return { ...recallLine(done, question.at), before, after };
+}
+
+/** @returns undefined if nothing is asked, or if the key is no answer and has its usual meaning */
+export function answerQuestion(editor: Editor, key: Key): Answer | undefined {
+  const { question } = editor;
+  if (question?.type === 'paste') return answerPaste(editor, question, key);
+  const next = question && continueSearch(editor, question, key);
+  return next && { editor: next, messages: [] };
+}
+
+function answerPaste(editor: Editor, question: PasteQuestion, key: Key): Answer | undefined {
+  const done = { ...editor, question: undefined };
+  switch (chordOf(key) || typedBy(key)) {
+    case 'return':
+    case 'enter':
+      return { editor: insertPaste(done, question.text), messages: [] };
+    // With Alt: a plain letter may have been typed ahead, and would send everything.
+    case 'M-s': {
+      const messages = pastedMessages(question);
+      return messages.length > MAX_PASTED_MESSAGES ? { editor, messages: [] } : { editor: done, messages };
+    }
+    case 'escape':
+    case 'C-g':
+      return { editor: done, messages: [] };
+    // Tab would change the draft, and Ctrl-D would leave because the draft is empty.
+    case 'tab':
+    case 'C-d':
+      return { editor, messages: [] };
+    default:
+      return undefined;
+  }
+}
+
+function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor | undefined {
+  const { history } = editor;
+  const searching = (question: HistorySearch): Editor => ({ ...editor, question });
+  switch (chordOf(key)) {
+    case 'C-r':
+      return searching(nextMatch(search, history, -1));
+    case 'C-s':
+      return searching(nextMatch(search, history, 1));
+    case 'backspace':
+    case 'C-h':
+      return searching(shortenQuery(search, history));
+    case 'return':
+    case 'enter':
+      return acceptMatch(editor);
+    case 'escape':
+    case 'C-g':
+      return { ...editor, question: undefined };
+    default: {
+      const typed = typedBy(key);
+      return typed === '' ? undefined : searching(extendQuery(search, history, typed));
+    }
+  }
+}
+
+function newSearch(history: readonly string[]): HistorySearch {
+  return { type: 'search', query: '', at: history.length, isExhausted: false };
+}
+
+/** Adds to the query. The line that is shown stays if it still matches. */
+function extendQuery(search: HistorySearch, history: readonly string[], typed: string): HistorySearch {
+  const query = search.query + typed;
+  return query.length > MAX_QUERY_UNITS ? search : findMatch({ ...search, query }, history, search.at, -1);
+}
+
+/** Removes the last character of the query, and searches again from the newest line. */
+function shortenQuery({ query }: HistorySearch, history: readonly string[]): HistorySearch {
+  const shorter = [...query].slice(0, -1).join('');
+  const search = newSearch(history);
+  return shorter === '' ? search : findMatch({ ...search, query: shorter }, history, history.length - 1, -1);
+}
+
+/** Finds the next matching line that differs from the shown one. @param by -1: older, 1: newer */
+function nextMatch(search: HistorySearch, history: readonly string[], by: -1 | 1): HistorySearch {
+  let start = search.at + by;
+  while (history[start] !== undefined && history[start] === history[search.at]) start += by;
+  return findMatch(search, history, start, by);
+}
+
+function findMatch(search: HistorySearch, history: readonly string[], start: number, by: -1 | 1): HistorySearch {
+  for (let at = Math.min(start, by < 0 ? history.length - 1 : start); history[at] !== undefined; at += by) {
+    if (matchIn(history[at] as string, search.query) >= 0) return { ...search, at, isExhausted: false };
+  }
+  return { ...search, isExhausted: true };
+}
+
+/** Where the match starts, in UTF-16 units; -1 if there is none. Ignores upper and lower case. */
+function matchIn(line: string, query: string): number {
+  return line.toLowerCase().indexOf(query.toLowerCase());
+}

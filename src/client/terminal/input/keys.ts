@@ -1,0 +1,65 @@
+/** Names of keys, and the list of keys that F1 shows. */
+import type { HelpRow } from '../../commands/input';
+
+/** A key press as Node's readline reports it. */
+export interface Key {
+  readonly name?: string;
+  readonly sequence?: string;
+  readonly ctrl?: boolean;
+  readonly meta?: boolean;
+  readonly shift?: boolean;
+}
+
+/** What somebody does with the mouse. `drag`: they want to select text. The cell is counted from 0. */
+export interface Mouse {
+  readonly type: 'click' | 'drag' | 'wheel-up' | 'wheel-down';
+  readonly row: number;
+  readonly column: number;
+}
+
+/** What Ctrl-_ sends. The decoder has no name for it. Many terminals send it for Ctrl-/, too. */
+const CTRL_UNDERSCORE = '\u001f';
+
+/** The key's name with `C-` for Ctrl and `M-` for Alt: `C-a`, `M-b`, `C-left`, `up`; '' for a key that only types. */
+export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
+  if (sequence === CTRL_UNDERSCORE) return 'C-_';
+  // The decoder reports a single Escape as Escape with Alt.
+  if (name === 'escape') return name;
+  const bare = name ?? (meta ? sequence.slice(1) : '');
+  return bare === '' ? '' : `${ctrl ? 'C-' : ''}${meta ? 'M-' : ''}${bare}`;
+}
+
+/** The text that a key types; '' for control characters and escape sequences. */
+export function typedBy({ sequence = '', ctrl, meta }: Key): string {
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it keeps out
+  return ctrl || meta || /[\u0000-\u001f\u007f-\u009f]/.test(sequence) ? '' : sequence;
+}
+
+export const KEYS: readonly HelpRow[] = [
+  ['F1', 'this help'],
+  ['F2', 'the servers, and how many may fail'],
+  ['F3', 'only the lines, without panes and marks, to select and copy them'],
+  ['mouse', 'after /set mouse on: scroll, show a room, open a link; Shift selects text'],
+  ['Tab Shift-Tab', 'complete a command, nick, room or :emoji:'],
+  ['PgUp PgDn', 'scroll; earlier lines are loaded on the way'],
+  ['Alt-Home Alt-End', 'go to the first loaded line, to the end'],
+  ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous; Alt-J 12 is room 12'],
+  ['Alt-/', 'the room that you saw before'],
+  ['Alt-T', 'what stands before lines: time, seconds, position'],
+  ['Alt-A, Alt-N', 'the next room with unread lines; the first unread line'],
+  ['Enter', 'on an empty line: load the missing lines of a gap'],
+  ['Up Down', 'move a row up or down, then through what you entered before'],
+  ['Ctrl-R Ctrl-S', 'search what you entered before: older, newer'],
+  ['Alt-Enter', 'insert a line break'],
+  ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],
+  ['Ctrl-A Ctrl-E, Alt-< Alt->', 'go to the start, end of the line; of the draft'],
+  ['Ctrl-B Ctrl-F, Alt-B Alt-F', 'go back, forward by a character; by a word'],
+  ['Ctrl-H Ctrl-D', 'delete the character before, after the cursor'],
+  ['Ctrl-W Alt-D Ctrl-U Ctrl-K', 'cut the word before, after; to the line start, end'],
+  ['Ctrl-Y Alt-Y', 'insert what was cut last; what was cut before it'],
+  ['Ctrl-_ Alt-_', 'undo, redo; Ctrl-X Ctrl-U undoes, too'],
+  ['Ctrl-T, Alt-U Alt-L Alt-C', 'swap characters; make a word UPPER, lower, Capital'],
+  ['Ctrl-L', 'redraw the screen'],
+  ['Ctrl-Z', 'suspend; fg in the shell brings it back'],
+  ['Ctrl-C twice', 'leave; so does Ctrl-D on an empty line'],
+];

@@ -1,0 +1,168 @@
+/**
+ * Text in the cells of a terminal: splits it into characters as people count them, measures their width, and truncates or wraps
+ * text.
+ */
+import stringWidth from 'string-width';
+import { inert, inertLine } from '../../text/inert';
+import { LINK_END, LINK_START } from './links';
+
+/** The most marks on one letter that are kept. More would run over the lines above and below. */
+const MAX_MARKS = 4;
+const FLAG_LETTERS = 0x1f1e6;
+/** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
+const PIECE_UNITS = 64;
+
+/** Made when it is first needed, as that takes a while. */
+let segmenter: Intl.Segmenter | undefined;
+
+/** The characters as a person counts them: a letter with its accents is one, and so is a flag. */
+export function graphemes(text: string): readonly string[] {
+  const all: string[] = [];
+  let length = PIECE_UNITS;
+  for (let at = 0; at < text.length; ) {
+    segmenter ??= new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+    const end = at + length + (isInsideCharacter(text, at + length) ? 1 : 0);
+    const found = [...segmenter.segment(text.slice(at, end))].map(({ segment }) => segment);
+    // The last character may continue in the next piece.
+    if (end < text.length) found.pop();
+    length = found.length === 0 ? length * 2 : PIECE_UNITS;
+    for (const grapheme of found) {
+      all.push(grapheme);
+      at += grapheme.length;
+    }
+  }
+  return all;
+}
+
+/** Whether this index is between the two halves of a surrogate pair. */
+function isInsideCharacter(text: string, at: number): boolean {
+  return (text.codePointAt(at - 1) ?? 0) > 0xffff;
+}
+
+/** Makes text of others ready to be shown: it cannot control the terminal, and all terminals agree on its width. */
+export function printable(text: string): string {
+  return normalizeWidth(inert(text));
+}
+
+/** Like `printable`, but on one line: line breaks become a visible mark. */
+export function printableLine(text: string): string {
+  return normalizeWidth(inertLine(text));
+}
+
+/**
+ * Text that every terminal gives the same width. An emoji that is made of several (a family, a skin colour) becomes the first
+ * of them, a flag its letters. Characters that draw nothing are left out. A mark without a letter gets a circle.
+ */
+export function normalizeWidth(text: string): string {
+  return isAscii(text) ? text : graphemes(text.normalize('NFC')).map(normalizeGrapheme).join('');
+}
+
+function normalizeGrapheme(grapheme: string): string {
+  if (grapheme.charCodeAt(0) <= 0x7e && grapheme.length === 1) return grapheme;
+  const characters = [...grapheme].filter((character) => !/\p{Cf}/u.test(character));
+  const [first = ''] = characters;
+  if (/^\p{RI}/u.test(first)) return characters.map(flagLetter).join('');
+  if (/^\p{Extended_Pictographic}/u.test(first)) return first;
+  let marks = 0;
+  const kept = characters.filter((character) => {
+    if (cellsOfCharacter(character) > 0) return character !== '\u20e3';
+    marks += 1;
+    return marks <= MAX_MARKS && !/\p{Me}|[\ufe00-\ufe0f]/u.test(character);
+  });
+  const shown = kept.join('').replace(/[\p{Cn}\p{Cs}]/gu, '\ufffd');
+  return shown !== '' && cellsOfCharacter(kept[0] ?? '') === 0 ? `\u25cc${shown}` : shown;
+}
+
+function flagLetter(character: string): string {
+  return String.fromCharCode(0x41 + (character.codePointAt(0) ?? FLAG_LETTERS) - FLAG_LETTERS);
+}
+
+function isAscii(text: string): boolean {
+  for (let index = 0; index < text.length; index += 1) if (text.charCodeAt(index) > 0x7e) return false;
+  return true;
+}
+
+/** How many cells a character (a code point) takes on a terminal: 0, 1 or 2. */
+export function cellsOfCharacter(character: string): number {
+  const code = character.codePointAt(0) ?? 0;
+  if (code < 0x300) return code < 0x20 || (code >= 0x7f && code < 0xa0) ? 0 : 1;
+  // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
+  if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
+  if (/^\p{Emoji_Presentation}/u.test(character)) return 2;
+  const isEastAsian = (code >= 0x3000 && code < 0x3400) || (code >= 0x1f200 && code < 0x1f300);
+  if (/^\p{Extended_Pictographic}/u.test(character) && !isEastAsian) return 1;
+  return stringWidth(character);
+}
+
+/** How many cells a text takes, after `normalizeWidth`. */
+export function cellsOf(text: string): number {
+  let cells = 0;
+  for (const character of text) cells += cellsOfCharacter(character);
+  return cells;
+}
+
+/** Shortens a text to at most `width` cells. An ellipsis at the end shows that something is missing. */
+export function truncate(text: string, width: number): string {
+  if (cellsOf(text) <= width) return text;
+  let cells = 0;
+  let kept = '';
+  for (const grapheme of graphemes(text)) {
+    cells += cellsOf(grapheme);
+    if (cells > width - 1) break;
+    kept += grapheme;
+  }
+  return width > 0 ? `${kept}…` : '';
+}
+
+/** Truncates a text or adds spaces, so that it takes exactly `width` cells. */
+export function padTo(text: string, width: number): string {
+  const short = truncate(text, width);
+  return short + ' '.repeat(Math.max(0, width - cellsOf(short)));
+}
+
+/**
+ * Breaks a text into rows of at most `width` cells, between words where possible.
+ * @param margin stands before each row but the first; loses its leading spaces if the rows are short. Inside a link it is blank
+ */
+export function wrap(text: string, width: number, margin: string): readonly string[] {
+  return breakRows(text, width, margin, false);
+}
+
+/** Like `wrap`, for text that continues a line: the margin stands before the first row, too. */
+export function wrapContinued(text: string, width: number, margin: string): readonly string[] {
+  return breakRows(text, width, margin, true);
+}
+
+function breakRows(text: string, width: number, margin: string, isContinued: boolean): readonly string[] {
+  const rows: string[] = [];
+  const most = Math.max(4, width);
+  const before = cellsOf(margin) < most / 2 ? margin : margin.trimStart();
+  const beforeCells = cellsOf(before);
+  let row = isContinued ? before : '';
+  let cells = cellsOf(row);
+  let isInLink = false;
+  const endRow = () => {
+    rows.push(row);
+    row = isInLink ? ' '.repeat(beforeCells) : before;
+    cells = beforeCells;
+  };
+  for (const word of text.split(/(?<=\s)/)) {
+    const wide = cellsOf(word.trimEnd());
+    if (cells + wide > most && cells > beforeCells) endRow();
+    if (cells + wide <= most) {
+      row += word;
+      cells += cellsOf(word);
+      continue;
+    }
+    // A grapheme that is wider than a row is broken as well.
+    const fits = (grapheme: string) => cellsOf(grapheme) <= most - beforeCells;
+    for (const part of graphemes(word).flatMap((grapheme) => (fits(grapheme) ? [grapheme] : [...grapheme]))) {
+      if (cells + cellsOf(part) > most) endRow();
+      if (part === LINK_START || part === LINK_END) isInLink = part === LINK_START;
+      row += part;
+      cells += cellsOf(part);
+    }
+  }
+  if (row.trimEnd() !== before.trimEnd() || rows.length === 0) rows.push(row);
+  return rows.map((each) => each.trimEnd());
+}

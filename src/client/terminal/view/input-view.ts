@@ -1,0 +1,97 @@
+/** The rows at the bottom of the window: the draft, and above it the question that keys answer. Pure. */
+import { cellsOf, printableLine, truncate } from './cells';
+import { type Place, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
+import {
+  type Editor,
+  type HistorySearch,
+  MAX_PASTED_MESSAGES,
+  type PasteQuestion,
+  pastedLines,
+  pastedMessages,
+  visibleDraft,
+} from '../input/editor';
+import { editorOf, type Size, type WindowModel } from '../../model/model';
+import { type Glyphs, moreMark, SGR } from './style';
+
+export interface InputView {
+  readonly rows: readonly string[];
+  readonly cursor: Place;
+}
+
+/** The most visible rows of the draft. They never take more than a third of the window. */
+const MAX_ROWS = 8;
+/** The cells before each row of the draft. After the row, one more cell stays free for the cursor. */
+const MARGIN = 2;
+
+/** How many cells a row of the draft has. */
+export function inputWidth({ columns }: Size): number {
+  return Math.max(4, columns - MARGIN - 1);
+}
+
+/** The rows of the input. The row with the cursor is always visible. */
+export function inputView(model: WindowModel, glyphs: Glyphs): InputView {
+  const { size } = model;
+  const editor = editorOf(model);
+  const { before, after } = visibleDraft(editor);
+  const text = [...before, ...after];
+  const rows = rowsOfText(text, inputWidth(size));
+  const cursor = placeOf(text, rows, before.length);
+  const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(size.rows / 3)));
+  const first = Math.max(0, cursor.row - height + 1);
+  const visible = rows.slice(first, first + height);
+  const question = questionRows(model, editor);
+  const shown = visible.map((row, at) => marginOf(rows, first + at, first, height, glyphs) + printedRow(text, row));
+  return {
+    rows: [...question, ...shown],
+    cursor: { row: question.length + cursor.row - first, column: MARGIN + cursor.column },
+  };
+}
+
+/** A prompt before the first row, and marks where more rows are hidden. */
+function marginOf(rows: readonly TextRow[], at: number, first: number, height: number, glyphs: Glyphs): string {
+  const isMoreAbove = at === first && first > 0;
+  const isMoreBelow = at === first + height - 1 && at < rows.length - 1;
+  return `${moreMark(isMoreAbove, isMoreBelow, glyphs) || (at === 0 ? '>' : ' ')} `;
+}
+
+/** The question and what each key does; no rows if nothing is asked. */
+function questionRows(model: WindowModel, editor: Editor): readonly string[] {
+  const { columns } = model.size;
+  const texts = questionTexts(model, editor);
+  if (texts.length === 0) return [];
+  const text = texts.find((each) => cellsOf(each) <= columns) ?? truncate(texts.at(-1) ?? '', columns);
+  return [`${SGR.bold}${text}${SGR.reset}`];
+}
+
+/** The question in several lengths, the longest first. The first one that fits is shown. */
+function questionTexts({ roomNumber }: WindowModel, { question }: Editor): readonly string[] {
+  if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
+  if (!question) return [];
+  return question.type === 'paste' ? pasteTexts(question) : searchTexts(question);
+}
+
+function roomNumberTexts(digits: string): readonly string[] {
+  const room = ` room number: ${digits.padEnd(2, '_')}`;
+  return [`${room} | two digits, or one and Enter; Esc cancels`, room];
+}
+
+function pasteTexts(question: PasteQuestion): readonly string[] {
+  const lines = pastedLines(question.text).length;
+  const { length } = question.text;
+  const canSend = pastedMessages(question).length <= MAX_PASTED_MESSAGES;
+  return [
+    ` ${lines} lines pasted, ${length} characters: Enter inserts them, ${canSend ? 'Alt-S sends each line as a message, ' : ''}Esc discards them`,
+    ` ${lines} lines pasted: Enter inserts them, ${canSend ? 'Alt-S sends each, ' : ''}Esc discards them`,
+    ` ${lines} lines: Enter inserts, ${canSend ? 'Alt-S sends, ' : ''}Esc discards`,
+    `${lines}: Enter/${canSend ? 'Alt-S/' : ''}Esc`,
+  ];
+}
+
+function searchTexts({ query, isExhausted }: HistorySearch): readonly string[] {
+  const search = ` ${isExhausted ? 'no more matches' : 'search'}: ${printableLine(query)}`;
+  return [
+    `${search} | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels`,
+    `${search} | Enter accepts, Esc cancels`,
+    search,
+  ];
+}

@@ -1,0 +1,164 @@
+/**
+ * The panes that cover the conversation: help on F1, servers on F2. Their rows, and the keys that scroll and close them. Pure.
+ */
+import { formatDuration } from '../../../lib/format';
+import { type HelpRow, helpOn } from '../../commands/input';
+import type { ClusterEvent } from '../../session/events';
+import { clusterLines } from '../../text/cluster';
+import { clockOf } from '../../text/dates';
+import { printableLine, truncate, wrap } from './cells';
+import { KEYS, type Key } from '../input/keys';
+import { type Layout, layoutOf } from './layout';
+import { ask, noEffects, type Updated, type WindowModel } from '../../model/model';
+import { SGR } from './style';
+
+export type Overlay = HelpOverlay | ClusterOverlay;
+
+export interface HelpOverlay {
+  readonly type: 'help';
+  /** Whether the pane lists the commands that only operators may use, instead of all others. */
+  readonly operators: boolean;
+  /** Rows above the first visible one. */
+  readonly top: number;
+}
+
+export interface ClusterOverlay {
+  readonly type: 'cluster';
+  /** Whether the servers were asked and have not answered yet. */
+  readonly isAsked: boolean;
+  readonly top: number;
+}
+
+/** Stands before the further rows of a wrapped line. */
+const MARGIN = ' '.repeat(4);
+const CLOSES = { help: 'Esc or F1 closes', cluster: 'Esc or F2 closes' };
+
+const CLOSING_KEYS = new Set(['escape', 'f1', 'f2']);
+/** Keys that leave the overlay open when pressed with Ctrl: repaint, and suspend. */
+const KEEPING_KEYS = new Set(['l', 'z']);
+
+/** The id of the question about the state of the servers. */
+const ID = 'cluster pane';
+
+/** F2 asks for the state of the servers, and asks again on every tick while the pane is open. */
+export function openCluster(model: WindowModel): Updated {
+  return askCluster({ ...model, overlay: { type: 'cluster', isAsked: false, top: 0 } });
+}
+
+export function askCluster(model: WindowModel): Updated {
+  const { overlay } = model;
+  if (overlay?.type !== 'cluster' || overlay.isAsked || model.link.server === 0) return noEffects(model);
+  return { model: { ...model, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
+}
+
+/** @returns undefined if the question did not come from here */
+export function onCluster(model: WindowModel, event: ClusterEvent): WindowModel | undefined {
+  return event.id === ID ? mayAskAgain({ ...model, servers: { event, time: model.time } }) : undefined;
+}
+
+/** @returns undefined if the error is about something else */
+export function onClusterError(model: WindowModel, id: string): WindowModel | undefined {
+  return id === ID ? mayAskAgain(model) : undefined;
+}
+
+function mayAskAgain(model: WindowModel): WindowModel {
+  const { overlay } = model;
+  return overlay?.type === 'cluster' ? { ...model, overlay: { ...overlay, isAsked: false } } : model;
+}
+
+/** @returns undefined if the key has its usual meaning */
+export function onOverlayKey(
+  model: WindowModel,
+  overlay: Overlay,
+  { name = '', ctrl, meta }: Key,
+): Updated | undefined {
+  if (ctrl || meta) return undefined;
+  if (CLOSING_KEYS.has(name)) return noEffects({ ...model, overlay: undefined });
+  const by = rowsBy(name, Math.max(1, layoutOf(model).height - 2));
+  return by === 0 ? undefined : noEffects(scrollOverlay(model, overlay, by));
+}
+
+/** @param by how many rows; positive: down */
+export function scrollOverlay(model: WindowModel, overlay: Overlay, by: number): WindowModel {
+  const layout = layoutOf(model);
+  const top = topOf(overlay.top + by, rowsOf(overlay, model, layout), layout);
+  return { ...model, overlay: { ...overlay, top } };
+}
+
+function rowsBy(name: string, page: number): number {
+  switch (name) {
+    case 'up':
+      return -1;
+    case 'down':
+      return 1;
+    case 'pageup':
+      return -page;
+    case 'pagedown':
+      return page;
+    case 'home':
+      return Number.NEGATIVE_INFINITY;
+    case 'end':
+      return Number.POSITIVE_INFINITY;
+    default:
+      return 0;
+  }
+}
+
+/** Closes the overlay after a key that did something below it, where nobody would see the result. @param before the key */
+export function uncover(before: WindowModel, model: WindowModel, { name = '', ctrl }: Key): WindowModel {
+  const isOld = model.overlay !== undefined && model.overlay === before.overlay;
+  return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...model, overlay: undefined } : model;
+}
+
+/** The heading of the overlay, and its visible rows. */
+export function overlayRows(overlay: Overlay, model: WindowModel, layout: Layout): readonly string[] {
+  const rows = rowsOf(overlay, model, layout);
+  // The pane may have been resized since it was scrolled.
+  const top = topOf(overlay.top, rows, layout);
+  const visible = rows.slice(top, top + Math.max(0, layout.height - 1));
+  const isCut = visible.length < rows.length;
+  const which = isCut ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
+  const heading = ` ${titleOf(overlay, model)}${which}: ${CLOSES[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
+  return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
+}
+
+/** Limits a scroll position, so that the pane stays full if there are enough rows. */
+function topOf(wanted: number, rows: readonly string[], { height }: Layout): number {
+  const last = Math.max(0, rows.length - Math.max(1, height - 1));
+  return Math.max(0, Math.min(wanted, last));
+}
+
+function titleOf(overlay: Overlay, { time, servers }: WindowModel): string {
+  if (overlay.type === 'help') return overlay.operators ? 'Help for operators' : 'Help';
+  const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
+  return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
+}
+
+function rowsOf(overlay: Overlay, model: WindowModel, { conversation: width }: Layout): readonly string[] {
+  if (overlay.type === 'help') return helpRows(overlay.operators, width);
+  return serverLines(model, width).flatMap((line) => wrap(line, width, MARGIN));
+}
+
+/** The latest report on the servers. Above it stands what is wrong with the connection to them. */
+function serverLines({ servers, link, troubleSince, time }: WindowModel, width: number): readonly string[] {
+  const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
+  const trouble = link.server === 0 ? [`no server serves you${since}: ${printableLine(link.reason)}`] : [];
+  const lines = servers ? clusterLines(servers.event, width) : link.server === 0 ? [] : ['asking the servers'];
+  if (trouble.length > 0) return [...trouble, ...(servers ? ['', 'the latest report:'] : []), ...lines];
+  if (link.state !== 'no-majority' || troubleSince === undefined) return lines;
+  const [margin = '', ...rest] = lines;
+  return [`${margin}, since ${clockOf(troubleSince, 'seconds')}`, ...rest];
+}
+
+function helpRows(operators: boolean, width: number): readonly string[] {
+  const { rows, last } = helpOn(operators, 'window');
+  const keys = operators ? [] : ['', ...inColumns(KEYS, width)];
+  return [...inColumns(rows, width), ...wrap(last, width, MARGIN), ...keys];
+}
+
+/** Each key or command beside its explanation. In a narrow pane, the explanation comes below. */
+function inColumns(rows: readonly HelpRow[], width: number): readonly string[] {
+  const left = Math.max(...rows.map(([what]) => what.length)) + 2;
+  if (left < width / 2) return rows.flatMap(([what, does]) => wrap(what.padEnd(left) + does, width, ' '.repeat(left)));
+  return rows.flatMap(([what, does]) => [...wrap(what, width, '  '), ...wrap(`  ${does}`, width, '  ')]);
+}

@@ -1,0 +1,420 @@
+/**
+ * A room as rows of its pane: which rows are visible, and what scrolling changes. Rows are built from the last one upwards, and
+ * no more of them than the pane can show. Pure.
+ */
+import { isConversation } from '../../../chat/names';
+import type { Preferences, ThemeName } from '../../../config/preferences';
+import { counted } from '../../../lib/format';
+import type { MessageEvent, OutageEvent } from '../../session/events';
+import { clockOf, dayInWords, isSameDay } from '../../text/dates';
+import { outageText, presenceText } from '../../text/events';
+import { inert, inertLine } from '../../text/inert';
+import { concerns, isIgnored, isOfOthers, isOwn, type Viewer } from '../../text/relevance';
+import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
+import type { Echo } from '../../model/echoes';
+import { firstLogLine, gapBefore, isLogLine, type Line, linesBefore, logLineBefore, type Said } from '../../model/lines';
+import { markLinks, withLinks } from './links';
+import { NO_ROOM, type Size } from '../../model/model';
+import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
+import { ASCII_GLYPHS, colourOf, type Glyphs, SGR } from './style';
+import { isFirstUnread } from '../../model/unread';
+
+export interface Appearance {
+  readonly glyphs: Glyphs;
+  readonly theme: ThemeName;
+}
+
+/** The pane of the conversation, and everything that decides how many rows its lines take. */
+export interface Pane extends Viewer {
+  readonly width: number;
+  readonly height: number;
+  /** The present time, milliseconds since the epoch. Lines of today need no date. */
+  readonly now: number;
+  /** What stands before each line, such as the time. */
+  readonly timestamps: Preferences['timestamps'];
+  /** Whether lines that say who joined or left are shown. */
+  readonly joins: Preferences['joins'];
+  /** The highest position that was seen. All positions before lines are as wide as this one. */
+  readonly position: number;
+}
+
+/** The least number of cells for a position before a line. */
+const POSITION_WIDTH = 4;
+/** Stands before the window's own notices. */
+const NOTICE_MARK = '-- ';
+/** The cells of the mark before a message, and of the space after it. */
+const MARK_WIDTH = 2;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
+const STYLES = /\u001b\[\d+m/g;
+/** Used to count rows. Their number does not depend on colours and glyphs. */
+const ANY_APPEARANCE: Appearance = { glyphs: ASCII_GLYPHS, theme: 'none' };
+
+export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane): readonly string[] {
+  const { width, height } = pane;
+  const { scrolled, lines, echoes } = room;
+  const wanted = height - (scrolled ? 1 : 0);
+  const rows: string[] = [];
+  for (let index = echoes.length - 1; !scrolled && index >= 0 && rows.length < wanted; index -= 1) {
+    rows.unshift(...echoRows(echoes[index] as Echo, appearance, pane));
+  }
+  const end = lines.length - 1 - (scrolled?.below ?? 0);
+  for (let index = end; index >= 0 && rows.length < wanted; index -= 1) {
+    const all = rowsOf(room, index, appearance, pane);
+    rows.unshift(...(index === end && scrolled ? all.slice(0, Math.max(1, all.length - scrolled.hidden)) : all));
+  }
+  if (rows.length < wanted) rows.unshift(`${SGR.dim}${truncate(` -- ${aboveInWords(room)}`, width)}${SGR.reset}`);
+  const visible = rows.slice(Math.max(0, rows.length - wanted));
+  if (!scrolled) return visible;
+  const blank = Array.from({ length: Math.max(0, wanted - visible.length) }, () => '');
+  const filled = [...visible, ...blank];
+  const notices = noticeRows(scrolled, appearance.glyphs, width, Math.max(1, wanted - 1));
+  return [...filled.slice(0, filled.length - notices.length), ...notices, belowRow(room, scrolled, width)].slice(
+    -height,
+  );
+}
+
+/** The lines of a room as they were written: as many as fit on a screen where long ones go on in the next row. */
+export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns, rows }: Size): readonly string[] {
+  const shown: string[] = [];
+  let left = rows;
+  for (let at = lines.length - 1 - (scrolled?.below ?? 0); at >= 0; at -= 1) {
+    const texts = bareLine(lines.at(at) as Line, pane);
+    for (const text of texts)
+      left -= Math.max(1, Math.ceil(cellsOf(normalizeWidth(text.replace(STYLES, ''))) / columns));
+    if (left < 0 && shown.length > 0) break;
+    shown.unshift(...texts);
+  }
+  return shown;
+}
+
+/** Only the window's own words are bold or dim, so that no text can look like a line of somebody else. */
+function bareLine(line: Line, pane: Pane): readonly string[] {
+  if (line.type === 'seam') return [];
+  if (line.type === 'notice')
+    return inert(line.text)
+      .split('\n')
+      .map((text) => `${SGR.dim}${text}${SGR.reset}`);
+  if (isHidden(line, pane)) return [];
+  const before = timestampOf(line, pane);
+  if (line.type === 'presence') return [`${SGR.dim}${before}${presenceText(line)}${SGR.reset}`];
+  const [start, end] = aroundNick(line);
+  const who = `${start}${inertLine(line.nick)}${end}`;
+  return `${SGR.bold}${before}${who}${SGR.reset} ${inert(line.text)}`.split('\n');
+}
+
+/** Says what comes before the first line, and how to see it. */
+function aboveInWords(room: RoomModel): string {
+  if (room.name === NO_ROOM) return 'join a room: /join NAME';
+  const oldest = firstLogLine(room.lines);
+  const above = oldest ? linesBefore(oldest) : 0;
+  const many = counted(above, 'earlier line');
+  switch (earlierLines(room)) {
+    case 'asked':
+      return 'loading earlier lines';
+    case 'maybe':
+      return oldest ? `${many}: PgUp loads ${above === 1 ? 'it' : 'them'}` : 'PgUp loads earlier lines';
+    case 'none':
+      return above === 0 ? 'no earlier lines' : `${many} ${above === 1 ? 'was' : 'were'} deleted`;
+  }
+}
+
+/** The last row of a scrolled pane: how many lines are below it (also those that are not loaded), and how many are new. */
+function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
+  const { echoes, unread } = room;
+  const count = below + missingBelow(room, below) + echoes.length - notices.length;
+  // If only further rows of the last visible line are below, the count is 0.
+  const lines = count > 0 ? `${counted(count, 'line')} below` : 'more below';
+  const words = ` ${lines}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
+  return `${SGR.reverse}${truncate(words, width)}${SGR.reset}`;
+}
+
+/** How many messages below are not loaded. */
+function missingBelow({ lines }: RoomModel, below: number): number {
+  let before = logLineBefore(lines, lines.length - below);
+  let missing = 0;
+  for (let at = lines.length - below; at < lines.length; at += 1) {
+    const line = lines.at(at);
+    if (!isLogLine(line)) continue;
+    if (before) missing += Math.max(0, linesBefore(line) - before.index);
+    before = line;
+  }
+  return missing;
+}
+
+/** New notices, shown over the last rows of a scrolled pane: at the end of the room nobody would see them. */
+function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number, most: number): readonly string[] {
+  if (notices.length === 0) return [];
+  const rows = notices.flatMap((text) => printable(text).split('\n'));
+  const wrapped = rows.flatMap((row) => wrap(`-- ${row}`, width, ` ${continued} `));
+  const rest = '-- scroll down for the rest';
+  const shown = wrapped.length > most - 1 ? [...wrapped.slice(0, Math.max(1, most - 2)), rest] : wrapped;
+  const rule = `${SGR.dim}${'-'.repeat(width)}${SGR.reset}`;
+  const answer = shown.map((row) => truncate(row, width));
+  return (most > 2 ? [rule, ...answer] : answer).slice(0, most);
+}
+
+/** @param by how many rows; positive: up @returns undefined if the end of the room is visible */
+export function scrollBy(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
+  const moved = by > 0 ? scrollUp(room, by, pane) : scrollDown(room, room.scrolled, -by, pane);
+  if (!moved || by <= 0) return moved;
+  // The pane stays full as long as there are lines to fill it.
+  const missing = pane.height - 1 - rowsUpTo(room, moved, pane);
+  return missing > 0 ? scrollDown(room, moved, missing, pane) : moved;
+}
+
+function scrollUp(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
+  const { lines, echoes } = room;
+  let { below, hidden } = room.scrolled ?? { below: 0, hidden: 0 };
+  const echoed = room.scrolled ? 0 : echoes.reduce((sum, echo) => sum + echoRows(echo, ANY_APPEARANCE, pane).length, 0);
+  hidden += Math.max(0, by - echoed);
+  for (;;) {
+    const high = lines.length > below ? heightOf(room, lines.length - 1 - below, pane) : 0;
+    if (hidden < high) return scrolledOrEnd(below, hidden);
+    if (below >= lines.length - 1) return scrolledOrEnd(below, Math.max(0, high - 1));
+    hidden -= high;
+    below += 1;
+  }
+}
+
+function scrollDown(room: RoomModel, from: Scrolled | undefined, by: number, pane: Pane): Scrolled | undefined {
+  if (!from) return undefined;
+  const { lines } = room;
+  let { below, hidden } = from;
+  hidden -= by;
+  while (hidden < 0 && below > 0) {
+    below -= 1;
+    hidden += heightOf(room, lines.length - 1 - below, pane);
+  }
+  return hidden < 0 ? undefined : scrolledOrEnd(below, hidden);
+}
+
+function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
+  return below === 0 && hidden === 0 ? undefined : { below, hidden, notices: [] };
+}
+
+/** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
+function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
+  const { lines } = room;
+  // The row above the first line counts, too.
+  let rows = 1 - hidden;
+  for (let index = lines.length - 1 - below; index >= 0 && rows < pane.height; index -= 1) {
+    rows += heightOf(room, index, pane);
+  }
+  return rows;
+}
+
+/** Scrolls so that a line is the first visible one; undefined if the end of the room is then visible, too. */
+export function scrolledTo(room: RoomModel, at: number, pane: Pane): Scrolled | undefined {
+  const { lines } = room;
+  let rows = 0;
+  for (let index = at; index < lines.length; index += 1) {
+    rows += heightOf(room, index, pane);
+    const hidden = rows - (pane.height - 1);
+    const below = lines.length - 1 - index;
+    if (hidden >= 0 && below + hidden > 0) return { below, hidden, notices: [] };
+  }
+  return undefined;
+}
+
+/** The index of the first message that is at least partly visible; 0 if there is none. */
+export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
+  const { lines } = room;
+  let left = pane.height - 1 + hidden;
+  let first = 0;
+  for (let at = lines.length - 1 - below; at >= 0 && left > 0; at -= 1) {
+    const line = lines.at(at);
+    if (line?.type === 'message') first = line.index;
+    left -= heightOf(room, at, pane);
+  }
+  return first;
+}
+
+/** The index of the last message that is visible with all its rows. */
+export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
+  const at = room.lines.length - 1 - below;
+  // At least one row of this line is visible.
+  const isCut = hidden > 0 && at >= 0 && heightOf(room, at, pane) > 1;
+  return logLineBefore(room.lines, isCut ? at : at + 1)?.index ?? 0;
+}
+
+function heightOf(room: RoomModel, index: number, pane: Pane): number {
+  return rowsOf(room, index, ANY_APPEARANCE, pane).length;
+}
+
+/** The rows of a line, after what separates it from the line before: a new day, a gap, the divider. */
+function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pane): readonly string[] {
+  const line = room.lines.at(index) as Line;
+  const isHighlighted = line.type === 'message' && line.index === room.highlighted;
+  const rows = isHidden(line, pane) ? [] : lineRows(line, appearance, pane, isHighlighted);
+  return [...separators(room, index, pane), ...rows];
+}
+
+export function isHidden(line: Line, { ignored, joins }: Pick<Pane, 'ignored' | 'joins'>): boolean {
+  if (line.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
+  return (isLogLine(line) || line.type === 'past') && isIgnored(ignored, line.nick);
+}
+
+function separators(room: RoomModel, index: number, pane: Pane): readonly string[] {
+  const { width, now } = pane;
+  const { lines } = room;
+  const line = lines.at(index) as Line;
+  // The first line gets a date only if it is not of today.
+  const before = index > 0 ? lines.at(index - 1)?.time : undefined;
+  const rows: string[] = [];
+  const add = (text: string, style = SGR.dim) => rows.push(`${style}${truncate(` -- ${text}`, width)}${SGR.reset}`);
+  if (!isSameDay(line.time, before ?? now)) add(`${dayInWords(line.time)} --`);
+  const gap = gapBefore(room, index);
+  if (gap > 0 && isLogLine(line)) add(gapInWords(gap, room, linesBefore(line) <= room.deletedThrough), SGR.bold);
+  if (isFirstUnread(room, index, pane)) add('new --', SGR.bold + SGR.red);
+  return rows;
+}
+
+function gapInWords(gap: number, { gapAsked }: RoomModel, isDeleted: boolean): string {
+  const many = counted(gap, 'line');
+  if (isDeleted) return `${many} ${gap === 1 ? 'was' : 'were'} deleted`;
+  if (gapAsked !== undefined) return `loading ${many}`;
+  return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
+}
+
+function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted: boolean): readonly string[] {
+  const { width } = pane;
+  const { glyphs } = appearance;
+  const before = timestampOf(line, pane);
+  switch (line.type) {
+    case 'notice':
+      return textRows(`${before}${NOTICE_MARK}`, printable(line.text), appearance, width, '');
+    case 'seam':
+      return textRows(`${before}${NOTICE_MARK}`, outageText(line.seam), appearance, width, seamStyle(line.seam));
+    case 'presence':
+      return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(presenceText(line)), appearance, width);
+    case 'message': {
+      const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;
+      // Marks of own messages are brighter, because people look for them.
+      const markStyle = isHighlighted || isOwn(pane, line) ? '' : SGR.dim;
+      return postRows({ before, mark, markStyle }, line, appearance, pane, {
+        row: isHighlighted ? SGR.bold : '',
+        nick: isMention(line, pane) ? SGR.reverse : '',
+      });
+    }
+    case 'past':
+      return postRows({ before, mark: ' ' }, line, appearance, pane);
+    case 'failed': {
+      const post = postRows({ before, mark: glyphs.failed }, line, appearance, pane);
+      const reason = wrapContinued(printableLine(line.reason), width, marginOf(appearance, pane));
+      return [...post, ...reason.map((row) => `${SGR.red}${row}${SGR.reset}`)];
+    }
+  }
+}
+
+/** Whether a message mentions this person. In a conversation of two every message is for them, so none is highlighted. */
+export function isMention(line: MessageEvent, pane: Viewer): boolean {
+  return !isConversation(line.room) && isOfOthers(pane, line) && concerns(line, pane);
+}
+
+/** Loud if lines were lost or posted twice, so that nobody overlooks it. */
+function seamStyle({ lost, doubled }: OutageEvent): string {
+  return lost + doubled > 0 ? SGR.loud : SGR.bold;
+}
+
+function echoRows(echo: Echo, appearance: Appearance, pane: Pane): readonly string[] {
+  const head = { before: ' '.repeat(timestampWidth(pane)), mark: appearance.glyphs[echo.state] };
+  return postRows(head, echo, appearance, pane, { row: SGR.dim, nick: '' });
+}
+
+/** What stands before the nick: the timestamp, and a mark for the state of the post. */
+interface Head {
+  readonly before: string;
+  readonly mark: string;
+  readonly markStyle?: string;
+}
+
+/**
+ * The rows of a post, with the nick in its colour. Further rows start with a mark, so that they cannot pass for another post.
+ */
+function postRows(
+  { before, mark, markStyle = '' }: Head,
+  said: Said,
+  appearance: Appearance,
+  pane: Pane,
+  style: { readonly row: string; readonly nick: string } = { row: '', nick: '' },
+): readonly string[] {
+  const { nick, text } = said;
+  const { width } = pane;
+  const margin = marginOf(appearance, pane);
+  const [start, end] = aroundNick(said);
+  const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
+  const [first = '', ...rest] = markLinks(printable(text)).split('\n');
+  const head = `${before}${mark} ${start}${who}`;
+  const [top = '', ...others] = withLinks([
+    ...wrap(`${head}${end} ${first}`, width, margin),
+    ...rest.flatMap((part) => wrapContinued(part, width, margin)),
+  ]);
+  const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${style.row}`);
+  const nickStyle = colourOf(nick, appearance.theme) + style.nick;
+  const colouredHead = `${before}${styled(markStyle, mark)} ${start}${styled(nickStyle, who)}`;
+  // In a very narrow pane the nick may be broken. Then it has no colour.
+  const colouredTop = top.startsWith(head) ? colouredHead + top.slice(head.length) : top;
+  const { continued } = appearance.glyphs;
+  const dimMark = styled(SGR.dim, continued);
+  const parts = others.map((row) => {
+    const at = row.length - row.trimStart().length;
+    return row.startsWith(continued, at) ? row.slice(0, at) + dimMark + row.slice(at + continued.length) : row;
+  });
+  return [colouredTop, ...parts].map((row) => (style.row === '' ? row : `${style.row}${row}${SGR.reset}`));
+}
+
+/** What stands before and after the nick: `* bob waves`, `-bob- done`, `bob: hi`. */
+function aroundNick({ action, notice }: Said): readonly [string, string] {
+  if (action) return ['* ', ''];
+  return notice ? ['-', '-'] : ['', ':'];
+}
+
+/** The rows of a notice. Its own line breaks are only indented; wrapped rows start with the mark for a continued line. */
+function textRows(
+  head: string,
+  text: string,
+  { glyphs }: Appearance,
+  width: number,
+  style = SGR.dim,
+): readonly string[] {
+  const indent = ' '.repeat(head.length);
+  const margin = `${' '.repeat(head.length - 2)}${glyphs.continued} `;
+  const rows = markLinks(text)
+    .split('\n')
+    .flatMap((part, index) => wrap((index === 0 ? head : indent) + part, width, margin));
+  return withLinks(rows).map((row) => `${style}${row}${SGR.reset}`);
+}
+
+/** Stands before the further rows of a post: a mark in the place where another post has its nick. */
+function marginOf({ glyphs }: Appearance, pane: Pane): string {
+  return `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${glyphs.continued} `;
+}
+
+/** The timestamp before a line, with a space after it; '' if there is none. */
+function timestampOf(line: Line, pane: Pane): string {
+  const { timestamps } = pane;
+  switch (timestamps) {
+    case 'off':
+      return '';
+    case 'time':
+      return `${clockOf(line.time)} `;
+    case 'seconds':
+      return `${clockOf(line.time, 'seconds')} `;
+    case 'position':
+      return `${isLogLine(line) ? line.position : ''} `.padStart(timestampWidth(pane));
+  }
+}
+
+function timestampWidth({ timestamps, position }: Pane): number {
+  return {
+    off: 0,
+    time: '09:10 '.length,
+    seconds: '09:10:00 '.length,
+    position: Math.max(POSITION_WIDTH, String(position).length) + 1,
+  }[timestamps];
+}
+
+/** How many cells of a row a notice can use. */
+export function noticeWidth(pane: Pane): number {
+  return pane.width - timestampWidth(pane) - NOTICE_MARK.length;
+}

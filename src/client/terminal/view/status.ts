@@ -1,0 +1,124 @@
+/**
+ * What the banner and the status line say: what is wrong with the connection or the history, or else that the window is up to
+ * date. Pure.
+ */
+import { counted, formatDuration } from '../../../lib/format';
+import { differsText, missingText } from '../../text/events';
+import { cellsOf, padTo, printableLine } from './cells';
+import { isLogLine, type Line, type List, linesBefore } from '../../model/lines';
+import { type Alarm, notice, type WindowModel } from '../../model/model';
+import type { RoomModel } from '../../model/room';
+import { SGR } from './style';
+
+const HEADLINES: Readonly<Record<WindowModel['link']['state'], string>> = {
+  online: '',
+  connecting: 'NOT CONNECTED',
+  waiting: 'NO SERVER',
+  rerouted: 'CHANGING SERVER',
+  'no-majority': 'NO MAJORITY',
+  slowed: 'SLOWED DOWN',
+};
+
+/** Windows with fewer rows have no banner. The status line shows its text instead. */
+export const BANNER_FROM_ROWS = 8;
+
+/** Shows an alarm. A history that differs is worse than missing lines, so it is not replaced by them. */
+export function onAlarm(model: WindowModel, event: Alarm): WindowModel {
+  const alarm = model.alarm?.type === 'digest-differs' && event.type === 'discontinuity' ? model.alarm : event;
+  return notice({ ...model, alarm, alarmHidden: false }, `error: ${alarmText(event)}`);
+}
+
+function alarmText(alarm: Alarm): string {
+  return alarm.type === 'digest-differs' ? differsText(alarm) : missingText(alarm);
+}
+
+/** Whether something is wrong that the person must know. */
+export function isTroubled({ link, alarm, alarmHidden }: WindowModel): boolean {
+  return link.state !== 'online' || (alarm !== undefined && !alarmHidden);
+}
+
+/** Whether the banner shows the alarm, and not a problem with the connection. */
+export function isAlarmShown({ link, alarm, alarmHidden }: WindowModel): boolean {
+  return link.state === 'online' && alarm !== undefined && !alarmHidden;
+}
+
+/** Whether the window still connects for the first time. That takes a moment and is no alarm yet. */
+function isConnecting({ connecting, time }: WindowModel): boolean {
+  return connecting !== undefined && time < connecting.until;
+}
+
+function troubleStyle(model: WindowModel): string {
+  return isConnecting(model) ? SGR.reverse : SGR.loud;
+}
+
+/** The banner: one row as wide as the window. */
+export function bannerRow(model: WindowModel): string {
+  return `${troubleStyle(model)}${padTo(` ${troubleText(model, '')}`, model.size.columns)}${SGR.reset}`;
+}
+
+/** Begins with what matters most, because the end may be cut off. @param posts how many are not confirmed, in words, or '' */
+function troubleText(model: WindowModel, posts: string): string {
+  const { link, troubleSince, nextTry, time, alarm, connecting } = model;
+  const waiting = posts === '' ? '' : ` (${posts})`;
+  if (connecting && isConnecting(model)) {
+    const progress = link.state === 'connecting' ? '' : `: ${printableLine(link.reason)}`;
+    return `${connecting.what}${waiting}${progress}`;
+  }
+  if (link.state === 'online' && alarm) {
+    const what = alarm.type === 'digest-differs' ? 'HISTORY DIFFERS' : 'LINES MISSING';
+    return `${what}${waiting} (Esc hides this): ${printableLine(alarmText(alarm))}`;
+  }
+  const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
+  const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
+  return `${HEADLINES[link.state]}${waiting}${since}${next}: ${printableLine(link.reason)}`;
+}
+
+/**
+ * The status line. A problem is shown in loud colours, and comes first if there is no banner for it.
+ * @param where who and in which room the person is
+ */
+export function statusRow(model: WindowModel, where: string, hasBanner: boolean): string {
+  const { columns } = model.size;
+  const { server } = model.link;
+  const unconfirmed = model.rooms.reduce(
+    (sum, { echoes }) => sum + echoes.filter(({ state }) => state !== 'committed').length,
+    0,
+  );
+  const posts = unconfirmed > 0 ? `${unconfirmed} not confirmed` : '';
+  const after = posts === '' ? '' : ` | ${posts}`;
+  const row = (style: string, text: string) => `${style}${padTo(text, columns)}${SGR.reset}`;
+  if (model.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
+  if (model.quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
+  if (!hasBanner && isTroubled(model)) return row(troubleStyle(model), ` ${troubleText(model, posts)} | ${where}`);
+  const served = server === 0 ? 'no server' : `server ${server}`;
+  const completeness = completenessOf(model);
+  const line = ` ${where} | ${served}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
+  return row(SGR.reverse, cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line);
+}
+
+/** Whether the window has every line of the log that is for this person, in few words; '' if the banner says it. */
+function completenessOf({ link, alarm, rooms }: WindowModel): string {
+  if (link.state !== 'online') return '';
+  if (alarm?.type === 'digest-differs') return 'history differs';
+  const missing = rooms.reduce((sum, room) => sum + missingIn(room), 0);
+  if (missing === 0) return 'up to date';
+  return `${counted(missing, 'line')} not loaded`;
+}
+
+/** Counts by list, so that rooms without changes are not counted again each time the window is drawn. */
+const counts = new WeakMap<List<Line>, { readonly deletedThrough: number; readonly missing: number }>();
+
+/** How many messages are missing between loaded ones. Deleted messages do not count. */
+function missingIn({ lines, deletedThrough }: RoomModel): number {
+  const known = counts.get(lines);
+  if (known?.deletedThrough === deletedThrough) return known.missing;
+  let missing = 0;
+  let last: number | undefined;
+  for (const line of lines) {
+    if (!isLogLine(line)) continue;
+    if (last !== undefined) missing += Math.max(0, linesBefore(line) - Math.max(last, deletedThrough));
+    last = Math.max(line.index, last ?? 0);
+  }
+  counts.set(lines, { deletedThrough, missing });
+  return missing;
+}

@@ -1,0 +1,98 @@
+/** Colours and glyphs. */
+import type { ThemeName } from '../../../config/preferences';
+
+export const SGR = {
+  reset: '\u001b[0m',
+  bold: '\u001b[1m',
+  dim: '\u001b[2m',
+  reverse: '\u001b[7m',
+  red: '\u001b[31m',
+  /** White on red, for what must not be overlooked. */
+  loud: '\u001b[1;37;41m',
+};
+
+/** Removes the colours from a style. A coloured background becomes reverse, so that it is still visible. */
+export function withoutColours(sgr: string): string {
+  const codes = (sgr.match(/\d+/g) ?? []).map(Number);
+  const plain = codes.map((code) => (isBackground(code) ? 7 : code)).filter((code) => code < 30);
+  return `\u001b[${plain.join(';')}m`;
+}
+
+function isBackground(code: number): boolean {
+  return (code >= 40 && code < 49) || (code >= 100 && code < 108);
+}
+
+/** The special characters of the window. There is one set for terminals with Unicode, and one for those without. */
+export interface Glyphs {
+  /** Marks for the state of a post: waiting to be sent, on its way, in the log, refused. */
+  readonly queued: string;
+  readonly sent: string;
+  readonly committed: string;
+  readonly failed: string;
+  /** Stands before each further row of a line, so that no text can look like a line of somebody else. */
+  readonly continued: string;
+  /** Marks the message that `/goto` found. */
+  readonly highlighted: string;
+  /** Marks a room with an unsent draft. */
+  readonly draft: string;
+  /** Mark the first and last visible row if there are more rows. */
+  readonly moreAbove: string;
+  readonly moreBelow: string;
+  readonly moreAround: string;
+}
+
+/** The mark for the first or last visible row; '' if nothing is hidden. */
+export function moreMark(isMoreAbove: boolean, isMoreBelow: boolean, glyphs: Glyphs): string {
+  if (isMoreAbove) return isMoreBelow ? glyphs.moreAround : glyphs.moreAbove;
+  return isMoreBelow ? glyphs.moreBelow : '';
+}
+
+export const UNICODE_GLYPHS: Glyphs = {
+  queued: '◦',
+  sent: '…',
+  committed: '✓',
+  failed: '✗',
+  continued: '┊',
+  highlighted: '▸',
+  draft: '✎',
+  moreAbove: '↑',
+  moreBelow: '↓',
+  moreAround: '↕',
+};
+export const ASCII_GLYPHS: Glyphs = {
+  queued: '-',
+  sent: '.',
+  committed: '+',
+  failed: 'x',
+  continued: '|',
+  highlighted: '>',
+  draft: '*',
+  moreAbove: '^',
+  moreBelow: 'v',
+  moreAround: ':',
+};
+
+/** Colours of nicks that are easy to read and to tell apart: on dark and light backgrounds, and with only 16 colours. */
+const NICK_COLOURS: Readonly<Record<ThemeName, readonly string[]>> = {
+  dark: indexed(39, 43, 75, 78, 81, 110, 114, 117, 141, 147, 150, 173, 176, 179, 183, 204, 208, 211, 215, 221),
+  light: indexed(19, 22, 25, 28, 30, 54, 57, 58, 61, 64, 88, 90, 92, 94, 97, 124, 127, 130, 133, 161),
+  '16': [31, 32, 33, 34, 35, 36, 91, 92, 93, 94, 95, 96].map((code) => `\u001b[${code}m`),
+  none: [''],
+};
+
+/** Colours by their number among the terminal's 256. */
+function indexed(...colours: readonly number[]): readonly string[] {
+  return colours.map((colour) => `\u001b[38;5;${colour}m`);
+}
+
+/** A nick has the same colour on every screen with the same theme. */
+export function colourOf(nick: string, theme: ThemeName): string {
+  const colours = NICK_COLOURS[theme];
+  return colours[hashOfNick(nick) % colours.length] ?? '';
+}
+
+export function hashOfNick(nick: string): number {
+  let hash = 0;
+  for (const character of nick.toLowerCase()) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) >>> 0;
+  return hash;
+}

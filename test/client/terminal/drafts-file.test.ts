@@ -1,0 +1,177 @@
+/** What is being typed, from one window to the next. */
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
+import { DraftSaver } from '../../../src/client/terminal/draft-saver';
+import { type Drafts, draftsOf, MAX_DRAFTS } from '../../../src/client/model/drafts';
+import { currentRoom, type Size } from '../../../src/client/model/model';
+import { opening } from '../../../src/client/model/update';
+import { GONE, leftBehind } from '../session/left-behind';
+import { OWN, presence, Story } from '../window/window-model';
+
+const DRAFTS: Drafts = [
+  { name: 'lobby', text: 'half a\nthought 👍' },
+  { name: '@bob', text: '' },
+];
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(path.join(tmpdir(), 'synod-drafts-'));
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+const open = () => openWindowFile(folder, 'owner', DRAFTS_FILE);
+
+const left = (start: number, content: Drafts) =>
+  leftBehind({ folder, owner: 'owner', kind: DRAFTS_FILE, content }, GONE, start);
+
+/** A window that was opened after one with these. */
+function openedWith(drafts: Drafts, size: Size = { columns: 80, rows: 24 }): Story {
+  const story = new Story(size);
+  story.model = opening({ nick: 'alice', room: 'lobby', greeting: [], drafts }, size, 0).model;
+  return story;
+}
+
+describe('the file', () => {
+  test('only its owner can read it, and the next window takes it over', () => {
+    expect(open().save(DRAFTS)).toBe('');
+    const [file = ''] = readdirSync(folder);
+    expect(file).toMatch(/^drafts-owner-/);
+    expect(statSync(path.join(folder, file)).mode & 0o777).toBe(0o600);
+    const next = open();
+    expect(next.found).toEqual(DRAFTS);
+    next.save(undefined);
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  test.each([
+    ['{', 'it is not JSON'],
+    [JSON.stringify({ version: 3, content: [['lobby', 7]] }), 'text: not a text'],
+    [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
+    [encodeFile(DRAFTS_FILE, [{ name: 'x', text: 'x'.repeat(65_537) }]), 'text: not a text of at most 65536'],
+  ])('is put aside if it is damaged: %.40s', (content, why) => {
+    open().save(DRAFTS);
+    writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), content);
+    const { found, warnings } = open();
+    expect(found).toBeUndefined();
+    expect(warnings.join()).toContain(`unfinished text cannot be read (${why}`);
+    expect(readdirSync(folder).join()).toMatch(/\.damaged$/);
+  });
+
+  test('stays where it is if a later version wrote it', () => {
+    open().save(DRAFTS);
+    writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), '{"version":4,"other":true}');
+    expect(open().warnings.join()).toContain('a later synod wrote it');
+    expect(readdirSync(folder).join()).toMatch(/\.json$/);
+  });
+
+  test('of a second window stays for a third one if it has unfinished text', () => {
+    left(1, DRAFTS);
+    left(2, DRAFTS);
+    left(3, [{ name: '@bob', text: '' }]);
+    const { found, warnings } = open();
+    expect(found).toEqual(DRAFTS);
+    expect(warnings).toEqual([DRAFTS_FILE.warnings.more]);
+    expect(readdirSync(folder)).toHaveLength(2);
+  });
+
+  test.each([
+    [1, 2],
+    [2, 1],
+  ])('with unfinished text comes before one without: %i, %i', (first, second) => {
+    left(first, [{ name: '@bob', text: '' }]);
+    left(second, DRAFTS);
+    expect(open()).toMatchObject({ found: DRAFTS, warnings: [] });
+    expect(open().found).toEqual(DRAFTS);
+    expect(readdirSync(folder)).toHaveLength(1);
+  });
+});
+
+describe('a window', () => {
+  test('restores unfinished text and open conversations', () => {
+    const story = openedWith([...DRAFTS, { name: 'dev', text: 'later' }]);
+    expect(story.model.rooms.map(({ name }) => name)).toEqual(['lobby', '@bob']);
+    expect(story.model.current).toBe('lobby');
+    expect(currentRoom(story.model).editor.before.join('')).toBe('half a\nthought 👍');
+    expect(draftsOf(story.model)).toEqual([...DRAFTS, { name: 'dev', text: 'later' }]);
+    story.hear(presence({ room: 'Dev', nick: 'alice', session: OWN })).press('M-3');
+    expect(currentRoom(story.model).editor.before.join('')).toBe('later');
+    expect(draftsOf(story.model).at(-1)).toEqual({ name: 'Dev', text: 'later' });
+  });
+
+  test('saves unfinished text, not the earlier line that is shown instead', () => {
+    const story = Story.online().enter('said').type('unsaid').press('up');
+    expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
+    story.press('down', 'C-u').enter('/query bob');
+    expect(draftsOf(story.model)).toEqual([{ name: '@bob', text: '' }]);
+    story.enter('/leave');
+    expect(draftsOf(story.model)).toEqual([]);
+  });
+
+  test('takes nothing from the file that could control a terminal', () => {
+    const story = openedWith([{ name: 'lobby', text: 'a\u001b[31mb\u202ec' }]);
+    expect(currentRoom(story.model).editor.before.join('')).toBe('abc');
+  });
+
+  test('skips names that are too long, and saves the others', () => {
+    const story = Story.online();
+    for (const nick of ['bob', 'x'.repeat(255), 'y'.repeat(256)]) story.press('M-1').enter(`/query ${nick}`).type('hi');
+    const saved = draftsOf(story.press('M-1').type('half').model);
+    expect(story.model.rooms).toHaveLength(4);
+    expect(saved.map(({ name }) => name.length)).toEqual(['lobby'.length, '@bob'.length, 256]);
+    open().save(saved);
+    expect(open()).toMatchObject({ found: saved, warnings: [] });
+  });
+
+  test('saves no more than the file may have', () => {
+    const all = Array.from({ length: MAX_DRAFTS + 9 }, (_, at) => ({
+      name: `r${at}`,
+      text: 'x'.repeat(8000),
+    }));
+    const saved = draftsOf(openedWith(all).model);
+    expect(saved.length).toBeLessThan(MAX_DRAFTS);
+    const withBob = [...all, { name: '@bob', text: '' }];
+    expect(draftsOf({ ...openedWith([]).model, drafts: withBob }).at(-1)).toEqual({
+      name: '@bob',
+      text: '',
+    });
+    open().save(saved);
+    expect(open().found).toEqual(saved);
+  });
+});
+
+test('drafts are written soon, and at once at the end, and an error is reported once', () => {
+  jest.useFakeTimers();
+  const written: Drafts[] = [];
+  const told: string[] = [];
+  let trouble = '';
+  const keeper = new DraftSaver(
+    [],
+    (drafts) => {
+      written.push(drafts);
+      return trouble;
+    },
+    (text) => told.push(text),
+  );
+  const story = Story.online();
+  for (const character of 'abc') keeper.onChange(story.type(character).model);
+  expect(written).toEqual([]);
+  jest.runAllTimers();
+  expect(written).toEqual([[{ name: 'lobby', text: 'abc' }]]);
+  trouble = 'full';
+  keeper.onChange(story.type('d').model);
+  keeper.saveNow();
+  keeper.onChange(story.type('e').model);
+  keeper.saveNow();
+  keeper.saveNow();
+  // What could not be written is tried again.
+  expect(written).toHaveLength(4);
+  trouble = '';
+  keeper.saveNow();
+  keeper.saveNow();
+  expect(written).toHaveLength(5);
+  expect(told).toEqual(['full']);
+  expect(jest.getTimerCount()).toBe(0);
+  jest.useRealTimers();
+});

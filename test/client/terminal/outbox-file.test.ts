@@ -1,0 +1,226 @@
+/** Outboxes as files: whose they are, what becomes of damaged ones, and that what is read is what was written. */
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import fc from 'fast-check';
+import {
+  decodeFile,
+  encodeFile,
+  OUTBOX_FILE,
+  openWindowFile,
+  ownerOf,
+  stateFolder,
+} from '../../../src/client/terminal/window-files';
+import { SavedSession } from '../../../src/client/session/saved-session';
+import { valuesOf } from '../../lib/values';
+import { person, personKey, salt } from '../../people';
+import { GONE, leftBehind } from '../session/left-behind';
+
+const KEPT: SavedSession = {
+  device: personKey(1),
+  nick: 'alice',
+  salt: salt(1),
+  birth: 'b'.repeat(16),
+  position: 7,
+  epoch: 'e'.repeat(8),
+  rooms: ['lobby'],
+  settled: 2,
+  sent: 4,
+  done: [4],
+  commands: [
+    { type: 'say', room: 'lobby', text: 'one\u0007 “two” 👍', kind: 'message' },
+    { type: 'rule', ruling: 'mute', who: 'bob', text: '' },
+    { type: 'retain', room: 'lobby', ageMs: 1, count: 2, bytes: 3, confirmed: true },
+  ],
+  earlier: [{ at: 5, session: 'a'.repeat(16), seq: 3 }],
+};
+const KEPT_TEXT = encodeFile(OUTBOX_FILE, KEPT);
+const NAME = ownerOf('c', 'tcp://127.0.0.1:7300', person(1).key);
+
+let folder: string;
+beforeEach(() => {
+  folder = path.join(mkdtempSync(path.join(tmpdir(), 'synod-outbox-')), 'synod');
+});
+afterEach(() => rmSync(path.dirname(folder), { recursive: true, force: true }));
+
+const files = () => readdirSync(folder).sort();
+const open = (owner: string) => openWindowFile(folder, owner, OUTBOX_FILE);
+
+/** As a window leaves it that was killed. @returns the file */
+function abandoned(content: string, pid = GONE, start = 1): string {
+  const file = leftBehind({ folder, owner: NAME, kind: OUTBOX_FILE, content: KEPT }, pid, start);
+  writeFileSync(file, content);
+  return file;
+}
+
+test('a session is read as it was written', () => {
+  const { holds } = SavedSession;
+  if (holds.kind !== 'checked') throw new Error('its sequence numbers are not checked');
+  const sessions = (valuesOf(holds.inner) as fc.Arbitrary<SavedSession>).map((session) => {
+    const settled = session.settled % 1_000_000;
+    return { ...session, birth: 'b'.repeat(16), settled, sent: settled + session.commands.length, done: [] };
+  });
+  fc.assert(
+    fc.property(fc.oneof(fc.constant(KEPT), sessions), (session) => {
+      expect(decodeFile(OUTBOX_FILE, encodeFile(OUTBOX_FILE, session))).toEqual(session);
+    }),
+  );
+});
+
+test('only its owner can read the file, which is replaced as a whole and then deleted', () => {
+  const outbox = open(NAME);
+  const { warnings } = outbox;
+  expect([outbox.found, warnings, files()]).toEqual([undefined, [], []]);
+  expect(outbox.save(KEPT)).toBe('');
+  expect(outbox.save({ ...KEPT, position: 8 })).toBe('');
+  const [file = '', ...others] = files();
+  expect(others).toEqual([]);
+  expect(readFileSync(path.join(folder, file), 'utf8')).toBe(encodeFile(OUTBOX_FILE, { ...KEPT, position: 8 }));
+  expect(statSync(path.join(folder, file)).mode & 0o777).toBe(0o600);
+  expect(statSync(folder).mode & 0o777).toBe(0o700);
+  expect(outbox.save(undefined)).toBe('');
+  expect(files()).toEqual([]);
+});
+
+test('the file of a process that has ended is taken over, and that of a running one is not', () => {
+  const start = readFileSync(`/proc/${process.ppid}/stat`, 'latin1').split(') ')[1]?.split(' ')[19];
+  const alive = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, position: 1 }), process.ppid);
+  renameSync(alive, alive.replace('-1.json', `-${start}.json`));
+  const file = abandoned(encodeFile(OUTBOX_FILE, KEPT));
+  expect(open(NAME)).toMatchObject({ found: KEPT, warnings: [] });
+  expect(files()).not.toContain(path.basename(file));
+  expect(files()).toContain(path.basename(alive).replace('-1.json', `-${start}.json`));
+});
+
+describe('a process on another host, in another container or before the last boot', () => {
+  /** @param place where its number counts; earlier versions had eight digits of the host's name there */
+  function elsewhere(silentMs: number, place = '0123456789ab', content = KEPT): string {
+    const file = abandoned(encodeFile(OUTBOX_FILE, content), process.ppid);
+    const there = file.replace(/-[0-9a-f]+-(\d+-\d+\.json)$/, `-${place}-$1`);
+    renameSync(file, there);
+    const seconds = (Date.now() - silentMs) / 1000;
+    utimesSync(there, seconds, seconds);
+    return path.basename(there);
+  }
+
+  test.each(['0123456789ab', '01234567'])('its file is taken over when it was not touched for a while: %s', (place) => {
+    elsewhere(60_000, place);
+    expect(open(NAME)).toMatchObject({ found: KEPT, warnings: [] });
+  });
+
+  test('until then the file stays, and a warning says what is in it', () => {
+    const file = elsewhere(1000);
+    expect(open(NAME)).toMatchObject({ found: undefined, warnings: [OUTBOX_FILE.warnings.elsewhere] });
+    expect(files()).toEqual([file]);
+    rmSync(path.join(folder, file));
+    elsewhere(1000, undefined, { ...KEPT, commands: [], earlier: [], sent: 2, done: [] });
+    expect(open(NAME).warnings).toEqual([]);
+  });
+
+  test('a window touches its file', () => {
+    const window = open(NAME);
+    window.touch();
+    window.save(KEPT);
+    const file = path.join(folder, files()[0] ?? '');
+    utimesSync(file, 1, 1);
+    window.touch();
+    expect(Date.now() - statSync(file).mtimeMs).toBeLessThan(60_000);
+  });
+});
+
+test.each<[Partial<SavedSession>, boolean]>([
+  [{}, true],
+  [{ commands: [{ type: 'topic', room: 'lobby', text: '' }] }, true],
+  [{ commands: [] }, false],
+  [{ commands: KEPT.commands.slice(0, 2), sent: 4, done: [3, 4] }, false],
+  [
+    {
+      commands: [
+        { type: 'join', room: 'lobby' },
+        { type: 'read', room: 'lobby', index: 3 },
+      ],
+    },
+    false,
+  ],
+])('of several files, the others stay if the person would miss them: %j: %s', (fields, isMissed) => {
+  abandoned(encodeFile(OUTBOX_FILE, KEPT), GONE, 1);
+  const other = abandoned(encodeFile(OUTBOX_FILE, { ...KEPT, sent: 2, done: [], earlier: [], ...fields }), GONE, 2);
+  const { found, warnings } = open(NAME);
+  expect(found).toBeDefined();
+  expect(warnings).toEqual(isMissed ? [OUTBOX_FILE.warnings.more] : []);
+  expect(files()).toHaveLength(isMissed ? 2 : 1);
+  if (!isMissed) expect([found, files().includes(path.basename(other))]).toEqual([KEPT, false]);
+});
+
+test('a file that was being written when its process was killed is deleted', () => {
+  const alone = abandoned('half', GONE, 1);
+  renameSync(alone, `${alone}.next`);
+  for (const content of [encodeFile(OUTBOX_FILE, KEPT), 'damaged'])
+    writeFileSync(`${abandoned(content, GONE, content.length)}.next`, '');
+  const others = 'outbox-of-somebody-else.json.next';
+  writeFileSync(path.join(folder, others), '');
+  const { found, save } = open(NAME);
+  save(undefined);
+  expect(found).toEqual(KEPT);
+  expect(files().filter((file) => !file.endsWith('.damaged'))).toEqual([others]);
+});
+
+test('a process id that was used again does not keep a file', () => {
+  abandoned(encodeFile(OUTBOX_FILE, KEPT), process.ppid);
+  expect(open(NAME).found).toEqual(KEPT);
+});
+
+test('files of other clusters and people are left alone', () => {
+  abandoned(encodeFile(OUTBOX_FILE, KEPT));
+  const others = [ownerOf('d', 'tcp://127.0.0.1:7300', person(1).key), ownerOf('c', 'x', person(2).key)];
+  for (const other of others) expect(open(other).found).toBeUndefined();
+});
+
+test.each([
+  ['{"version":', 'it is not JSON'],
+  ['[]', 'it has no version'],
+  [KEPT_TEXT.replace('"version":3', '"version":1'), 'an earlier synod wrote it'],
+  [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers do not fit'],
+  [encodeFile(OUTBOX_FILE, { ...KEPT, birth: 'x'.repeat(16) }), 'birth: not a birth id'],
+  [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
+  [KEPT_TEXT.replace('1,"bob"', '9,"bob"'), 'ruling: unknown kind'],
+  [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],
+])('a damaged file is put aside: %.30s', (content, why) => {
+  const file = abandoned(content);
+  const outbox = open(NAME);
+  const { warnings } = outbox;
+  expect(outbox.found).toBeUndefined();
+  expect(warnings).toHaveLength(1);
+  expect(warnings[0]).toContain(why);
+  expect(warnings[0]).toContain(`${file}.damaged`);
+  expect(readFileSync(`${file}.damaged`, 'utf8')).toBe(content);
+  expect(open(NAME).warnings).toEqual([]);
+});
+
+test('a file of a later version stays where it is', () => {
+  const file = abandoned(KEPT_TEXT.replace('"version":3', '"version":4'));
+  expect(open(NAME).warnings[0]).toContain('a later synod wrote it');
+  expect(files()).toContain(path.basename(file));
+});
+
+test('a folder that cannot be made gives a warning', () => {
+  writeFileSync(folder, '');
+  const outbox = open(NAME);
+  const { warnings } = outbox;
+  expect(warnings).toEqual([`unsent posts cannot be saved for the next time: ${folder} (EEXIST)`]);
+  expect(outbox.save(KEPT)).toContain('ENOTDIR');
+});
+
+test('the files are in the folder for state', () => {
+  expect(stateFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/synod');
+  expect(stateFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/synod$/);
+});
