@@ -196,7 +196,8 @@ const SHELLS = [
   'client/lines/',
   'client/session/client.ts',
   ...['browser', 'draft-saver', 'external-editor', 'keyboard', 'painter', 'window', 'window-files'].map(
-(name) => `client/terminal/${name}.ts`),
+    (name) => `client/terminal/${name}.ts`,
+  ),
   'server/disk/group-commit.ts',
   'server/perform.ts',
   'server/process.ts',

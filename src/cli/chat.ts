@@ -2,11 +2,18 @@
 import { hostname } from 'node:os';
 import { badNick, badRoom, DEFAULT_ROOM, fold, nickName, roomName } from '../chat/names';
 import { parseLink } from '../client/commands/place';
-import { DRAFTS_FILE, OUTBOX_FILE, openWindowFile, ownerOf, stateFolder, TOUCH_MS } from '../client/terminal/window-files';
 import { jsonFormat, plainFormat } from '../client/lines/formats';
 import { type HeadlessOptions, runHeadless } from '../client/lines/headless';
 import type { ConnectOptions } from '../client/session/client';
 import type { SavedSession } from '../client/session/saved-session';
+import {
+  DRAFTS_FILE,
+  OUTBOX_FILE,
+  openWindowFile,
+  ownerOf,
+  stateFolder,
+  TOUCH_MS,
+} from '../client/terminal/window-files';
 import type { Limits } from '../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { changePreference, preferencesFile, type ReadPreferences, readPreferences } from '../config/preferences-file';

@@ -1,12 +1,6 @@
 /** The loop of the page: events go through the window's logic, whose effects are carried out here. `view/` draws the result. */
 import { DEFAULT_ROOM, isConversation } from '../chat/names';
 import { helpLines } from '../client/commands/input';
-import { Client } from '../client/session/client';
-import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
-import type { DeviceKey } from '../client/session/identity';
-import type { Outbox } from '../client/session/saved-session';
-import { roomLabel } from '../client/text/events';
-import { concerns, isOfOthers } from '../client/text/relevance';
 import { draftsOf } from '../client/model/drafts';
 import { goToPlace } from '../client/model/goto';
 import {
@@ -24,6 +18,12 @@ import { onPreferenceSet, run } from '../client/model/run-command';
 import { onFoundInOne } from '../client/model/search-all';
 import { passToSession } from '../client/model/to-session';
 import { onFocus, onTick, opening, updateBy } from '../client/model/update';
+import { Client } from '../client/session/client';
+import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
+import type { DeviceKey } from '../client/session/identity';
+import type { Outbox } from '../client/session/saved-session';
+import { roomLabel } from '../client/text/events';
+import { concerns, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../doors/web/page-link';
 import { systemClock } from '../lib/machine';

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import os from 'node:os';
 import path from 'node:path';
 import { demo, greetingOf, makeDemoFolder, removeDeadDemos } from '../../src/cli/demo';
-import { UNICODE_GLYPHS } from '../../src/client/terminal/view/style';
 import { opening } from '../../src/client/model/update';
+import { UNICODE_GLYPHS } from '../../src/client/terminal/view/style';
 import { view } from '../../src/client/terminal/view/view';
 
 const parent = mkdtempSync(path.join(os.tmpdir(), 'synod-demos-'));

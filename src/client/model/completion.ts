@@ -6,13 +6,13 @@ import { isConversation } from '../../chat/names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
 import { COMMANDS, ownName } from '../commands/commands';
 import type { AnswerEvent } from '../session/events';
-import { printableLine, truncate } from '../terminal/view/cells';
 import { type Draft, draftOf, textOf } from '../terminal/input/draft';
 import { changeDraft } from '../terminal/input/editor';
-import { emojiNamed } from '../text/emoji';
 import type { Key } from '../terminal/input/keys';
-import { ask, currentRoom, editorOf, findRoom, noEffects, type Updated, type WindowModel, withEditor } from './model';
+import { printableLine, truncate } from '../terminal/view/cells';
 import { type Glyphs, moreMark, SGR } from '../terminal/view/style';
+import { emojiNamed } from '../text/emoji';
+import { ask, currentRoom, editorOf, findRoom, noEffects, type Updated, type WindowModel, withEditor } from './model';
 
 export interface Menu {
   readonly candidates: readonly Candidate[];

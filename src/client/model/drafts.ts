@@ -1,9 +1,9 @@
 /** The drafts of all rooms: saved for the next window, and kept when a room is closed. Pure. */
 import { isConversation } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../session/limits';
-import { roomLabel } from '../text/events';
 import { textOf } from '../terminal/input/draft';
 import { addKill } from '../terminal/input/editor';
+import { roomLabel } from '../text/events';
 import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, type WindowModel } from './model';
 import type { RoomModel } from './room';
 

@@ -4,8 +4,9 @@
  */
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
-import { arrive, isArrival } from './goto';
 import { paneOf } from '../terminal/view/layout';
+import { scrollBy } from '../terminal/view/room-view';
+import { arrive, isArrival } from './goto';
 import { findAfter, firstLogLine, gapBefore, isLogLine, linesBefore, scrollToEnd } from './lines';
 import {
   andThen,
@@ -21,7 +22,6 @@ import {
   type WindowModel,
 } from './model';
 import { earlierId, earlierLines, type RoomModel, roomAfter, type Scrolled } from './room';
-import { scrollBy } from '../terminal/view/room-view';
 
 /** How many lines are fetched at once. */
 const HISTORY_LINES = 100;

@@ -6,6 +6,7 @@ import { fold, isConversation } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/commands';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
 import type { DigestEvent, HistoryEvent, PlaceEvent } from '../session/events';
+import { scrollToShow } from '../terminal/view/viewport';
 import { roomLabel } from '../text/events';
 import { findAfter, lastLogLine, scrollToEnd } from './lines';
 import {
@@ -26,7 +27,6 @@ import {
 import { markVisibleRead } from './read-markers';
 import type { RoomModel } from './room';
 import { firstUnreadAfter, recountUnread } from './unread';
-import { scrollToShow } from '../terminal/view/viewport';
 
 /** How many lines are fetched around a message, and how many of them come before it. */
 const LINES_AROUND = 100;

@@ -7,11 +7,11 @@ import { fold } from '../../chat/names';
 import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { ClusterEvent, DigestDiffersEvent, DiscontinuityEvent, StatusEvent } from '../session/events';
 import type { Question } from '../session/questions';
+import { type Editor, editorWith, type KillRing } from '../terminal/input/editor';
+import type { Overlay } from '../terminal/view/overlay';
 import type { Menu } from './completion';
 import type { Drafts } from './drafts';
-import { type Editor, editorWith, type KillRing } from '../terminal/input/editor';
 import { appendNotice } from './lines';
-import type { Overlay } from '../terminal/view/overlay';
 import { newRoom, type Reader, type RoomModel, withConversation, withoutOldDivider } from './room';
 import type { SearchInAll } from './search-all';
 

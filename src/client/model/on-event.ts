@@ -13,6 +13,10 @@ import type {
   WelcomeEvent,
 } from '../session/events';
 import { isOtherLog, UNCONFIRMED } from '../session/events';
+import { hasDraft } from '../terminal/input/editor';
+import { onCluster, onClusterError } from '../terminal/view/overlay';
+import { onAlarm } from '../terminal/view/status';
+import { noticeColumns } from '../terminal/view/viewport';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, digestLine, foundLines, invitation, outageText, roomLabel } from '../text/events';
@@ -21,7 +25,6 @@ import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevanc
 import { onAllRooms } from './completion';
 import { leaveRoom, takeDraftAlong } from './drafts';
 import { addEcho, failEcho, hasMessage, roomOfPost } from './echoes';
-import { hasDraft } from '../terminal/input/editor';
 import { fetchLastLines, fetchNewGap, onFetchError, onHistory } from './fetch-lines';
 import { goOnAfterJoin, onGotoError, onPlace } from './goto';
 import { appendNotice, lastLogLine } from './lines';
@@ -44,13 +47,10 @@ import {
   type WindowEffect,
   type WindowModel,
 } from './model';
-import { onCluster, onClusterError } from '../terminal/view/overlay';
 import { askMarkers, onMarkers, onMarkersError } from './read-markers';
 import { afterAttendance, forgetLog, type RoomEvent, type RoomModel, roomAfter } from './room';
 import { notIn } from './run-command';
 import { onFoundInOne } from './search-all';
-import { onAlarm } from '../terminal/view/status';
-import { noticeColumns } from '../terminal/view/viewport';
 
 /** Anybody can start a conversation, so the number of open ones is limited. */
 const MAX_CONVERSATIONS = 100;

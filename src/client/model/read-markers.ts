@@ -4,6 +4,7 @@
  */
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
+import { visibleMessages } from '../terminal/view/viewport';
 import { logLineBefore } from './lines';
 import {
   ask,
@@ -17,7 +18,6 @@ import {
   type WindowModel,
 } from './model';
 import { applyReadMarker, firstUnreadAfter, markAllRead, markReadTo } from './unread';
-import { visibleMessages } from '../terminal/view/viewport';
 
 /** How often the servers are asked while something is unread, milliseconds. */
 const MARKERS_MS = 60_000;

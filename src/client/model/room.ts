@@ -14,11 +14,11 @@ import type {
   SentEvent,
 } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
+import { textOf } from '../terminal/input/draft';
+import { type Editor, EMPTY_EDITOR, replaceDraft } from '../terminal/input/editor';
 import { presenceText } from '../text/events';
 import type { Viewer } from '../text/relevance';
-import { textOf } from '../terminal/input/draft';
 import { afterPostNews, type Echo, hasMessage, withoutEchoOf } from './echoes';
-import { type Editor, EMPTY_EDITOR, replaceDraft } from '../terminal/input/editor';
 import {
   addEarlierLine,
   addNewLine,

@@ -8,16 +8,16 @@ import { say } from '../commands/commands';
 import { helpLines, parseInput } from '../commands/input';
 import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
+import { enterLine } from '../terminal/input/editor';
+import { linksIn } from '../terminal/view/links';
+import { withEmoji } from '../text/emoji';
 import { presenceText, roomLabel } from '../text/events';
 import { ignoredAfter, ignoredInWords, isIgnored } from '../text/relevance';
 import { leaveRoom } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
-import { enterLine } from '../terminal/input/editor';
-import { withEmoji } from '../text/emoji';
 import { fetchHistory } from './fetch-lines';
 import { goToFirstUnread, goToPlace } from './goto';
 import { List, scrollToEnd } from './lines';
-import { linksIn } from '../terminal/view/links';
 import {
   andThen,
   ask,

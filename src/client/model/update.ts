@@ -8,11 +8,14 @@ import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
-import type { Drafts } from './drafts';
 import { EMPTY_KILL_RING } from '../terminal/input/editor';
+import type { Key, Mouse } from '../terminal/input/keys';
+import { type EditedDraft, onEditedDraft, onKey, onPaste } from '../terminal/input/on-key';
+import { onMouse } from '../terminal/input/on-mouse';
+import { askCluster } from '../terminal/view/overlay';
+import type { Drafts } from './drafts';
 import { fetchFirstLines } from './fetch-lines';
 import { goToPlace } from './goto';
-import type { Key, Mouse } from '../terminal/input/keys';
 import {
   andThen,
   changeRoom,
@@ -26,9 +29,6 @@ import {
   type WindowModel,
 } from './model';
 import { onEvent } from './on-event';
-import { type EditedDraft, onEditedDraft, onKey, onPaste } from '../terminal/input/on-key';
-import { onMouse } from '../terminal/input/on-mouse';
-import { askCluster } from '../terminal/view/overlay';
 import { askMarkers, askMarkersAgain, askMarkersSoon, markVisibleRead, tellRead, tellReadNow } from './read-markers';
 import { withoutOldDivider } from './room';
 import { onPreferenceSet } from './run-command';

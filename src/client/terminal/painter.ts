@@ -5,9 +5,9 @@
  */
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
+import type { Size, WindowEffect } from '../model/model';
 import { cellsOf, cellsOfCharacter } from './view/cells';
 import { CODES } from './view/links';
-import type { Size, WindowEffect } from '../model/model';
 import { SGR, withoutColours } from './view/style';
 import type { View } from './view/view';
 

@@ -19,10 +19,10 @@ import { errorCode, xdgFolder } from '../../lib/files';
 import { thisMachine } from '../../lib/machine';
 import { processMark, stateOfProcess } from '../../lib/processes';
 import { checked, fromRow, isCount, listOf, record, type Schema, SchemaError, textTo, toRow } from '../../lib/schema';
+import { type Drafts, MAX_DRAFTS } from '../model/drafts';
 import { MAX_NAME_UNITS, MAX_SAVED_BYTES } from '../session/limits';
 import { SavedSession } from '../session/saved-session';
 import { MAX_DRAFT_UNITS } from './input/draft';
-import { type Drafts, MAX_DRAFTS } from '../model/drafts';
 
 /** Files of other versions are not read. */
 const VERSION = 3;

@@ -7,22 +7,22 @@ import { constants } from 'node:os';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
-import { Client, type ConnectOptions } from '../session/client';
-import { type ClientEvent, UNCONFIRMED } from '../session/events';
-import { inertLine } from '../text/inert';
 import type { Drafts } from '../model/drafts';
 import type { WindowEffect } from '../model/model';
 import { hasUnread } from '../model/read-markers';
-import { isTroubled } from './view/status';
-import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { passToSession, type SessionOfWindow } from '../model/to-session';
 import { type Opening, opening, update, type WindowEvent } from '../model/update';
-import { view } from './view/view';
+import { Client, type ConnectOptions } from '../session/client';
+import { type ClientEvent, UNCONFIRMED } from '../session/events';
+import { inertLine } from '../text/inert';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
 import { notificationSequence, Painter, takesLinks } from './painter';
+import { isTroubled } from './view/status';
+import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
+import { view } from './view/view';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
 export interface WindowClient extends SessionOfWindow {

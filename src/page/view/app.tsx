@@ -1,13 +1,13 @@
 /** The frame of the page: rooms, the heading, people, search, and the state of the connection. */
 import { Component } from 'preact';
 import { linkTo } from '../../client/commands/place';
+import { currentRoom, NO_ROOM, showNeighbour, type WindowModel } from '../../client/model/model';
+import { searchAll } from '../../client/model/search-all';
+import { textOf } from '../../client/terminal/input/draft';
 import { dateOf } from '../../client/text/dates';
 import { roomLabel } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
 import { withoutIgnored } from '../../client/text/relevance';
-import { textOf } from '../../client/terminal/input/draft';
-import { currentRoom, NO_ROOM, showNeighbour, type WindowModel } from '../../client/model/model';
-import { searchAll } from '../../client/model/search-all';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
 import { Conversation } from './conversation';

@@ -1,10 +1,10 @@
 /** The input. The browser edits the text; the window's logic completes it, keeps it as a draft, and runs it. */
 import { Component, createRef } from 'preact';
-import { roomLabel } from '../../client/text/events';
 import { choose, menuFor, onCompletionKey } from '../../client/model/completion';
-import { textOf } from '../../client/terminal/input/draft';
 import { editorOf, type Updated, type WindowModel, withEditor } from '../../client/model/model';
 import { enterCommand } from '../../client/model/run-command';
+import { textOf } from '../../client/terminal/input/draft';
+import { roomLabel } from '../../client/text/events';
 import type { Chat } from '../chat';
 
 const MAX_SHOWN = 6;

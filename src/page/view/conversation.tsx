@@ -3,8 +3,6 @@
  * it is on the screen.
  */
 import { Component, createRef } from 'preact';
-import { dayInWords, isSameDay } from '../../client/text/dates';
-import { isOwn } from '../../client/text/relevance';
 import { fetchGap, scrollTo } from '../../client/model/fetch-lines';
 import { gapBefore, isLogLine, type Line, linesBefore } from '../../client/model/lines';
 import {
@@ -18,8 +16,10 @@ import {
   type WindowModel,
 } from '../../client/model/model';
 import { earlierLines, type RoomModel } from '../../client/model/room';
-import { isHidden, isMention } from '../../client/terminal/view/room-view';
 import { isFirstUnread } from '../../client/model/unread';
+import { isHidden, isMention } from '../../client/terminal/view/room-view';
+import { dayInWords, isSameDay } from '../../client/text/dates';
+import { isOwn } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import { EchoView, LineView } from './line';
 

@@ -1,13 +1,13 @@
 /** One line of a room. Text of others only ever becomes text nodes, and links with a harmless scheme. */
 import { Component } from 'preact';
 import { linkTo } from '../../client/commands/place';
-import { clockOf } from '../../client/text/dates';
-import { outageText, presenceText } from '../../client/text/events';
-import { inert } from '../../client/text/inert';
 import type { Echo } from '../../client/model/echoes';
 import type { Line, Said } from '../../client/model/lines';
 import { splitAtLinks } from '../../client/terminal/view/links';
 import { hashOfNick } from '../../client/terminal/view/style';
+import { clockOf } from '../../client/text/dates';
+import { outageText, presenceText } from '../../client/text/events';
+import { inert } from '../../client/text/inert';
 
 const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */

@@ -3,11 +3,11 @@
  * saved by then, again and again, under random faults: the log has each post that was saved once, in the order of typing.
  */
 import fc from 'fast-check';
-import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { ClientSession } from '../../../src/client/session/session';
+import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
 import { type Random, randomInt, seededRandom } from '../../../src/lib/prng';
 import { person, salt } from '../../people';
 import { ModelCluster } from './model';

@@ -1,8 +1,9 @@
 /** What a session keeps for the process after it, and how that one goes on with it. */
-import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
+
 import type { SessionEffect } from '../../../src/client/session/effects';
 import { MAX_SAVED_COMMANDS } from '../../../src/client/session/limits';
 import type { SavedSession } from '../../../src/client/session/saved-session';
+import { decodeFile, encodeFile, OUTBOX_FILE } from '../../../src/client/terminal/window-files';
 import { eventsIn, groupsIn, line, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 const NOTHING = { saved: undefined };

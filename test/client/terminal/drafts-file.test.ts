@@ -2,11 +2,11 @@
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
-import { DraftSaver } from '../../../src/client/terminal/draft-saver';
 import { type Drafts, draftsOf, MAX_DRAFTS } from '../../../src/client/model/drafts';
 import { currentRoom, type Size } from '../../../src/client/model/model';
 import { opening } from '../../../src/client/model/update';
+import { DraftSaver } from '../../../src/client/terminal/draft-saver';
+import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
 import { GONE, leftBehind } from '../session/left-behind';
 import { OWN, presence, Story } from '../window/window-model';
 

@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
+import { SavedSession } from '../../../src/client/session/saved-session';
 import {
   decodeFile,
   encodeFile,
@@ -20,7 +21,6 @@ import {
   ownerOf,
   stateFolder,
 } from '../../../src/client/terminal/window-files';
-import { SavedSession } from '../../../src/client/session/saved-session';
 import { valuesOf } from '../../lib/values';
 import { person, personKey, salt } from '../../people';
 import { GONE, leftBehind } from '../session/left-behind';

@@ -1,7 +1,7 @@
 /** What a person sees: the view painted by neo-blessed on a terminal in memory. */
 
-import { notificationSequence, Painter, takesLinks } from '../../../src/client/terminal/painter';
 import type { Size } from '../../../src/client/model/model';
+import { notificationSequence, Painter, takesLinks } from '../../../src/client/terminal/painter';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story } from '../window/window-model';

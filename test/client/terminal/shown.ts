@@ -1,6 +1,7 @@
 /** A window's view on a terminal in memory: painted by neo-blessed, read cell by cell. */
-import { Painter } from '../../../src/client/terminal/painter';
+
 import type { Size } from '../../../src/client/model/model';
+import { Painter } from '../../../src/client/terminal/painter';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import type { Story } from '../window/window-model';

@@ -1,8 +1,9 @@
 /** Tab: what a word can become, and how one of several candidates is chosen. */
-import { emojiNamed, withEmoji } from '../../../src/client/text/emoji';
+
 import { editorOf } from '../../../src/client/model/model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { emojiNamed, withEmoji } from '../../../src/client/text/emoji';
 import { message, OWN, presence, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours

@@ -1,9 +1,10 @@
 /** One person at several windows: what they do on one device shows in all, and nothing is lost between two windows. */
+
+import type { RoomModel } from '../../../src/client/model/room';
+import { opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { textOf } from '../../../src/client/terminal/input/draft';
-import type { RoomModel } from '../../../src/client/model/room';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
-import { opening } from '../../../src/client/model/update';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, presence, Story } from './window-model';
 

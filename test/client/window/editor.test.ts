@@ -1,5 +1,4 @@
 import fc from 'fast-check';
-import { graphemes } from '../../../src/client/terminal/view/cells';
 import { draftOf, MAX_DRAFT_UNITS, textOf } from '../../../src/client/terminal/input/draft';
 import {
   type Edited,
@@ -12,6 +11,7 @@ import {
   replaceDraft,
 } from '../../../src/client/terminal/input/editor';
 import type { Key } from '../../../src/client/terminal/input/keys';
+import { graphemes } from '../../../src/client/terminal/view/cells';
 
 /** Cells of a row: more than most lines here have. */
 const WIDTH = 40;

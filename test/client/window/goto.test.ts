@@ -2,12 +2,12 @@
 
 import fc from 'fast-check';
 import { linkTo } from '../../../src/client/commands/place';
-import type { MessageEvent } from '../../../src/client/session/events';
 import { appendLine, insertLines } from '../../../src/client/model/lines';
 import { currentRoom } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
-import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { opening } from '../../../src/client/model/update';
+import type { MessageEvent } from '../../../src/client/session/events';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';
 

@@ -1,8 +1,8 @@
 /** Settings, ignored people, and notifications. */
 
-import { CALL_PAUSE_MS } from '../../../src/client/text/relevance';
 import { colourOf, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { CALL_PAUSE_MS } from '../../../src/client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../../src/config/preferences';
 import { message, OWN, presence, Story, TIME } from './window-model';
 

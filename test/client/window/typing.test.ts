@@ -1,8 +1,9 @@
 /** Typing, pasting, searching, and editing elsewhere, as a person sees it in the window. */
-import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
+
 import { draftsOf } from '../../../src/client/model/drafts';
-import { draftInFile } from '../../../src/client/terminal/input/editor';
 import { currentRoom } from '../../../src/client/model/model';
+import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
+import { draftInFile } from '../../../src/client/terminal/input/editor';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';

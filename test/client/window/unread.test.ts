@@ -1,7 +1,7 @@
 /** Unread lines and the divider, compared with what the screen has shown. */
 import fc from 'fast-check';
-import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import type { RoomModel } from '../../../src/client/model/room';
+import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, presence, Story } from './window-model';

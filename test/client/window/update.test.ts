@@ -1,7 +1,7 @@
-import type { PresenceEvent } from '../../../src/client/session/events';
 import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/lines';
 import { editorOf } from '../../../src/client/model/model';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
+import type { PresenceEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, presence, Story, TIME } from './window-model';

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
-import { cellsOf } from '../../../src/client/terminal/view/cells';
-import { layoutOf } from '../../../src/client/terminal/view/layout';
 import type { WindowModel } from '../../../src/client/model/model';
 import { NO_ROOM } from '../../../src/client/model/model';
-import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { opening, update } from '../../../src/client/model/update';
+import { cellsOf } from '../../../src/client/terminal/view/cells';
+import { layoutOf } from '../../../src/client/terminal/view/layout';
+import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { type View, view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';
 

@@ -1,7 +1,8 @@
 /** For tests: a window's model after a story of events. */
-import type { ClientEvent, MessageEvent, PresenceEvent } from '../../../src/client/session/events';
+
 import type { Size, WindowEffect, WindowModel } from '../../../src/client/model/model';
 import { opening, update, type WindowEvent } from '../../../src/client/model/update';
+import type { ClientEvent, MessageEvent, PresenceEvent } from '../../../src/client/session/events';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();

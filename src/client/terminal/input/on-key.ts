@@ -2,24 +2,9 @@
 import type { Action } from '../../commands/commands';
 import { say } from '../../commands/commands';
 import { onCompletionKey } from '../../model/completion';
-import { MAX_DRAFT_UNITS, textOf } from './draft';
 import { saveDraft } from '../../model/drafts';
-import {
-  acceptMatch,
-  answerQuestion,
-  cleanText,
-  draftUnits,
-  edit,
-  endAction,
-  enterLine,
-  paste,
-  replaceDraft,
-} from './editor';
 import { fetchNearestGap, scroll } from '../../model/fetch-lines';
 import { goToFirstUnread } from '../../model/goto';
-import { inputWidth } from '../view/input-view';
-import { chordOf, type Key } from './keys';
-import { layoutOf } from '../view/layout';
 import {
   andThen,
   changeRoom,
@@ -34,9 +19,24 @@ import {
   type WindowModel,
   withEditor,
 } from '../../model/model';
-import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { enterCommand, nextTimestamps, quit, run, showHelp, tooLong } from '../../model/run-command';
+import { inputWidth } from '../view/input-view';
+import { layoutOf } from '../view/layout';
+import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { isAlarmShown } from '../view/status';
+import { MAX_DRAFT_UNITS, textOf } from './draft';
+import {
+  acceptMatch,
+  answerQuestion,
+  cleanText,
+  draftUnits,
+  edit,
+  endAction,
+  enterLine,
+  paste,
+  replaceDraft,
+} from './editor';
+import { chordOf, type Key } from './keys';
 
 /** A draft that the person edited in their own editor. */
 export interface EditedDraft {

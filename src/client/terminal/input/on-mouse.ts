@@ -1,13 +1,14 @@
 /** The mouse: the wheel scrolls, and a click shows a room or opens a link. Pure. */
-import { cellsOf } from '../view/cells';
+
 import { scroll } from '../../model/fetch-lines';
-import type { Mouse } from './keys';
-import { CODES } from '../view/links';
 import { noEffects, notice, showRoom, type Updated, type WindowModel } from '../../model/model';
-import { scrollOverlay } from '../view/overlay';
 import { follow } from '../../model/run-command';
+import { cellsOf } from '../view/cells';
+import { CODES } from '../view/links';
+import { scrollOverlay } from '../view/overlay';
 import { ASCII_GLYPHS } from '../view/style';
 import { firstListedRoom, view } from '../view/view';
+import type { Mouse } from './keys';
 
 const WHEEL_ROWS = 3;
 

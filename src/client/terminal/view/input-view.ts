@@ -1,5 +1,6 @@
 /** The rows at the bottom of the window: the draft, and above it the question that keys answer. Pure. */
-import { cellsOf, printableLine, truncate } from './cells';
+
+import { editorOf, type Size, type WindowModel } from '../../model/model';
 import { type Place, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
 import {
   type Editor,
@@ -10,7 +11,7 @@ import {
   pastedMessages,
   visibleDraft,
 } from '../input/editor';
-import { editorOf, type Size, type WindowModel } from '../../model/model';
+import { cellsOf, printableLine, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';
 
 export interface InputView {

@@ -1,7 +1,7 @@
 /** The sizes of the window's panes. Pure. */
 import { isConversation } from '../../../chat/names';
-import { inputView } from './input-view';
 import { NO_ROOM, readerOf, type WindowModel } from '../../model/model';
+import { inputView } from './input-view';
 import type { Pane } from './room-view';
 import { BANNER_FROM_ROWS, isTroubled } from './status';
 import { ASCII_GLYPHS } from './style';

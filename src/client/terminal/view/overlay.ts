@@ -3,13 +3,13 @@
  */
 import { formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
+import { ask, noEffects, type Updated, type WindowModel } from '../../model/model';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf } from '../../text/dates';
-import { printableLine, truncate, wrap } from './cells';
 import { KEYS, type Key } from '../input/keys';
+import { printableLine, truncate, wrap } from './cells';
 import { type Layout, layoutOf } from './layout';
-import { ask, noEffects, type Updated, type WindowModel } from '../../model/model';
 import { SGR } from './style';
 
 export type Overlay = HelpOverlay | ClusterOverlay;

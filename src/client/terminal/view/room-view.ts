@@ -5,19 +5,27 @@
 import { isConversation } from '../../../chat/names';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
+import type { Echo } from '../../model/echoes';
+import {
+  firstLogLine,
+  gapBefore,
+  isLogLine,
+  type Line,
+  linesBefore,
+  logLineBefore,
+  type Said,
+} from '../../model/lines';
+import { NO_ROOM, type Size } from '../../model/model';
+import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
+import { isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
 import { outageText, presenceText } from '../../text/events';
 import { inert, inertLine } from '../../text/inert';
 import { concerns, isIgnored, isOfOthers, isOwn, type Viewer } from '../../text/relevance';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
-import type { Echo } from '../../model/echoes';
-import { firstLogLine, gapBefore, isLogLine, type Line, linesBefore, logLineBefore, type Said } from '../../model/lines';
 import { markLinks, withLinks } from './links';
-import { NO_ROOM, type Size } from '../../model/model';
-import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
 import { ASCII_GLYPHS, colourOf, type Glyphs, SGR } from './style';
-import { isFirstUnread } from '../../model/unread';
 
 export interface Appearance {
   readonly glyphs: Glyphs;

@@ -3,11 +3,11 @@
  * date. Pure.
  */
 import { counted, formatDuration } from '../../../lib/format';
-import { differsText, missingText } from '../../text/events';
-import { cellsOf, padTo, printableLine } from './cells';
 import { isLogLine, type Line, type List, linesBefore } from '../../model/lines';
 import { type Alarm, notice, type WindowModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
+import { differsText, missingText } from '../../text/events';
+import { cellsOf, padTo, printableLine } from './cells';
 import { SGR } from './style';
 
 const HEADLINES: Readonly<Record<WindowModel['link']['state'], string>> = {

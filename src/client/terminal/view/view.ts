@@ -1,16 +1,16 @@
 /** The model as rows of text for each pane. Pure. Only the window adds colours; text of others is made safe. */
 import { isConversation } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
-import { roomLabel } from '../../text/events';
-import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { menuRows } from '../../model/completion';
+import { currentRoom, type WindowModel } from '../../model/model';
+import type { Person, RoomModel } from '../../model/room';
+import { roomLabel } from '../../text/events';
 import type { Place } from '../input/draft';
 import { hasDraft } from '../input/editor';
+import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
-import { currentRoom, type WindowModel } from '../../model/model';
 import { overlayRows } from './overlay';
-import type { Person, RoomModel } from '../../model/room';
 import { bareLines, visibleRows } from './room-view';
 import { bannerRow, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';

@@ -1,7 +1,8 @@
 /** All that the window's logic needs to know of how lines lie on the screen. The page has its own answers (page/instead). Pure. */
-import { paneOf } from './layout';
+
 import type { WindowModel } from '../../model/model';
 import type { RoomModel, Scrolled } from '../../model/room';
+import { paneOf } from './layout';
 import { firstVisible, lastVisible, noticeWidth, scrolledTo } from './room-view';
 
 /** How to scroll so that the line at this index of the list is visible; undefined: to the end. */
