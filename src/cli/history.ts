@@ -1,12 +1,13 @@
 /** `synod history`: prints what was said in a room of a running cluster. Reads it page by page. */
 import { AUDIT_ROOM, badRoom, roomName } from '../chat/names';
 import { MAX_HISTORY } from '../client/commands/commands';
-import type { Client } from '../client/session/client';
-import type { ClientEvent, MessageEvent } from '../client/session/events';
+import type { AnswerTo } from '../client/session/chat-session';
+import type { ErrorEvent, MessageEvent } from '../client/session/events';
+import type { Question } from '../client/session/questions';
 import { datedLine } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
 import type { IdentityFlags } from './identity';
-import { type OwnClient, withOwnClient } from './own-client';
+import { type OwnSession, withOwnSession } from './own-session';
 import { type TargetFlags, targetOf } from './target';
 
 export interface HistoryFlags extends TargetFlags, IdentityFlags {
@@ -17,12 +18,8 @@ export interface HistoryFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
 }
 
-type EventOf<Type extends ClientEvent['type']> = Extract<ClientEvent, { readonly type: Type }>;
-
 /** A search prints its results each time that it has searched this many lines. */
 const SEARCHED_LINES = 50_000;
-/** How long to wait until the session has ended, milliseconds. */
-const CLOSE_MS = 500;
 
 /** @returns the exit status */
 export async function history(flags: HistoryFlags): Promise<number> {
@@ -33,13 +30,12 @@ export async function history(flags: HistoryFlags): Promise<number> {
   }
   const { from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
   if (from > to) throw new ExitError(EXIT.usage, `--from ${from}: must not be above --to ${to}`);
-  await withOwnClient(target, flags, async (own) => {
-    const reader = new Reader(own, room);
+  await withOwnSession(target, flags, async (own) => {
+    const reader = new RoomReader(own, room);
     const pages = search === undefined ? reader.lines(from, to) : reader.search(search, from, to);
     for await (const lines of pages) {
       await print(lines.map((line) => (json ? JSON.stringify(line) : datedLine(line))));
     }
-    await reader.close();
   });
   return EXIT.ok;
 }
@@ -50,17 +46,12 @@ function print(lines: readonly string[]): Promise<void> | undefined {
   return new Promise((resolve) => process.stdout.once('drain', () => resolve()));
 }
 
-/** A client that asks one question at a time. */
-class Reader {
-  private readonly client: Client;
-  private onEvent: (event: ClientEvent) => void = () => {};
-
+/** Reads the lines of a room, with one question at a time. */
+class RoomReader {
   constructor(
-    private readonly own: OwnClient,
+    private readonly own: OwnSession,
     private readonly room: string,
-  ) {
-    this.client = own.connect({ onEvent: (event) => this.onEvent(event) });
-  }
+  ) {}
 
   /** The lines from index `from` to index `to`, in order, page by page. */
   async *lines(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
@@ -76,19 +67,6 @@ class Reader {
     for (let next = await this.firstKept(from, end); next <= end; next += SEARCHED_LINES) {
       yield await this.found(text, next, Math.min(next + SEARCHED_LINES - 1, end));
     }
-  }
-
-  /** Ends the session, so that others do not see it any more. */
-  async close(): Promise<void> {
-    const ended = new Promise<void>((resolve) => {
-      this.onEvent = ({ type }) => {
-        if (type === 'ended') resolve();
-      };
-      setTimeout(resolve, CLOSE_MS);
-    });
-    this.client.close();
-    await ended;
-    this.client.dispose();
   }
 
   /**
@@ -109,8 +87,7 @@ class Reader {
   private async found(text: string, from: number, to: number): Promise<readonly MessageEvent[]> {
     let lines: readonly MessageEvent[] = [];
     for (let before = to + 1; before > from; ) {
-      const ask = () => this.client.ask({ type: 'search', room: this.room, text, before, limit: MAX_HISTORY });
-      const found = await this.ask('found', ask);
+      const found = await this.ask({ type: 'search', room: this.room, text, before, limit: MAX_HISTORY });
       lines = [...found.lines.filter(({ index }) => index >= from), ...lines];
       before = found.before;
     }
@@ -131,20 +108,13 @@ class Reader {
 
   /** The last lines below an index, at most `limit` of them. Index 0: the last lines of the room. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
-    const answer = await this.ask('history', () =>
-      this.client.ask({ type: 'history', room: this.room, before: index, limit }),
-    );
+    const answer = await this.ask({ type: 'history', room: this.room, before: index, limit });
     return answer.lines.filter((line) => line.type === 'message').filter((line) => index === 0 || line.index < index);
   }
 
-  private ask<Type extends 'history' | 'found'>(type: Type, send: () => void): Promise<EventOf<Type>> {
-    const answer = new Promise<EventOf<Type>>((resolve, reject) => {
-      this.onEvent = (event) => {
-        if (event.type === 'error') reject(new ExitError(EXIT.failure, event.message));
-        else if (event.type === type) resolve(event as EventOf<Type>);
-      };
-    });
-    send();
-    return this.own.inTime(answer);
+  private async ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked>> {
+    const answer = await this.own.inTime(this.own.session.ask(question));
+    if (answer.type === 'error') throw new ExitError(EXIT.failure, (answer as ErrorEvent).message);
+    return answer as AnswerTo<Asked>;
   }
 }

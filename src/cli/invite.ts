@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import type { Command } from '../chat/commands';
 import { badRoom, DEFAULT_ROOM, fold, roomName } from '../chat/names';
-import { ChatSession } from '../client/session/chat-session';
+import type { ChatSession } from '../client/session/chat-session';
 import { EXIT, ExitError } from '../lib/exit';
 import { hashOfCode } from '../wire/proof';
 import { tell } from './context';
 import type { IdentityFlags } from './identity';
-import { withOwnClient } from './own-client';
+import { withOwnSession } from './own-session';
 import { type TargetFlags, targetOf } from './target';
 
 export interface InviteFlags extends TargetFlags, IdentityFlags {
@@ -34,10 +34,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
       `--url ${flags.url}: write it like https://chat.example.org, or http://localhost:6680`,
     );
   }
-  await withOwnClient(target, flags, ({ connect, inTime }) => {
-    const session = new ChatSession(connect, { onEvent: () => {} });
-    return inTime(carryOut(session, nick, { ...flags, room }).finally(() => session.close()));
-  });
+  await withOwnSession(target, flags, ({ session, inTime }) => inTime(carryOut(session, nick, { ...flags, room })));
   return EXIT.ok;
 }
 

@@ -1,9 +1,10 @@
-/** Makes a chat from a client: posts return promises, and messages wait in a queue until the program reads them. */
+/** Makes a chat from a session: messages wait in a queue until the program reads them. */
 
 import { hostname } from 'node:os';
 import { isConversation } from '../chat/names';
+import { ChatSession } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
-import type { ClientEvent, MessageEvent, PresenceEvent } from '../client/session/events';
+import type { ClientEvent, ErrorEvent, MessageEvent, PresenceEvent } from '../client/session/events';
 import type { Limits } from '../config/limits';
 import type { KeyTarget } from '../keys/key-file';
 import { type Cancel, freshRandom, thisMachine } from '../lib/machine';
@@ -33,10 +34,6 @@ const MANY_UNREAD = 1000;
  * With more unread messages than this, reading fails. So many can wait if a post has no outcome, or if the program only posts.
  */
 const MAX_UNREAD = 10_000;
-/** The id of the command that joins the room. The ids of posts are numbers. */
-const JOIN = 'join';
-
-type Settle = { readonly resolve: (said: { position: number }) => void; readonly reject: (why: SynodError) => void };
 
 /** @throws SynodError when the room cannot be joined */
 export async function openChat(options: OpenOptions): Promise<Chat> {
@@ -52,14 +49,10 @@ class OpenChat implements Chat {
   /** Rejects if the room cannot be joined. */
   readonly joined: Promise<void>;
   private readonly ended: Promise<void>;
-  private readonly client: Client;
-  private readonly posts = new Map<string, Settle>();
-  private postCount = 0;
+  private readonly session: ChatSession;
   private state: 'joining' | 'open' | 'closing' | 'ended' = 'joining';
   /** The error after which no more messages come. */
   private failure: SynodError | undefined;
-  /** The last error that was not about a post. If the session ends, this is the reason. */
-  private lastError: SynodError | undefined;
 
   private unread: Message[] = [];
   /** How many loops iterate over the chat. */
@@ -71,7 +64,6 @@ class OpenChat implements Chat {
 
   private onJoined: () => void = () => {};
   private onRefused: (why: SynodError) => void = () => {};
-  private onEnded: () => void = () => {};
   private stopWaiting: Cancel;
 
   constructor(
@@ -83,22 +75,15 @@ class OpenChat implements Chat {
       this.onJoined = resolve;
       this.onRefused = reject;
     });
-    this.ended = new Promise((resolve) => {
-      this.onEnded = resolve;
+    const own = { device: hostname(), named: true, trusting: true, onlyJoined: true, limits: limits.client };
+    this.session = new ChatSession(
+      (hooks) => new Client({ ...options, ...own, ...hooks, transport, machine: thisMachine }),
+      { onEvent: (event) => this.onEvent(event), ready: () => this.untilRead() },
+    );
+    void this.session.post({ type: 'join', room }).then((outcome) => {
+      if (outcome.type === 'error') this.refuse(errorOf(outcome));
     });
-    this.client = new Client({
-      ...options,
-      device: hostname(),
-      named: true,
-      trusting: true,
-      onlyJoined: true,
-      limits: limits.client,
-      transport,
-      machine: thisMachine,
-      onEvent: (event) => this.onEvent(event),
-      ready: () => this.untilRead(),
-    });
-    this.client.post({ type: 'join', room }, JOIN);
+    this.ended = this.session.ended.then((why) => this.onEnd(errorOf(why)));
     this.stopWaiting = thisMachine.timers.after(timeoutMs, () => this.onUnreachable());
     signal?.addEventListener('abort', this.onAbort);
   }
@@ -108,19 +93,17 @@ class OpenChat implements Chat {
   }
 
   get nick(): string {
-    return this.client.nick;
+    return this.session.nick;
   }
 
-  post(text: string): Promise<{ readonly position: number }> {
-    return new Promise((resolve, reject) => {
-      if (typeof text !== 'string') return reject(new SynodError('bad-text', 'what is posted has to be a text'));
-      if (this.state !== 'open') return reject(new SynodError('closed', 'the chat has ended; nothing more is posted'));
-      this.postCount += 1;
-      const id = String(this.postCount);
-      this.posts.set(id, { resolve, reject });
-      this.client.post({ type: 'say', room: this.room, text, kind: 'message' }, id);
-      this.readOn();
-    });
+  async post(text: string): Promise<{ readonly position: number }> {
+    if (typeof text !== 'string') throw new SynodError('bad-text', 'what is posted has to be a text');
+    if (this.state !== 'open') throw new SynodError('closed', 'the chat has ended; nothing more is posted');
+    const posted = this.session.post({ type: 'say', room: this.room, text, kind: 'message' });
+    this.readOn();
+    const outcome = await posted;
+    if (outcome.type === 'error') throw errorOf(outcome);
+    return { position: outcome.position };
   }
 
   close(): Promise<void> {
@@ -129,9 +112,9 @@ class OpenChat implements Chat {
       this.unread = [];
       this.failure = undefined;
       this.stopWaiting();
-      const patienceMs = this.posts.size > 0 ? CLOSE_MS : GOODBYE_MS;
-      this.stopWaiting = thisMachine.timers.after(patienceMs, () => this.client.giveUp());
-      this.client.close();
+      const patienceMs = this.session.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS;
+      this.stopWaiting = thisMachine.timers.after(patienceMs, () => this.session.drop());
+      void this.session.close();
       this.readOn();
       this.wake();
     }
@@ -166,7 +149,7 @@ class OpenChat implements Chat {
 
   /** Stops reading from the cluster while too many messages wait. @returns a promise that resolves when reading may go on */
   private untilRead(): Promise<void> | undefined {
-    const isEnough = this.readers > 0 && this.unread.length >= MANY_UNREAD && this.client.unconfirmed === 0;
+    const isEnough = this.readers > 0 && this.unread.length >= MANY_UNREAD && this.session.unconfirmed === 0;
     if (!isEnough || this.state !== 'open') return undefined;
     return new Promise((resolve) => {
       this.readOn = resolve;
@@ -176,18 +159,8 @@ class OpenChat implements Chat {
   // ---- What happens -------------------------------------------------------------------------------------------------
 
   private onEvent(event: ClientEvent): void {
-    switch (event.type) {
-      case 'message':
-        return this.onMessage(event);
-      case 'presence':
-        return this.onPresence(event);
-      case 'ack':
-        return this.take(event.id)?.resolve({ position: event.position });
-      case 'error':
-        return this.onError(new SynodError(event.code, event.message), event.id);
-      case 'ended':
-        return void this.onEnd();
-    }
+    if (event.type === 'message') this.onMessage(event);
+    else if (event.type === 'presence') this.onPresence(event);
   }
 
   private onMessage({ room, nick, text, action, index, position, time }: MessageEvent): void {
@@ -215,16 +188,9 @@ class OpenChat implements Chat {
     }
   }
 
-  private onError(error: SynodError, id = ''): void {
-    const post = this.take(id);
-    if (post) post.reject(error);
-    else if (id === JOIN) this.refuse(error);
-    else this.lastError = error;
-  }
-
   private onUnreachable(): void {
     const { endpoints, timeoutMs } = this.options;
-    const why = this.client.refusal || `none answered at ${endpoints.join(' or ')} in ${timeoutMs / 1000} s`;
+    const why = this.session.refusal || `none answered at ${endpoints.join(' or ')} in ${timeoutMs / 1000} s`;
     this.refuse(new SynodError('unreachable', `no server reachable: ${why}`));
   }
 
@@ -236,7 +202,7 @@ class OpenChat implements Chat {
   /** The room cannot be joined. */
   private refuse(error: SynodError): void {
     this.onRefused(error);
-    this.client.giveUp();
+    this.session.drop();
   }
 
   /** Ends the messages. Loops get the error, unless the chat was closed. */
@@ -246,21 +212,16 @@ class OpenChat implements Chat {
   }
 
   /** The session is over, and each post has its outcome. */
-  private async onEnd(): Promise<void> {
-    const why = this.lastError ?? new SynodError('closed', 'the session has ended');
+  private async onEnd(why: SynodError): Promise<void> {
     this.onRefused(why);
     this.fail(why);
     this.state = 'ended';
     this.stopWaiting();
     this.options.signal?.removeEventListener('abort', this.onAbort);
-    this.client.dispose();
     await this.transport.close(100);
-    this.onEnded();
   }
+}
 
-  private take(id: string): Settle | undefined {
-    const post = this.posts.get(id);
-    this.posts.delete(id);
-    return post;
-  }
+function errorOf({ code, message }: ErrorEvent): SynodError {
+  return new SynodError(code === 'ended' ? 'closed' : code, message);
 }

@@ -1,4 +1,4 @@
-/** One person's session of the chat: each command and question gives a promise of its outcome. */
+/** A client with promises: each command and question gives one of its outcome. The library, the doors and the commands use it. */
 import type { Command } from '../../chat/commands';
 import type { Client, ConnectOptions } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent, MessageEvent, WelcomeEvent } from './events';
@@ -7,10 +7,8 @@ import type { SavedSession } from './saved-session';
 
 export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
 
-type AnswerTo<Asked extends Question> = Extract<
-  ClientEvent,
-  { readonly type: Asked['type'] extends 'query' ? 'answer' | 'markers' : Asked['type'] }
->;
+type AnswerType<Type> = Type extends 'query' ? 'answer' | 'markers' : Type extends 'search' ? 'found' : Type;
+export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;
 
 type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
 
@@ -21,6 +19,8 @@ export class ChatSession {
   readonly opened: Promise<WelcomeEvent | ErrorEvent>;
   /** It has read all that it missed, and the posts of an earlier worker have their outcome; or it has ended. */
   readonly caughtUp: Promise<void>;
+  /** The session has ended, and why. */
+  readonly ended: Promise<ErrorEvent>;
   /** The last `markRead` has its outcome. */
   marked: Promise<void> = Promise.resolve();
   private onCaughtUp: () => void = () => {};
@@ -35,8 +35,7 @@ export class ChatSession {
   private lastId = 0;
   private sessionId = '';
   private onOpened: (how: WelcomeEvent | ErrorEvent) => void = () => {};
-  private onEnded: () => void = () => {};
-  private readonly ended: Promise<void>;
+  private onEnded: (why: ErrorEvent) => void = () => {};
   /** The last error that no command or question caused. */
   private problem: ErrorEvent = ENDED;
 
@@ -74,6 +73,16 @@ export class ChatSession {
   /** The log's time, as far as the session has read it. */
   get time(): number {
     return this.client.time;
+  }
+
+  /** How many commands have no outcome yet. */
+  get unconfirmed(): number {
+    return this.client.unconfirmed;
+  }
+
+  /** Why a balancer does not let the client in; '' if none has said so. */
+  get refusal(): string {
+    return this.client.refusal;
   }
 
   get snapshot(): SavedSession {
@@ -170,7 +179,7 @@ export class ChatSession {
         for (const give of this.waiting.values()) give(this.problem);
         this.waiting.clear();
         this.client.dispose();
-        this.onEnded();
+        this.onEnded(this.problem);
         break;
     }
     if (this.hasEnded || (this.wasOnline && this.client.unconfirmedLines === 0)) this.onCaughtUp();
