@@ -144,7 +144,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['limits', 'problems'],
     keys: ['identity', 'key-file'],
     transport: ['zeromq'],
-    client: ['session/client'],
+    client: ['session/chat-session', 'session/client'],
     chat: ['names'],
   },
   'main.ts': { cli: 'all', lib: 'all' },
@@ -161,7 +161,9 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   preact: ['page/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],
-  ws: ['doors/'],
+  ws: ['doors/websockets.ts'],
+  hono: ['doors/web/'],
+  '@hono/node-server': ['doors/web/'],
   commander: ['cli/', 'main.ts'],
 };
 
@@ -192,6 +194,11 @@ const PURE = [
 const SHELLS = [
   'doors/accounts.ts',
   'doors/listen.ts',
+  'doors/tls.ts',
+  'doors/websockets.ts',
+  'doors/irc/sockets.ts',
+  'doors/web/server.ts',
+  'doors/web/page-files.ts',
   'balancer/process.ts',
   'client/lines/',
   'client/session/client.ts',

@@ -7,22 +7,22 @@ import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { badNick, nickName } from '../chat/names';
-import { Client } from '../client/session/client';
 import { ConfigError } from '../config/problems';
-import { keyOfPassword, signerOfKey } from '../doors/accounts';
-import { type Connect, DoorSession } from '../doors/door-session';
+import { keyOfPassword } from '../doors/accounts';
+import { type ClusterLink, connectOver, DoorSession } from '../doors/cluster-link';
 import { PERSONAL_DOOR, sharedDoor } from '../doors/doorkeeper';
 import type { FrontEvent } from '../doors/front';
-import { Strangers } from '../doors/web/page-link';
+import { ircService } from '../doors/irc/service';
+import { pageService } from '../doors/web/page-link';
 import { Worker } from '../doors/worker';
-import { OWNER_ONLY, refuseOthers, textOf } from '../keys/text-file';
+import { OWNER_ONLY, requireOwnerOnly, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { logOf } from '../lib/log';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import { fileProblem } from '../lib/system-errors';
 import { PULSE_MS, type Pulse } from '../monitor/metrics';
 import { sharingConnections } from '../transport/channels';
-import type { ClientTransport, LinkState } from '../transport/transport';
+import type { LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
 import { configOf, namesTo, tell } from './context';
@@ -47,36 +47,27 @@ export async function work(flags: DoorFlags): Promise<number> {
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
-  const { endpoints, cluster, limits } = target;
+  const { cluster, limits } = target;
   // A wrong file should not wait for the first client.
   if (flags.identity !== undefined && !flags.shared) signerFor(flags);
-  const transport = transportTo(target);
-  const { frameBytes } = limits.clientIntake;
-  const pages = {
-    transport,
-    endpoints,
-    cluster,
-    limits: limits.client,
-    frameBytes,
-    machine: thisMachine,
-    strangers: new Strangers(),
-  };
-  const options = {
+  const link = linkTo(target);
+  const irc = ircService({
     name: flags.name ?? `${cluster || 'chat'}.synod`,
     network: cluster || 'Synod',
     names: limits.chat,
     textBytes: limits.client.textBytes,
     password: passwordOf(flags),
     keeper: flags.shared ? sharedDoor(secretOf(flags), thisMachine) : PERSONAL_DOOR,
-    connect: connectingTo(target, flags, transport),
+    connect: connectOver(link, (nick) => signersFor(flags, nick)),
     machine: thisMachine,
     log: logOf('door'),
-  };
-  const worker = new Worker(options, pages, (steps, onSent) => process.send?.(steps, onSent));
+  });
+  const page = pageService(link, limits.clientIntake.frameBytes);
+  const worker = new Worker({ irc, page }, thisMachine.timers, (steps, onSent) => process.send?.(steps, onSent));
   process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
   // The first message says that it is ready.
   process.send?.([], () => {});
-  if (isWatched(flags)) sendPulses(target, transport);
+  if (isWatched(flags)) sendPulses(link);
   const close = async () => {
     if (process.connected)
       await settledWithin(
@@ -89,7 +80,7 @@ export async function work(flags: DoorFlags): Promise<number> {
 }
 
 /** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
-function sendPulses({ endpoints }: Target, transport: ClientTransport): void {
+function sendPulses({ endpoints, transport }: ClusterLink): void {
   const links = new Map<string, LinkState>();
   for (const address of endpoints)
     transport.connectDealer(
@@ -108,19 +99,11 @@ function sendPulses({ endpoints }: Target, transport: ClientTransport): void {
   });
 }
 
-function transportTo({ limits, security }: Target): ClientTransport {
+function linkTo({ endpoints, cluster, limits, security }: Target): ClusterLink {
   const onName = namesTo(logOf('door'));
   const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
-  return sharingConnections(sockets, CHANNELS);
-}
-
-function connectingTo({ endpoints, cluster, limits }: Target, flags: DoorFlags, transport: ClientTransport): Connect {
-  const shared = { endpoints, cluster, device: 'irc', trusting: true, history: 0, tags: true, limits: limits.client };
-  return ({ nick, key, guest }, hooks) => {
-    const keys = key === '' ? signersFor(flags, nick) : { signer: signerOfKey(key) };
-    const named = nick !== '' && !guest;
-    return new Client({ ...shared, ...keys, ...hooks, nick, guest, named, transport, machine: thisMachine });
-  };
+  const transport = sharingConnections(sockets, CHANNELS);
+  return { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
 // ---- Passwords ----------------------------------------------------------------------------------------------------
@@ -137,10 +120,8 @@ export async function register(flags: DoorFlags, wanted: string): Promise<number
   if (password === '')
     throw new ExitError(EXIT.usage, '--register: the password is empty; type it, or pass it on standard input');
   const credentials = { nick, key: await keyOfPassword(secret, nick, password), guest: false };
-  const session = new DoorSession(connectingTo(target, flags, transportTo(target)), credentials, {
-    code: flags.join ?? '',
-    onEvent: () => {},
-  });
+  const connect = connectOver(linkTo(target), (own) => signersFor(flags, own));
+  const session = new DoorSession(connect, credentials, { code: flags.join ?? '', onEvent: () => {} });
   const stopWaiting = thisMachine.timers.after(CONNECT_MS, () => session.drop());
   const opened = await session.opened;
   stopWaiting();
@@ -178,7 +159,7 @@ function secretOf(flags: DoorFlags): Uint8Array {
   const secret = firstLine(textOf(file, remedy));
   if (!/^[0-9a-f]{64}$/.test(secret))
     throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits; ${remedy}`]);
-  refuseOthers(file);
+  requireOwnerOnly(file);
   return Buffer.from(secret, 'hex');
 }
 

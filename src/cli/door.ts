@@ -6,8 +6,10 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isLoopback } from '../doors/addresses';
 import { Front, type Step } from '../doors/front';
-import { type Listener, listenForLines, listenForWebSockets, type OnClient, type Place } from '../doors/listen';
+import { ircOverWebSocket, listenForIrc } from '../doors/irc/sockets';
+import type { Listener, OnClient, Place } from '../doors/listen';
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
 import { thisMachine } from '../lib/machine';
@@ -38,7 +40,6 @@ export interface DoorFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly join?: string;
 }
 
-const LOOPBACK = /^(?:127(?:\.\d{1,3}){3}|::1|localhost)$/;
 const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
 /** How often a port in use is tried again. */
 const RETRY_MS = 3000;
@@ -174,15 +175,15 @@ async function listen(flags: DoorFlags, onClient: OnClient, log: Logger): Promis
   const warn = (text: string) => log.warn(text);
   // Where nobody has to say who they are, every web page could talk as the owner of the door.
   const isOpenToSites = shared === true || passwordFile !== undefined;
-  const lines = await whenFree({ host, port, ...tls }, log, (place) => listenForLines(place, onClient, warn));
+  const irc = await whenFree({ host, port, ...tls }, log, (place) => listenForIrc(place, onClient, warn));
   const web =
     webPort !== undefined &&
-    (await whenFree({ host, port: webPort, ...tls }, log, (place) =>
-      listenForWebSockets(place, onClient, warn, isOpenToSites),
+    (await whenFree({ host, port: webPort, ...tls }, log, async (place) =>
+      (await import('../doors/web/server')).listenForWeb(place, onClient, warn, ircOverWebSocket(isOpenToSites)),
     ));
   const more = web ? `, and for browsers at port ${web.port}` : '';
-  log.info(`open for IRC clients at ${host} port ${lines.port}${tls ? ' with TLS' : ''}${more}`);
-  return web ? [lines, web] : [lines];
+  log.info(`open for IRC clients at ${host} port ${irc.port}${tls ? ' with TLS' : ''}${more}`);
+  return web ? [irc, web] : [irc];
 }
 
 /** Opens a port. While something else uses it, the door waits: the cluster that it belongs to must not end for that. */
@@ -213,7 +214,7 @@ function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey }: Door
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
     throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: use both of them');
   }
-  if (LOOPBACK.test(host)) return;
+  if (isLoopback(host)) return;
   if (!shared)
     throw new ExitError(EXIT.usage, `--host ${host}: anybody there could be you; add --shared, or leave out --host`);
   if (tlsCert === undefined) {

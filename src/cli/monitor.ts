@@ -1,6 +1,6 @@
 /** Lets Prometheus and systemd watch a server, a balancer or a door. */
 import { ConfigError } from '../config/problems';
-import { refuseOthers, textOf } from '../keys/text-file';
+import { requireOwnerOnly, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import { systemTimers } from '../lib/machine';
@@ -52,7 +52,7 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
 function tokenOf({ metricsTokenFile: file }: MonitorFlags): string | undefined {
   if (file === undefined) return undefined;
   const token = textOf(file, MAKE_TOKEN).trim();
-  refuseOthers(file);
+  requireOwnerOnly(file);
   if (!TOKEN.test(token)) throw new ConfigError([`${file}: not 16 to 512 characters without spaces; ${MAKE_TOKEN}`]);
   return token;
 }

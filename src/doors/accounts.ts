@@ -6,6 +6,7 @@ import { createPrivateKey, createPublicKey, scrypt, sign } from 'node:crypto';
 import { fold } from '../chat/names';
 import type { Machine } from '../lib/machine';
 import { KEY_BYTES, keyText, type Signer, signerOf } from '../lib/signer';
+import { remember } from './remember';
 
 /** 16 MB and some tens of milliseconds for each attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
@@ -42,7 +43,6 @@ const FIRST_WAIT_MS = 1000;
 const MOST_WAIT_MS = 60_000;
 /** Without a wrong password for this long, all are forgotten. */
 const FORGET_MS = 15 * 60_000;
-const MAX_REMEMBERED = 100_000;
 
 type Verdict = 'right' | 'wrong' | 'not-tried';
 
@@ -54,7 +54,7 @@ export class Guesses {
   /** By account and address, by account, and by address. */
   private readonly wrong = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** Accounts that have logged in, with the address. */
-  private readonly known = new Set<string>();
+  private readonly known = new Map<string, true>();
   /** Attempts without an outcome, by the same keys as `wrong`. */
   private readonly running = new Map<string, Set<Promise<unknown>>>();
   /** Addresses with an attempt that waits. A known account has its own place there. */
@@ -107,17 +107,11 @@ export class Guesses {
 
   private onRight(here: string): void {
     this.wrong.delete(here);
-    this.known.add(here);
-    const [oldest] = this.known;
-    if (this.known.size > MAX_REMEMBERED) this.known.delete(oldest as string);
+    remember(this.known, here, true);
   }
 
   private add(what: string): void {
-    const count = this.countOf(what) + 1;
-    this.wrong.delete(what);
-    this.wrong.set(what, { count, atMs: this.machine.clock.monotonicMs() });
-    const [oldest] = this.wrong.keys();
-    if (this.wrong.size > MAX_REMEMBERED) this.wrong.delete(oldest as string);
+    remember(this.wrong, what, { count: this.countOf(what) + 1, atMs: this.machine.clock.monotonicMs() });
   }
 
   private countOf(what: string): number {

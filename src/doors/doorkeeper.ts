@@ -4,6 +4,7 @@ import type { Machine } from '../lib/machine';
 import { flag, type Of, record, text } from '../lib/schema';
 import { KEY_BYTES } from '../lib/signer';
 import { keyOfPassword, keyOfSeed } from './accounts';
+import { isLoopback } from './addresses';
 
 /** What opens a session of the chat. */
 export const Credentials = record({
@@ -30,8 +31,6 @@ export const PERSONAL_DOOR: Doorkeeper = {
   onLost: () => false,
 };
 
-/** Behind a proxy everybody has such an address, so nobody is known again by it. */
-const LOOPBACK = /^(?:::ffff:)?127\.|^::1$/;
 /** How long a guest whose link was lost is expected: as long as the chat keeps them. */
 const RETURN_MS = 60_000;
 
@@ -46,7 +45,8 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
       return back ?? { nick, key: keyOfSeed(machine.randomBytes(KEY_BYTES)), guest: true };
     },
     onLost: (guest, address) => {
-      if (LOOPBACK.test(address)) return false;
+      // Behind a proxy everybody has such an address, so it says nothing about who returns.
+      if (isLoopback(address)) return false;
       const key = keyOf(guest.nick, address);
       lost.set(key, guest);
       machine.timers.after(RETURN_MS, () => lost.get(key) === guest && lost.delete(key));

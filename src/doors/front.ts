@@ -10,12 +10,16 @@
  */
 import type { Timers } from '../lib/machine';
 
-/** The connection to an IRC client, whatever carries its lines: TCP, TLS or a WebSocket. */
+/** What the lines of a client are: IRC, or those of our own page. */
+export type Protocol = 'irc' | 'page';
+
+/** The connection to a client, whatever carries its lines: TCP, TLS or a WebSocket. */
 export interface ClientSocket {
   /** Where the client connects from. Only for limits: nobody is told. */
   readonly address: string;
-  /** Whether it is our own page, whose lines are not those of IRC. */
-  readonly isPage?: boolean;
+  readonly protocol: Protocol;
+  /** Makes the line that tells the client why the front closes the connection, if the protocol has one. */
+  readonly farewell?: ((reason: string) => string) | undefined;
   /** @param lines without their ends @param onWritten the system has taken them; never called if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;
   /** Stops reading from the client, and reads on. */
@@ -39,7 +43,7 @@ export interface SocketHandlers {
 
 /** What the front tells the worker about the connection with this id. */
 export type FrontEvent = { readonly id: number } & (
-  | { readonly type: 'open'; readonly address: string; readonly isPage: boolean; readonly state: string }
+  | { readonly type: 'open'; readonly address: string; readonly protocol: Protocol; readonly state: string }
   /** A character for each byte; '': the line was too long. */
   | { readonly type: 'line'; readonly line: string }
   /** The system has taken the lines of one more step. */
@@ -108,7 +112,7 @@ export class Front {
     };
     if (this.held.size < MAX_CONNECTIONS) this.held.set(id, held);
     else dismiss(socket, 'this door is full');
-    this.tell({ type: 'open', id, address: socket.address, isPage: socket.isPage === true, state: '' });
+    this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state: '' });
     return {
       onLine: (bytes) => {
         const line = Buffer.from(bytes ?? []).toString('latin1');
@@ -132,7 +136,7 @@ export class Front {
   onWorker(worker: ToWorker): void {
     this.worker = worker;
     for (const [id, { socket, state, lines, isDeaf, closed }] of this.held) {
-      this.tell({ type: 'open', id, address: socket.address, isPage: socket.isPage === true, state });
+      this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state });
       if (isDeaf) this.tell({ type: 'deaf', id });
       for (const line of lines) this.tell({ type: 'line', id, line });
       if (closed) this.tell(closed);
@@ -196,6 +200,6 @@ export class Front {
 }
 
 function dismiss(socket: ClientSocket, reason: string): void {
-  if (!socket.isPage) socket.send([`ERROR :Closing link: ${reason}`]);
+  if (socket.farewell) socket.send([socket.farewell(reason)]);
   socket.close();
 }

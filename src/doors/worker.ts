@@ -1,12 +1,29 @@
-/** The worker of a door: a `Connection` or a `PageLink` for each client that the front holds, and their steps (front.ts). */
-import { Guesses } from './accounts';
-import type { FrontEvent, Step } from './front';
-import { Connection, type Door } from './irc/connection';
-import { Here } from './irc/here';
+/** The worker of a door: a handler for each client that the front holds, and their steps (front.ts). */
+import type { Timers } from '../lib/machine';
+import type { FrontEvent, Protocol, Step } from './front';
 import { Output } from './output';
-import { type PageDoor, PageLink } from './web/page-link';
 
-export type WorkerOptions = Omit<Door, 'since' | 'here' | 'guesses' | 'connections'>;
+/** Speaks a protocol with one client. */
+export interface Handler {
+  readonly output: Output;
+  /** Whether the client has logged in. */
+  readonly isIn: boolean;
+  readonly isGone: boolean;
+  onLine(line: string): void;
+  onClose(isClean: boolean): void;
+  /** Called every second. */
+  tick(): void;
+  /** What the handler in the next worker gets for `resume`. */
+  save(): string;
+  resume(state: string): void;
+}
+
+/** Serves all clients of one protocol. */
+export interface Service {
+  open(address: string, output: Output): Handler;
+  /** Resolves when the log has the last lines of each client, and how far it got. */
+  onFrontGone?(): Promise<unknown>;
+}
 
 /** @param onSent the front gets the steps now even if this process dies, or the front is gone */
 export type ToFront = (steps: readonly Step[], onSent: () => void) => void;
@@ -14,24 +31,15 @@ export type ToFront = (steps: readonly Step[], onSent: () => void) => void;
 const TICK_MS = 1000;
 
 export class Worker {
-  private readonly door: Door;
-  private readonly connections = new Map<number, Connection | PageLink>();
+  private readonly connections = new Map<number, Handler>();
   /** The connections that have a step to send. */
-  private readonly changed = new Map<number, Connection | PageLink>();
+  private readonly changed = new Map<number, Handler>();
 
   constructor(
-    options: WorkerOptions,
-    private readonly pages: PageDoor,
+    private readonly services: Readonly<Record<Protocol, Service>>,
+    private readonly timers: Timers,
     private readonly toFront: ToFront,
   ) {
-    const { clock, timers } = options.machine;
-    this.door = {
-      ...options,
-      since: clock.wallMs(),
-      here: new Here(),
-      guesses: new Guesses(options.machine),
-      connections: new Set(),
-    };
     timers.every(TICK_MS, () => {
       for (const connection of this.connections.values()) if (!connection.isGone) connection.tick();
     });
@@ -52,17 +60,16 @@ export class Worker {
     }
   }
 
-  /** Resolves when the log has the last lines of each client, and how far it got. */
   async onFrontGone(): Promise<void> {
-    await Promise.all([...this.door.connections].map((connection) => connection.onFrontGone()));
+    await Promise.all(Object.values(this.services).map((service) => service.onFrontGone?.()));
   }
 
-  private open({ id, address, isPage, state }: Extract<FrontEvent, { type: 'open' }>): void {
+  private open({ id, address, protocol, state }: Extract<FrontEvent, { type: 'open' }>): void {
     const output = new Output(() => {
-      if (this.changed.size === 0) this.door.machine.timers.soon(() => this.sendSteps());
+      if (this.changed.size === 0) this.timers.soon(() => this.sendSteps());
       this.changed.set(id, connection);
     });
-    const connection = isPage ? new PageLink(this.pages, address, output) : new Connection(this.door, address, output);
+    const connection = this.services[protocol].open(address, output);
     this.connections.set(id, connection);
     if (state !== '') connection.resume(state);
   }

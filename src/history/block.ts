@@ -12,7 +12,7 @@ import { type ChainedRun, EventKind, type EventRun, LINES } from '../chat/events
 import { Texts } from '../chat/text';
 import { invariant } from '../lib/assert';
 import { areUtf8 } from '../lib/utf8';
-import { HistoryError, Reader, Writer } from './bytes';
+import { ByteReader, HistoryError, ByteWriter } from './bytes';
 
 /** A page is read in whole blocks: larger ones take less space, smaller ones less time to read. */
 export const BLOCK_EVENTS = 128;
@@ -60,7 +60,7 @@ interface Author {
 
 /** Puts the events of a room together in blocks while they happen, which is faster than to do it for many at once later. */
 export class BlockWriter {
-  private readonly writer = new Writer(FIRST_BYTES);
+  private readonly writer = new ByteWriter(FIRST_BYTES);
   private readonly authors = new Map<string, Author>();
   /** The finished pieces of this block, and their size. The writer has the rest. */
   private pieces: Uint8Array[] = [];
@@ -147,7 +147,7 @@ export class BlockWriter {
   }
 }
 
-export function writeBlock(block: Block, writer: Writer): void {
+export function writeBlock(block: Block, writer: ByteWriter): void {
   const { room, digest, bytes } = block;
   writer.reserve(NUMBERS_BYTES + UNIT_BYTES * room.length + bytes);
   writer.text(room);
@@ -166,12 +166,12 @@ export function writeBlock(block: Block, writer: Writer): void {
 /** The blocks of a chunk. @throws HistoryError */
 export function blocksIn(chunk: Uint8Array): readonly Block[] {
   const blocks: Block[] = [];
-  for (const reader = new Reader(chunk); !reader.isAtEnd; ) blocks.push(readBlock(reader));
+  for (const reader = new ByteReader(chunk); !reader.isAtEnd; ) blocks.push(readBlock(reader));
   return blocks;
 }
 
 /** @throws HistoryError */
-export function readBlock(reader: Reader): Block {
+export function readBlock(reader: ByteReader): Block {
   const room = reader.text();
   const digest = { a: reader.word() | 0, b: reader.word() | 0 };
   const linesBefore = reader.number();
@@ -190,7 +190,7 @@ export function runsOf(block: Block): readonly EventRun[] {
   const runs: EventRun[] = [];
   let { position, linesBefore: lines } = block;
   let [round, time] = [0, 0];
-  for (const reader = new Reader(content); !reader.isAtEnd; ) {
+  for (const reader = new ByteReader(content); !reader.isAtEnd; ) {
     const code = reader.number();
     const number = Math.floor(code / KINDS);
     if (number === authors.length) {
@@ -217,7 +217,7 @@ export function runsOf(block: Block): readonly EventRun[] {
   return runs;
 }
 
-function readTexts(reader: Reader): Texts {
+function readTexts(reader: ByteReader): Texts {
   const ends: number[] = [];
   let end = 0;
   for (let count = reader.number(); count > 0; count -= 1) {

@@ -13,7 +13,7 @@ const MORE = 0x80;
 const NEGATIVE = 0x40;
 const ID_BYTES = 8;
 
-export class Writer {
+export class ByteWriter {
   length = 0;
   private bytes: Buffer;
 
@@ -87,7 +87,7 @@ export class Writer {
 }
 
 /** Its functions throw HistoryError where the bytes end too early, or are not what is asked for. */
-export class Reader {
+export class ByteReader {
   private readonly bytes: Buffer;
 
   constructor(

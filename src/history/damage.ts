@@ -7,7 +7,7 @@ import { Texts } from '../chat/text';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, unlessDamaged, type Work } from '../storage/work';
 import { type Block, blocksIn, readBlock } from './block';
-import { HistoryError, Reader } from './bytes';
+import { ByteReader, HistoryError } from './bytes';
 import { CHUNK_BYTES, Events, hashOf, keepVolume, openVolume, type Volume, type VolumeInfo } from './volume';
 
 /** No chunk has more. */
@@ -78,7 +78,7 @@ function* readWithoutDirectory({ name }: VolumeInfo, onBlock: (block: Block) => 
 /** How long the chunk may be that begins there, the likeliest first. */
 function lengthsIn(bytes: Uint8Array): readonly number[] {
   const lengths: number[] = [];
-  const reader = new Reader(bytes);
+  const reader = new ByteReader(bytes);
   try {
     while (reader.at < CHUNK_BYTES) {
       readBlock(reader);

@@ -18,7 +18,7 @@ import { count, type Of, record, text } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, type Work } from '../storage/work';
 import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, writeBlock } from './block';
-import { HistoryError, Reader, Writer } from './bytes';
+import { ByteReader, HistoryError, ByteWriter } from './bytes';
 
 /** A chunk with so many bytes is full. What is read of a volume is whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -82,7 +82,7 @@ export class Volume {
     readonly info: VolumeInfo,
     directory: Uint8Array,
   ) {
-    const reader = new Reader(directory);
+    const reader = new ByteReader(directory);
     const [version, rooms] = [reader.word(), reader.word()];
     const words = directory.length / 4 - HEADER_WORDS - ROOM_WORDS * rooms;
     const isWhole = version === VERSION && words > 0 && words % CHUNK_WORDS === 0;
@@ -277,7 +277,7 @@ export function* keepVolume(
 
 /** A chunk is only valid until the next one is asked for. */
 function* chunksOf(after: number, blocks: Iterable<Block>): Iterable<Uint8Array> {
-  const writer = new Writer(2 * CHUNK_BYTES);
+  const writer = new ByteWriter(2 * CHUNK_BYTES);
   const [rooms, table]: [number[], number[]] = [[], []];
   const withLines = (value: number, lines: number) => [value * 256 + Math.floor(lines / 2 ** 32), lines];
   let last: Block | undefined;

@@ -9,7 +9,7 @@ import { ConfigError } from '../config/problems';
 import { makeFolder } from '../lib/directories';
 import { fileName, xdgFolder } from '../lib/files';
 import { type Signer, signerOf } from '../lib/signer';
-import { OWNER_ONLY, refuseOthers, textOf } from './text-file';
+import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
 
 /** Only the owner can open the folder that is created for the key. */
 const REMEDY = 'choose another file with --identity or SYNOD_IDENTITY';
@@ -33,7 +33,7 @@ export function readOrMakeIdentity(file: string): Signer {
   const secret = parse(text);
   if (secret?.asymmetricKeyType !== 'ed25519')
     throw new ConfigError([`${file}: not an Ed25519 private key in PEM; ${REMEDY}`]);
-  refuseOthers(file);
+  requireOwnerOnly(file);
   return signerOf(secret, createPublicKey(secret));
 }
 

@@ -7,7 +7,7 @@ import { InvariantError } from '../lib/assert';
 import { isZ85Key } from '../lib/z85';
 import type { KeyPair, Security } from '../transport/security';
 import { roleOf } from './holders';
-import { OWNER_ONLY, parsed, refuseOthers, textOf, writeWhole } from './text-file';
+import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeWhole } from './text-file';
 
 const key = z.string().refine(isZ85Key);
 const others = z.array(z.string().refine(isAddress)).max(MAX_BALANCERS - 1);
@@ -30,7 +30,7 @@ export function readKeyFile(file: string): KeyFile {
   const holder = roleOf(named) === undefined ? 'client-NAME' : named;
   const remedy = `copy it from the host where it was created, or create a new one with synod keygen --for ${holder}`;
   const content = parsed(file, textOf(file, remedy), schema, 'not a key file written by synod keygen', remedy);
-  refuseOthers(file);
+  requireOwnerOnly(file);
   return content;
 }
 

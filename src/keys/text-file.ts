@@ -41,7 +41,7 @@ function refuseMode(file: string, bits: number, what: string, fix: string): void
 }
 
 /** @throws ConfigError if anybody but its owner may use a secret key, with the chmod command to run */
-export function refuseOthers(file: string): void {
+export function requireOwnerOnly(file: string): void {
   const owner = statSync(file, { throwIfNoEntry: false })?.uid;
   const { bits, fix } = forbiddenFor(owner, process.getuid?.());
   refuseMode(file, bits, 'other users may read this secret key', fix);

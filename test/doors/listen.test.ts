@@ -4,8 +4,11 @@ import { connect } from 'node:net';
 import { devNull } from 'node:os';
 import WebSocket from 'ws';
 import { door } from '../../src/cli/door';
+import { addressOf } from '../../src/doors/addresses';
 import type { ClientSocket } from '../../src/doors/front';
-import { type Listener, listenForLines, listenForWebSockets, originOf } from '../../src/doors/listen';
+import { ircOverWebSocket, listenForIrc } from '../../src/doors/irc/sockets';
+import type { Listener } from '../../src/doors/listen';
+import { listenForWeb } from '../../src/doors/web/server';
 import { EXIT } from '../../src/lib/exit';
 import { until } from '../transport/until';
 
@@ -33,7 +36,7 @@ async function visit(port: number, origin?: string, headers = {}): Promise<'let 
 }
 
 test('pages of other web sites are only let in where people have to log in', async () => {
-  listener = await listenForWebSockets(PLACE, () => SILENT, warn, false);
+  listener = await listenForWeb(PLACE, () => SILENT, warn, ircOverWebSocket(false));
   const { port } = listener;
   for (const origin of [undefined, 'http://localhost:8080', 'https://127.0.0.1', 'http://[::1]:3000']) {
     expect([origin, await visit(port, origin)]).toEqual([origin, 'let in']);
@@ -49,12 +52,12 @@ test('pages of other web sites are only let in where people have to log in', asy
   for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
     expect(await visit(port, undefined, headers)).toBe(401);
   await listener.close();
-  listener = await listenForWebSockets(PLACE, () => SILENT, warn, true);
+  listener = await listenForWeb(PLACE, () => SILENT, warn, ircOverWebSocket(true));
   expect(await visit(listener.port, 'https://example.org')).toBe('let in');
 });
 
 test('a door closes though a client does not read', async () => {
-  listener = await listenForLines(
+  listener = await listenForIrc(
     PLACE,
     (socket) => {
       socket.send(Array.from({ length: 20_000 }, () => 'x'.repeat(500)));
@@ -72,16 +75,16 @@ test('a door closes though a client does not read', async () => {
 });
 
 test('a port for WebSockets that is in use is an error like any other', async () => {
-  listener = await listenForLines(PLACE, () => SILENT, warn);
-  await expect(listenForWebSockets({ ...PLACE, port: listener.port }, () => SILENT, warn, false)).rejects.toMatchObject(
-    { code: 'EADDRINUSE' },
-  );
+  listener = await listenForIrc(PLACE, () => SILENT, warn);
+  await expect(
+    listenForWeb({ ...PLACE, port: listener.port }, () => SILENT, warn, ircOverWebSocket(false)),
+  ).rejects.toMatchObject({ code: 'EADDRINUSE' });
 });
 
 test('a pause holds from the next line on, and loses none', async () => {
   const lines: string[] = [];
   let resume = () => {};
-  listener = await listenForLines(
+  listener = await listenForIrc(
     PLACE,
     (socket) => {
       resume = socket.resume;
@@ -102,7 +105,7 @@ test('a sender that closes without reading loses no line, though writes to it fa
   const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
   const [lines, ends] = [[] as string[], [] as string[]];
   let held: ClientSocket | undefined;
-  listener = await listenForLines(
+  listener = await listenForIrc(
     PLACE,
     (socket) => {
       held = socket;
@@ -128,7 +131,7 @@ test('a sender that closes without reading loses no line, though writes to it fa
 });
 
 test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is named: %#', async (cert) => {
-  await expect(listenForLines({ ...PLACE, tls: { cert, key: 'key.pem' } }, () => SILENT, warn)).rejects.toMatchObject({
+  await expect(listenForIrc({ ...PLACE, tls: { cert, key: 'key.pem' } }, () => SILENT, warn)).rejects.toMatchObject({
     status: EXIT.config,
     message: expect.stringContaining(`${cert}: cannot be used`),
   });
@@ -146,5 +149,5 @@ test.each([
   ['2001:db8::7', '2001:db8:0:0::/64'],
   ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
 ])('the tries from %s count for %s', (remoteAddress, origin) => {
-  expect(originOf({ remoteAddress })).toBe(origin);
+  expect(addressOf({ remoteAddress })).toBe(origin);
 });

@@ -3,8 +3,10 @@ import { Client } from '../../src/client/session/client';
 import { keyOfPassword, signerOfKey } from '../../src/doors/accounts';
 import { sharedDoor } from '../../src/doors/doorkeeper';
 import { Front } from '../../src/doors/front';
-import { Strangers } from '../../src/doors/web/page-link';
-import { Worker, type WorkerOptions } from '../../src/doors/worker';
+import { type IrcOptions, ircService } from '../../src/doors/irc/service';
+import { ircOverWebSocket } from '../../src/doors/irc/sockets';
+import { pageService } from '../../src/doors/web/page-link';
+import { Worker } from '../../src/doors/worker';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { sharingConnections } from '../../src/transport/channels';
@@ -58,6 +60,8 @@ export class TestDoor {
     const nothing = () => {};
     const handlers = this.front.onClient({
       address: '192.0.2.1',
+      protocol: 'irc',
+      farewell: ircOverWebSocket(false).farewell,
       send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
       pause: nothing,
       resume: nothing,
@@ -111,7 +115,7 @@ export class TestDoor {
       tags: true,
       limits: limits.client,
     };
-    const options: WorkerOptions = {
+    const options: IrcOptions = {
       name: 'door',
       network: 'test',
       names: limits.chat,
@@ -134,8 +138,8 @@ export class TestDoor {
       machine,
       log: cluster.log,
     };
-    const pages = { ...fixed, transport, frameBytes: 0, machine, strangers: new Strangers() };
-    const worker = new Worker(options, pages, (steps, onSent) => {
+    const services = { irc: ircService(options), page: pageService({ ...fixed, transport, machine }, 0) };
+    const worker = new Worker(services, machine.timers, (steps, onSent) => {
       messages += 1;
       const dies = messages === death?.message;
       if (!dies || death.arrives) this.front.onSteps(steps);

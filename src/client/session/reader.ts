@@ -11,14 +11,14 @@ import { Retry } from './retry';
 type Page = Extract<ServerMessage, { readonly type: 'page' }>;
 type Delivery = Extract<ServerMessage, { readonly type: 'deliver' }>;
 
-export interface ReaderOut {
+export interface LogReaderOut {
   /** Asks for a page with the events after a position. */
   read(after: number): void;
   /** The next event. */
   take(event: WireEvent): void;
 }
 
-export class Reader {
+export class LogReader {
   private lastPosition = 0;
   private lastEpoch = '';
   private readonly again: Retry;
@@ -29,7 +29,7 @@ export class Reader {
   constructor(
     { resendMs, resendMostMs }: ClientLimits,
     random: Random,
-    private readonly out: ReaderOut,
+    private readonly out: LogReaderOut,
   ) {
     this.again = new Retry(resendMs, resendMostMs, random);
   }

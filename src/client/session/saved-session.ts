@@ -12,7 +12,7 @@ import type { EffectQueue } from './effects';
 import type { Identity } from './identity';
 import { MAX_LISTED_COMMANDS, SAVE_MS } from './limits';
 import { type Posts, refusalOf } from './posts';
-import type { Reader } from './reader';
+import type { LogReader } from './reader';
 import type { Rooms } from './rooms';
 
 const MAX_ROOMS = 4096;
@@ -80,7 +80,7 @@ export interface Outbox {
 export interface SavedParts {
   readonly identity: Identity;
   readonly posts: Posts;
-  readonly reader: Reader;
+  readonly reader: LogReader;
   readonly rooms: Rooms;
 }
 

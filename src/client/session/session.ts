@@ -8,7 +8,7 @@
  *      └─ silence, unknown ───┴─ attached ─────────┴─ gap ──────────────┘
  *
  * This file decides what happens at which stage. The parts each have one job: `Link` finds a server, `Posts` sends
- * commands, `Reader` reads the log, `Rooms` makes events of it, `Questions` asks the server.
+ * commands, `LogReader` reads the log, `Rooms` makes events of it, `Questions` asks the server.
  */
 import { type Command, toGroupCommands } from '../../chat/commands';
 import { EXIT } from '../../lib/exit';
@@ -30,7 +30,7 @@ import { Outages, type Progress } from './outages';
 import { acksIn, Posts } from './posts';
 import { type AskHistory, type Question, Questions } from './questions';
 import { ReadMarkers } from './read-markers';
-import { Reader } from './reader';
+import { LogReader } from './reader';
 import { Retry } from './retry';
 import { isTags, Rooms, type RoomsOptions } from './rooms';
 import { type Outbox, type SavedSession, SessionSaver } from './saved-session';
@@ -73,7 +73,7 @@ export class ClientSession {
   private readonly openAgain: Retry;
   private readonly posts: Posts;
   private readonly markers: ReadMarkers;
-  private readonly reader: Reader;
+  private readonly reader: LogReader;
   private readonly rooms: Rooms;
   private readonly questions: Questions;
   private readonly gaps: GapDetector;
@@ -99,7 +99,7 @@ export class ClientSession {
       request({ type: 'submit', group });
     });
     this.markers = new ReadMarkers((room, index) => this.posts.addReadMarker(room, index, this.nowMs));
-    this.reader = new Reader(limits, random, {
+    this.reader = new LogReader(limits, random, {
       read: (after) => request({ type: 'read', after }),
       take: (event) => this.onEvent(event),
     });

@@ -20,20 +20,21 @@ import { outageText } from '../../client/text/events';
 import type { Logger } from '../../lib/log';
 import { type Machine, settledWithin } from '../../lib/machine';
 import type { Guesses } from '../accounts';
-import { type Connect, DoorSession } from '../door-session';
+import { type Connect, DoorSession } from '../cluster-link';
 import type { Credentials, Doorkeeper } from '../doorkeeper';
 import type { Output } from '../output';
+import type { Handler } from '../worker';
+import { type DoorCache, userName, type Who } from './cache';
 import { showWelcome } from './commands/door';
 import { missedAnswers } from './commands/history';
 import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
 import { learnMembers, showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
-import { type Here, userName, type Who } from './here';
 import { isTagMessage, readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
-import { linesOfMessage, linesOfPresence, type Reader, Sequence, targetOf, timeText } from './relay';
+import { linesOfMessage, linesOfPresence, type Recipient, Sequence, targetOf, timeText } from './relay';
 import { Reply } from './reply';
 import { type OpenBatch, readState, writeState } from './saved-connection';
 import { joinWithin } from './text';
@@ -55,7 +56,7 @@ export interface Door {
   readonly keeper: Doorkeeper;
   readonly guesses: Guesses;
   readonly connect: Connect;
-  readonly here: Here;
+  readonly cache: DoorCache;
   readonly connections: Set<Connection>;
   readonly machine: Machine;
   readonly log: Logger;
@@ -87,7 +88,7 @@ interface Expected {
   readonly onSeen: () => void;
 }
 
-export class Connection implements Reader {
+export class Connection implements Handler, Recipient {
   readonly capabilities = new Set<string>();
   /** The rooms that the client knows to be in, by folded name. */
   readonly rooms = new Map<string, string>();
@@ -177,8 +178,8 @@ export class Connection implements Reader {
     return this.door.name;
   }
 
-  get here(): Here {
-    return this.door.here;
+  get cache(): DoorCache {
+    return this.door.cache;
   }
 
   get isIn(): boolean {
@@ -195,7 +196,7 @@ export class Connection implements Reader {
 
   /** How lines name the person of this client. */
   get source(): string {
-    return this.here.sourceOf(this.me);
+    return this.cache.sourceOf(this.me);
   }
 
   /** The session of somebody who is in. */
@@ -409,7 +410,7 @@ export class Connection implements Reader {
   private async showRooms(rooms: readonly string[]): Promise<void> {
     for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
     for (const [room, events] of this.held) {
-      const { lines, more } = await readMissed(this.session, room, this.here.tagsGot(this.me, room));
+      const { lines, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
       // Later lines are among the events, or will come as events.
       const end = events[0]?.position ?? this.session.snapshot.position + 1;
@@ -483,7 +484,7 @@ export class Connection implements Reader {
 
   private setProfile(): void {
     const { account, realName, nick, user } = this;
-    this.here.setProfile(this.me, {
+    this.cache.setProfile(this.me, {
       user: userName(user),
       realName,
       account: account || (this.session.credentials.guest ? '' : nick),
@@ -534,7 +535,7 @@ export class Connection implements Reader {
     if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
     else this.unasked.add(fold(room));
     this.unshown.add(room);
-    const { account, realName } = this.here.profileOf(this.me);
+    const { account, realName } = this.cache.profileOf(this.me);
     const more = this.capabilities.has('extended-join') ? [account || '*', realName] : [];
     const tags = new Map([['time', timeText(time)]]);
     const answer = { tags, source: this.source, command: 'JOIN', params: [`#${room}`, ...more] };
@@ -607,19 +608,19 @@ export class Connection implements Reader {
 
   /** Read markers count lines only. So the door notes which reactions after the last line a person has got. */
   private onTagsSent({ room, position }: PresenceEvent): void {
-    const { here, me, capabilities } = this;
-    if (capabilities.has('message-tags')) this.output.afterWritten(() => here.onTagsGot(me, room, position));
+    const { cache, me, capabilities } = this;
+    if (capabilities.has('message-tags')) this.output.afterWritten(() => cache.onTagsGot(me, room, position));
   }
 
   private onPresence(event: PresenceEvent): void {
     const { event: what, nick, room } = event;
     const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
-    if (what === 'join' || room === '') this.here.onPresence(event);
+    if (what === 'join' || room === '') this.cache.onPresence(event);
     if (room === '' && what !== 'nick') return this.onAttendance(event);
     const isNew = this.sequence.isNew(event);
     // Before the nick changes or is forgotten.
     const answers = isNew ? linesOfPresence(event, this) : [];
-    this.here.onPresence(event);
+    this.cache.onPresence(event);
     if (!isNew) return;
     if (what === 'join' && isOwn) {
       // What was said before is not missed.
@@ -637,7 +638,7 @@ export class Connection implements Reader {
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
     if (what === 'tags') this.onTagsSent(event);
-    if (what === 'join' && this.here.awayOf(nick) !== '') this.tellAway(event, this.here.awayOf(nick));
+    if (what === 'join' && this.cache.awayOf(nick) !== '') this.tellAway(event, this.cache.awayOf(nick));
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
     if (what === 'shut' || (isOwn && (what === 'leave' || what === 'kick'))) {
@@ -659,7 +660,7 @@ export class Connection implements Reader {
     const who = { nick, author };
     if (before !== undefined) return this.onMonitored(before, who);
     const isMonitored = this.monitored.has(fold(nick));
-    const isNear = this.here.isInOneOf(nick, this.rooms.keys());
+    const isNear = this.cache.isInOneOf(nick, this.rooms.keys());
     if (event === 'offline') this.tellGone(nick);
     else if (isMonitored && !this.online.has(fold(nick))) return this.tellHere(who);
     if (nick === this.nick || author === undefined) return;
@@ -672,7 +673,7 @@ export class Connection implements Reader {
   /** @param text '': they are back */
   private tellAway(who: Who, text: string): void {
     if (!this.capabilities.has('away-notify')) return;
-    this.write({ source: this.here.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
+    this.write({ source: this.cache.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
   }
 
   /** Somebody whom the client may monitor has another nick. */
@@ -685,7 +686,7 @@ export class Connection implements Reader {
 
   private tellHere(who: Who): void {
     this.online.add(fold(who.nick));
-    this.write(this.numeric(RPL.MONONLINE, this.here.sourceOf(who)));
+    this.write(this.numeric(RPL.MONONLINE, this.cache.sourceOf(who)));
   }
 
   private tellGone(nick: string): void {
@@ -724,7 +725,7 @@ export class Connection implements Reader {
       },
       chat: chat && { credentials: chat.credentials, session: chat.snapshot },
       powers: this.powers?.credentials,
-      profile: this.isIn ? this.here.profileOf(this.me) : undefined,
+      profile: this.isIn ? this.cache.profileOf(this.me) : undefined,
       capabilities: [...this.capabilities],
       rooms: [...this.rooms.values()],
       unshown: [...this.unshown],
@@ -754,7 +755,7 @@ export class Connection implements Reader {
     this.powers = powers && this.openSession(powers);
     if (!profile) return;
     this.stage = 'in';
-    this.here.setProfile(this.me, profile);
+    this.cache.setProfile(this.me, profile);
     // When this is written, the lines of the last worker are too.
     if (saved.unconfirmed.length > 0) this.ping(this.server);
     for (const line of saved.unconfirmed) this.onSent(line);
@@ -762,7 +763,7 @@ export class Connection implements Reader {
     this.enqueue(async () => {
       await this.session.caughtUp;
       await this.showRooms(saved.unshown);
-      for (const room of saved.rooms) if (!this.here.knowsMembers(room)) await learnMembers(this, room);
+      for (const room of saved.rooms) if (!this.cache.knowsMembers(room)) await learnMembers(this, room);
     });
   }
 

@@ -3,23 +3,23 @@ import { fold, isConversation } from '../../chat/names';
 import type { MessageEvent, PresenceEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { presenceText } from '../../client/text/events';
-import type { Here, Who } from './here';
+import type { DoorCache, Who } from './cache';
 import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
-export interface Reader {
+export interface Recipient {
   readonly nick: string;
   readonly me: Who;
   readonly capabilities: ReadonlySet<string>;
   /** The name of the server, which stands for the door. */
   readonly server: string;
-  readonly here: Here;
+  readonly cache: DoorCache;
   newBatch(): string;
 }
 
 const NO_TAGS: Tags = new Map();
-/** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each reader. */
+/** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
 const REPEATED_CHARS = 128;
 /** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
 export const JOINTS = '+synod/joints';
@@ -46,8 +46,8 @@ export function targetOf(room: string): string {
   return isConversation(room) ? room.slice(1) : `#${room}`;
 }
 
-/** To whom a line goes: the room, the reader, or the one to whom the reader has written. */
-function recipientOf({ room, author }: MessageEvent | PresenceEvent, { me }: Reader): string {
+/** To whom a line goes: the room, the recipient, or the one to whom the recipient has written. */
+function addresseeOf({ room, author }: MessageEvent | PresenceEvent, { me }: Recipient): string {
   return isConversation(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
@@ -55,14 +55,19 @@ function recipientOf({ room, author }: MessageEvent | PresenceEvent, { me }: Rea
  * A line of the chat. If it is long or has several lines, it becomes several: in a batch for clients that put them together again.
  * @param marks tags that the author's client added @param late whether it is from before: without a time tag, the text has the time
  */
-export function linesOfMessage(line: MessageEvent, reader: Reader, marks = NO_TAGS, late = false): readonly Answer[] {
+export function linesOfMessage(
+  line: MessageEvent,
+  recipient: Recipient,
+  marks = NO_TAGS,
+  late = false,
+): readonly Answer[] {
   const { text, action, notice, time, invitation } = line;
   const tags = new Map([...marks].filter(([name]) => name !== JOINTS));
-  const { here, capabilities } = reader;
-  const source = here.sourceOf(line);
-  const isOwn = line.author === reader.me.author;
-  const target = recipientOf(line, reader);
-  const { account } = here.profileOf(line);
+  const { cache, capabilities } = recipient;
+  const source = cache.sourceOf(line);
+  const isOwn = line.author === recipient.me.author;
+  const target = addresseeOf(line, recipient);
+  const { account } = cache.profileOf(line);
   const shared: Tags = new Map([['time', timeText(time)], ...(account === '' ? [] : [['account', account] as const])]);
   const first: Tags = new Map([['msgid', idOfLine(line)], ...shared, ...tags]);
   if (invitation !== undefined) {
@@ -81,7 +86,7 @@ export function linesOfMessage(line: MessageEvent, reader: Reader, marks = NO_TA
       const [start = '', ...more] = splitLine(part, bytes, true);
       return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
     });
-    if (parts.length > 1) return batchOf(reader, { tags: first, source, command, params: [target] }, parts);
+    if (parts.length > 1) return batchOf(recipient, { tags: first, source, command, params: [target] }, parts);
   }
   const later = formatTags(tags).length > REPEATED_CHARS ? shared : new Map([...shared, ...tags]);
   return lines
@@ -116,26 +121,26 @@ function linesIn(text: string, joints = ''): readonly Part[] {
 
 /** A text of several lines for clients that put it together again. */
 function batchOf(
-  reader: Reader,
+  recipient: Recipient,
   { tags, source, command, params: [target = ''] }: Answer,
   parts: readonly Part[],
 ): readonly Answer[] {
-  const batch = reader.newBatch();
+  const batch = recipient.newBatch();
   const tagsOfPart = (isConcat: boolean): Tags => {
     return new Map([['batch', batch], ...(isConcat ? ([['draft/multiline-concat', '']] as const) : [])]);
   };
   return [
     { ...(tags && { tags }), source, command: 'BATCH', params: [`+${batch}`, 'draft/multiline', target] },
     ...parts.map(({ part, isConcat }) => ({ tags: tagsOfPart(isConcat), source, command, params: [target, part] })),
-    { source: reader.server, command: 'BATCH', params: [`-${batch}`] },
+    { source: recipient.server, command: 'BATCH', params: [`-${batch}`] },
   ];
 }
 
 /** Something that somebody else did in a room, or that happened to them. */
-export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly Answer[] {
+export function linesOfPresence(event: PresenceEvent, recipient: Recipient): readonly Answer[] {
   const { event: what, room, nick, text, time } = event;
-  const { here, capabilities, server } = reader;
-  const source = here.sourceOf(event);
+  const { cache, capabilities, server } = recipient;
+  const source = cache.sourceOf(event);
   const tags: Tags = new Map([
     ['msgid', idOfLine(event)],
     ['time', timeText(time)],
@@ -146,13 +151,13 @@ export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly 
   const [, by = '', reason = ''] = /^([^:]*)(?:: (.*))?$/s.exec(text) ?? [];
   const byOperator = (command: string, ...params: string[]): Answer => ({
     tags,
-    source: here.sourceOf({ nick: by, author: event.author }),
+    source: cache.sourceOf({ nick: by, author: event.author }),
     command,
     params,
   });
   switch (what) {
     case 'join': {
-      const { account, realName } = here.profileOf(event);
+      const { account, realName } = cache.profileOf(event);
       const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
       return [line('JOIN', target, ...more)];
     }
@@ -178,9 +183,9 @@ export function linesOfPresence(event: PresenceEvent, reader: Reader): readonly 
     case 'no-rule':
       return [line('MODE', target, modeOf(text, what === 'rule'))];
     case 'tags':
-      return [{ ...line('TAGMSG', recipientOf(event, reader)), tags: tagsOf(event) }];
+      return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: tagsOf(event) }];
     case 'shut':
-      return [line('KICK', target, reader.nick, presenceText(event))];
+      return [line('KICK', target, recipient.nick, presenceText(event))];
     case 'tags-next':
     case 'online':
     case 'offline':

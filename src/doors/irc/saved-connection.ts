@@ -14,7 +14,7 @@ import {
   toRow,
 } from '../../lib/schema';
 import { Credentials } from '../doorkeeper';
-import { Profile } from './here';
+import { Profile } from './cache';
 
 /** Raise it with each change below. Clients with another version have to connect again. */
 const VERSION = 2;

@@ -3,15 +3,17 @@
  * the cluster, and so lets in only devices that the chat knows or has invited. docs/PROTOCOL.md has the lines.
  */
 
-import { type Balancers, balancerKeyOf, connectBalancers } from '../../client/session/balancers';
+import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../client/session/limits';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../transport/transport';
 import { createClientCodec } from '../../wire/client';
 import { decodeClient, decodeToClient, encodeClient } from '../../wire/frames';
-import { remember } from '../irc/here';
+import type { ClusterLink } from '../cluster-link';
 import type { Output } from '../output';
+import { remember } from '../remember';
+import type { Handler, Service } from '../worker';
 
 /** What a page needs to know to be a client. */
 export interface Greeting {
@@ -21,10 +23,10 @@ export interface Greeting {
 }
 
 /** What the connections of all pages share. */
-export interface PageDoor extends Omit<Greeting, 'balancerKey'>, Balancers {
+export interface PageDoor extends ClusterLink {
   /** A larger frame would close the connection that other clients use, too. */
   readonly frameBytes: number;
-  readonly strangers: Strangers;
+  readonly throttle: LoginThrottle;
 }
 
 /** A page is closed if it has no session, says nothing or reads nothing for this long. It comes back by itself. */
@@ -34,7 +36,7 @@ const TRIES_PER_SECOND = 5;
 const TRIES_AT_ONCE = 200;
 
 /** Slows down devices that have not been in before. */
-export class Strangers {
+export class LoginThrottle {
   private readonly isKnown = new Map<string, boolean>();
   private readonly tries = new Map<string, TokenBucket>();
 
@@ -51,7 +53,12 @@ export class Strangers {
   }
 }
 
-export class PageLink {
+export function pageService(link: ClusterLink, frameBytes: number): Service {
+  const door = { ...link, frameBytes, throttle: new LoginThrottle() };
+  return { open: (address, output) => new PageLink(door, address, output) };
+}
+
+export class PageLink implements Handler {
   isIn = false;
   isGone = false;
   private readonly dealer: Dealer;
@@ -98,9 +105,9 @@ export class PageLink {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
     if (request.type !== 'open') return this.isIn || request.type === 'greet' ? payload : undefined;
-    const { strangers, machine } = this.door;
+    const { throttle, machine } = this.door;
     this.key ||= keyText(request.key);
-    if (this.key !== keyText(request.key) || !strangers.mayTry(this.key, this.address, machine.clock.monotonicMs()))
+    if (this.key !== keyText(request.key) || !throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()))
       return undefined;
     this.isOpening = true;
     // Without a nick, nobody becomes a new person.
@@ -125,10 +132,10 @@ export class PageLink {
     this.isOpening = false;
     this.isIn = message.type === 'welcome';
     // Anybody can name the key of somebody else.
-    if (message.type === 'welcome' || message.code !== 'bad-proof') this.door.strangers.onOutcome(this.key, this.isIn);
+    if (message.type === 'welcome' || message.code !== 'bad-proof') this.door.throttle.onOutcome(this.key, this.isIn);
   }
 
-  /** To be called every second. The empty line wakes the page: browsers slow down the timers of hidden ones. */
+  /** The empty line wakes the page: browsers slow down the timers of hidden ones. */
   tick(): void {
     if (this.door.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
     else this.output.send('');

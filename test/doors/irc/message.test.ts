@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { formatMessage, LINE_BYTES, parseMessage, parseTags, shorten } from '../../../src/doors/irc/message';
 import { clientTags } from '../../../src/doors/irc/relay';
-import { LineReader } from '../../../src/doors/listen';
+import { LineReader } from '../../../src/doors/irc/sockets';
 
 test.each([
   ['PING', { command: 'PING', params: [] }],

@@ -2,7 +2,7 @@
 
 import { defaultLimits } from '../../../src/config/limits';
 import { Output } from '../../../src/doors/output';
-import { PageLink, Strangers } from '../../../src/doors/web/page-link';
+import { LoginThrottle, PageLink } from '../../../src/doors/web/page-link';
 import { thisMachine } from '../../../src/lib/machine';
 import type { OnFrames } from '../../../src/transport/sockets';
 import type { Frames } from '../../../src/transport/transport';
@@ -44,7 +44,7 @@ function attached() {
     limits: defaultLimits().client,
     frameBytes: 200,
     machine: { ...thisMachine, clock },
-    strangers: new Strangers(),
+    throttle: new LoginThrottle(),
   };
   const link = new PageLink(door, '192.0.2.1', new Output(() => {}));
   receive([

@@ -1,8 +1,8 @@
 /** The door itself: its greeting, and what it tells about itself. */
 import { IS_OPERATOR } from '../../../chat/events';
 import { matches } from '../../../chat/names';
+import { whoOf } from '../cache';
 import type { Connection } from '../connection';
-import { whoOf } from '../here';
 import { ERR, RPL } from '../numerics';
 import type { Call, Commands } from './entry';
 import { MAX_LINES } from './history';
@@ -106,21 +106,21 @@ function showMotd(connection: Connection): void {
 }
 
 async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
-  const { session, door, here } = connection;
+  const { session, door, cache } = connection;
   const [people, rooms] = await Promise.all([
     session.ask({ type: 'query', what: 'people', name: '' }),
     session.ask({ type: 'query', what: 'rooms', name: '' }),
   ]);
   const rows = people.type === 'answer' ? people.rows : [];
   const total = rows.length;
-  const most = here.mostPeople(total);
-  const hidden = rows.filter((row) => here.profileOf(whoOf(row)).isInvisible).length;
+  const most = cache.mostPeople(total);
+  const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
   const newcomers = [...door.connections].filter(({ isIn }) => !isIn).length;
   const say = (code: string, ...params: string[]) => reply.send(connection.numeric(code, ...params));
   say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
   say(
     RPL.LUSEROP,
-    String(rows.filter((row) => row.count & IS_OPERATOR || here.profileOf(whoOf(row)).isOperator).length),
+    String(rows.filter((row) => row.count & IS_OPERATOR || cache.profileOf(whoOf(row)).isOperator).length),
     'operators online',
   );
   say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');

@@ -226,12 +226,12 @@ async function markRead(connection: Connection, { params: [target, place], reply
   const time = placeOf(place);
   if (time === 'bad' || !('time' in time)) return fail('INVALID_PARAMS', 'That is no time', target);
   const room = roomIn(target) ?? `@${target}`;
-  const { here, nick, session, door } = connection;
-  const before = here.readTimeOf(nick, room);
+  const { cache, nick, session, door } = connection;
+  const before = cache.readTimeOf(nick, room);
   const written = timeText(time.time);
   if (!before || before.time < written) {
     const index = (await indexNear(connection, room, { time: time.time + 1 })) - 1;
-    here.setReadTime(nick, room, { index, time: written });
+    cache.setReadTime(nick, room, { index, time: written });
     if (index > 0) session.markRead(room, index);
     for (const other of door.connections) {
       const isSame = other !== connection && other.isIn && fold(other.nick) === fold(nick);
@@ -249,13 +249,13 @@ export async function tellReadMarker(
   target: string,
   send: (answer: Answer) => void,
 ): Promise<void> {
-  const { here, nick, session, server } = connection;
+  const { cache, nick, session, server } = connection;
   const room = roomIn(target) ?? `@${target}`;
   const tell = (text: string) => send({ source: server, command: 'MARKREAD', params: [target, text] });
   const known = await session.ask({ type: 'query', what: 'markers', name: '' });
   const markers = known.type === 'markers' ? known.markers : [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
-  const named = here.readTimeOf(nick, room);
+  const named = cache.readTimeOf(nick, room);
   if (named && named.index >= index) return tell(`timestamp=${named.time}`);
   if (index === 0) return tell('*');
   const { lines } = await readLines(session, room, { after: index - 1, before: index + 1, limit: 1 });

@@ -1,11 +1,11 @@
 /** Coming in and leaving: what a client can do, who it is, and its password. */
 import { badNick, fold, nickName } from '../../../chat/names';
 import { answerLines, invitation } from '../../../client/text/events';
-import type { DoorSession } from '../../door-session';
+import type { DoorSession } from '../../cluster-link';
 import type { Doorkeeper } from '../../doorkeeper';
+import { hostOf, userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
 import type { Connection } from '../connection';
-import { hostOf, userName } from '../here';
 import { type Answer, shorten } from '../message';
 import { ERR, RPL } from '../numerics';
 import { plain } from '../text';
@@ -236,7 +236,7 @@ async function openAccount(
 
 /** Whoever knows the password of an operator of the cluster has their powers in this client. */
 async function operator(connection: Connection, { params: [name = '', password = ''], reply }: Call): Promise<void> {
-  const { here, me, door } = connection;
+  const { cache, me, door } = connection;
   const { login } = door.keeper;
   const session = login ? await openAccount(connection, login, name, password) : WRONG;
   if (typeof session === 'string') return reply.send(connection.numeric(ERR.PASSWDMISMATCH, session));
@@ -249,7 +249,7 @@ async function operator(connection: Connection, { params: [name = '', password =
   }
   void connection.powers?.close();
   connection.powers = session;
-  here.setProfile(me, { isOperator: true });
+  cache.setProfile(me, { isOperator: true });
   reply.send(connection.numeric(RPL.YOUREOPER, 'You may remove people from any room now'));
 }
 

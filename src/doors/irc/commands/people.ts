@@ -2,8 +2,8 @@
 import { IS_GUEST, IS_OPERATOR } from '../../../chat/events';
 import { fold, isConversation } from '../../../chat/names';
 import type { QueryRow } from '../../../wire/client';
+import { hostOf, type Who, whoOf } from '../cache';
 import type { Connection } from '../connection';
-import { hostOf, type Who, whoOf } from '../here';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
 import { plain } from '../text';
@@ -45,7 +45,7 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   const rows = found.type === 'answer' ? found.rows : [];
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
   for (const row of rows) {
-    connection.here.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
+    connection.cache.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
     const person = describe(connection, row, room);
     reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
   }
@@ -58,8 +58,8 @@ type Described = Readonly<
 
 function describe(connection: Connection, row: QueryRow, room: string | undefined): Described {
   const { name, text, count } = row;
-  const { here, server, capabilities } = connection;
-  const { user, account, realName, isOperator } = here.profileOf(whoOf(row));
+  const { cache, server, capabilities } = connection;
+  const { user, account, realName, isOperator } = cache.profileOf(whoOf(row));
   const isOfCluster = isOperator || (room === undefined && (count & IS_OPERATOR) > 0);
   const prefix = room !== undefined ? prefixOf(count, capabilities.has('multi-prefix')) : '';
   const flags = `${text === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
@@ -117,8 +117,8 @@ function describeFully(connection: Connection, rows: readonly QueryRow[]): reado
   const who = whoIn(rows);
   const { nick } = who;
   const isGuest = factOf('guest') === 'yes';
-  connection.here.setGuest(who, isGuest);
-  const { user, account, realName, isInvisible, isOperator } = connection.here.profileOf(who);
+  connection.cache.setGuest(who, isGuest);
+  const { user, account, realName, isInvisible, isOperator } = connection.cache.profileOf(who);
   const runs = new Set(factOf('operator of').split(' '));
   const rooms = factOf('rooms')
     .split(' ')
@@ -140,14 +140,14 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   const text = plain(styled);
   const outcome = await connection.session.post({ type: 'away', text });
   if (outcome.type === 'error') return reply.send(refused(connection, outcome));
-  connection.here.setAway(connection.nick, text);
+  connection.cache.setAway(connection.nick, text);
   const [code, words] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
   reply.send(connection.numeric(code, words));
 }
 
 /** Real names are known to the clients of this door only. */
 function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
-  const { door, here, nick, me, source } = connection;
+  const { door, cache, nick, me, source } = connection;
   if (name.trim() === '') {
     return reply.send({
       source: door.name,
@@ -155,13 +155,13 @@ function setName(connection: Connection, { params: [name = ''], reply }: Call): 
       params: ['SETNAME', 'INVALID_REALNAME', 'The name is empty'],
     });
   }
-  here.setProfile(me, { realName: name });
+  cache.setProfile(me, { realName: name });
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);
   for (const other of door.connections) {
     if (other === connection || !other.isIn || other.output.isFull || !other.capabilities.has('setname')) continue;
     const isMonitored = other.capabilities.has('extended-monitor') && other.monitored.has(fold(nick));
-    if (isMonitored || here.isInOneOf(nick, other.rooms.keys())) other.write(answer);
+    if (isMonitored || cache.isInOneOf(nick, other.rooms.keys())) other.write(answer);
   }
 }
 
@@ -203,12 +203,12 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
 }
 
 async function tellPresence(connection: Connection, nicks: readonly string[], reply: Call['reply']): Promise<void> {
-  const { online, here } = connection;
+  const { online, cache } = connection;
   for (const nick of nicks) {
     const found = await stateOf(connection, nick);
     if (found) online.add(fold(nick));
     reply.send(
-      found ? connection.numeric(RPL.MONONLINE, here.sourceOf(found)) : connection.numeric(RPL.MONOFFLINE, nick),
+      found ? connection.numeric(RPL.MONONLINE, cache.sourceOf(found)) : connection.numeric(RPL.MONOFFLINE, nick),
     );
   }
 }
@@ -229,7 +229,7 @@ async function userHost(connection: Connection, { params, reply }: Call): Promis
   const found: string[] = [];
   for (const nick of params.slice(0, MAX_NICKS)) {
     const state = await stateOf(connection, nick);
-    if (state) found.push(connection.here.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
+    if (state) found.push(connection.cache.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
   }
   reply.send(connection.numeric(RPL.USERHOST, found.join(' ')));
 }

@@ -3,8 +3,8 @@ import type { Command } from '../../../chat/commands';
 import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from '../../../chat/events';
 import { badRoom, fold, matches, roomName } from '../../../chat/names';
 import type { QueryRow } from '../../../wire/client';
+import { whoOf } from '../cache';
 import type { Connection } from '../connection';
-import { whoOf } from '../here';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
 import { MODES } from '../relay';
@@ -47,26 +47,26 @@ export async function showRoom(connection: Connection, room: string, send: (answ
 }
 
 /** Asks who is in a room, and notes it for all connections. */
-export async function learnMembers({ session, here }: Connection, room: string): Promise<readonly QueryRow[]> {
+export async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly QueryRow[]> {
   // So that other connections know that somebody asks.
-  if (!here.knowsMembers(room)) here.setMembers(room, []);
+  if (!cache.knowsMembers(room)) cache.setMembers(room, []);
   const members = await session.ask({ type: 'query', what: 'names', name: room });
   if (members.type !== 'answer') return [];
   const { rows } = members;
-  here.setMembers(
+  cache.setMembers(
     room,
     rows.map(({ name }) => name),
   );
   for (const row of rows) {
-    here.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
-    if (row.text !== 'offline') here.setAway(row.name, row.text);
+    cache.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
+    if (row.text !== 'offline') cache.setAway(row.name, row.text);
   }
   return rows;
 }
 
 function sendTopic(connection: Connection, target: string, text: string, send: (answer: Answer) => void): void {
   send(connection.numeric(RPL.TOPIC, target, text));
-  const change = connection.here.topicOf(target.slice(1));
+  const change = connection.cache.topicOf(target.slice(1));
   if (change) send(connection.numeric(RPL.TOPICWHOTIME, target, change.nick, String(Math.floor(change.time / 1000))));
 }
 
@@ -76,9 +76,9 @@ function sendNames(
   rows: readonly QueryRow[],
   send: (answer: Answer) => void,
 ): void {
-  const { capabilities, here } = connection;
+  const { capabilities, cache } = connection;
   const entries = rows.map((row) => {
-    const called = capabilities.has('userhost-in-names') ? here.sourceOf(whoOf(row)) : row.name;
+    const called = capabilities.has('userhost-in-names') ? cache.sourceOf(whoOf(row)) : row.name;
     return prefixOf(row.count, capabilities.has('multi-prefix')) + called;
   });
   for (const answer of connection.numerics(RPL.NAMREPLY, ['=', target], entries)) send(answer);
@@ -298,12 +298,12 @@ async function showInvited(connection: Connection, target: string, reply: Call['
 
 /** `i`: WHOIS does not tell strangers in which rooms they are. `-o`: lay down the powers that OPER gave. */
 function userMode(connection: Connection, target: string, changes: string | undefined, reply: Call['reply']): void {
-  const { here, nick, me, source } = connection;
+  const { cache, nick, me, source } = connection;
   if (fold(target) !== fold(nick)) {
     return reply.send(connection.numeric(ERR.USERSDONTMATCH, 'You can only see and change your own modes'));
   }
   if (changes === undefined) {
-    const { isInvisible, isOperator } = here.profileOf(me);
+    const { isInvisible, isOperator } = cache.profileOf(me);
     return reply.send(connection.numeric(RPL.UMODEIS, `+${isInvisible ? 'i' : ''}${isOperator ? 'o' : ''}`));
   }
   const asked = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
@@ -311,7 +311,7 @@ function userMode(connection: Connection, target: string, changes: string | unde
   );
   const known = asked.filter((change) => ['+i', '-i', '-o'].includes(change));
   for (const change of known)
-    here.setProfile(me, change === '-o' ? { isOperator: false } : { isInvisible: change === '+i' });
+    cache.setProfile(me, change === '-o' ? { isOperator: false } : { isInvisible: change === '+i' });
   if (known.includes('-o')) {
     void connection.powers?.close();
     connection.powers = undefined;

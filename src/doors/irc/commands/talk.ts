@@ -73,7 +73,7 @@ function post(
     const tagged = await tagging;
     if (tagged && tagged.type === 'error')
       reply.send(refused(connection, { ...tagged, message: `posted without its tags: ${tagged.message}` }, target));
-    const away = room === undefined && kind !== 'notice' ? connection.here.awayOf(target) : '';
+    const away = room === undefined && kind !== 'notice' ? connection.cache.awayOf(target) : '';
     if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
   });
   connection.onPosted(reply, outcomes);

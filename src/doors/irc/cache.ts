@@ -7,6 +7,7 @@ import type { PresenceEvent } from '../../client/session/events';
 import { sha256 } from '../../lib/crypto';
 import { flag, type Of, record, text } from '../../lib/schema';
 import type { QueryRow } from '../../wire/client';
+import { remember } from '../remember';
 
 /** What a client says about its person. */
 export const Profile = record({
@@ -35,8 +36,6 @@ export interface ReadTime {
   readonly time: string;
 }
 
-/** For how many rooms, people and conversations something is remembered, at most. */
-const MAX_REMEMBERED = 100_000;
 /** For how many people, and how many rooms of each, a `ReadTime` is. Without it, a client gets the time of the line. */
 const MAX_READERS = 2000;
 const MAX_READ_TIMES = 32;
@@ -61,7 +60,7 @@ export function hostOf({ nick, author }: Who): string {
   return author ? `${author.toString(36)}.synod` : `old-${shortKey(nick).slice(0, 12)}.synod`;
 }
 
-export class Here {
+export class DoorCache {
   /** By the person's number. */
   private readonly profiles = new Map<number, Profile>();
   /** By the person's number. Only somebody who is known not to be a guest has an account. */
@@ -203,14 +202,6 @@ function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   if (value === undefined || map.has(to)) return;
   map.delete(from);
   map.set(to, value);
-}
-
-/** Sets a value, and forgets the oldest one if there are too many. */
-export function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, most = MAX_REMEMBERED): void {
-  map.delete(key);
-  map.set(key, value);
-  const [oldest] = map.keys();
-  if (map.size > most) map.delete(oldest as Key);
 }
 
 /** The longest user name. */

@@ -1,16 +1,16 @@
 /** What a door remembers about people. */
-import { Here, hostOf } from '../../../src/doors/irc/here';
+import { DoorCache, hostOf } from '../../../src/doors/irc/cache';
 import { presence } from '../../client/window/window-model';
 
 test('somebody from elsewhere has an account only while they are known not to be a guest', () => {
-  const here = new Here();
-  const accountOf = (nick: string, author: number) => here.profileOf({ nick, author }).account;
-  here.onPresence(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
-  here.onPresence(presence({ event: 'join', nick: 'gus', author: 2, text: 'guest' }));
+  const cache = new DoorCache();
+  const accountOf = (nick: string, author: number) => cache.profileOf({ nick, author }).account;
+  cache.onPresence(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
+  cache.onPresence(presence({ event: 'join', nick: 'gus', author: 2, text: 'guest' }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
   // An old line of a guest who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);
-  here.onPresence(presence({ event: 'quit', nick: 'anna', author: 1 }));
+  cache.onPresence(presence({ event: 'quit', nick: 'anna', author: 1 }));
   expect(accountOf('anna', 5)).toBe('');
 });
 
@@ -20,10 +20,10 @@ test('imported authors without a person have hosts of their own', () => {
 });
 
 test('only the latest times of read markers are kept', () => {
-  const here = new Here();
+  const cache = new DoorCache();
   const read = { index: 1, time: 'noon' };
-  for (let at = 0; at <= 32; at += 1) here.setReadTime('ann', `room${at}`, read);
-  expect([here.readTimeOf('ann', 'room0'), here.readTimeOf('Ann', 'Room1')]).toEqual([undefined, read]);
-  for (let at = 0; at < 2000; at += 1) here.setReadTime(`guest${at}`, 'lobby', read);
-  expect(here.readTimeOf('ann', 'room1')).toBeUndefined();
+  for (let at = 0; at <= 32; at += 1) cache.setReadTime('ann', `room${at}`, read);
+  expect([cache.readTimeOf('ann', 'room0'), cache.readTimeOf('Ann', 'Room1')]).toEqual([undefined, read]);
+  for (let at = 0; at < 2000; at += 1) cache.setReadTime(`guest${at}`, 'lobby', read);
+  expect(cache.readTimeOf('ann', 'room1')).toBeUndefined();
 });

@@ -1,0 +1,35 @@
+/** How a door is a client of the cluster: each of its people has a session, and all share the connections to the balancers. */
+import type { Balancers } from '../client/session/balancers';
+import { ChatSession, type SessionHooks } from '../client/session/chat-session';
+import { Client } from '../client/session/client';
+import type { IdentityOptions } from '../client/session/identity';
+import type { ClientLimits } from '../client/session/limits';
+import { signerOfKey } from './accounts';
+import type { Credentials } from './doorkeeper';
+
+export interface ClusterLink extends Balancers {
+  readonly limits: ClientLimits;
+}
+
+/** Connects a client of the chat. */
+export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
+
+/** @param ownKeys the keys of this machine for a nick, for credentials without a key */
+export function connectOver(link: ClusterLink, ownKeys: (nick: string) => Pick<IdentityOptions, 'signer'>): Connect {
+  const shared = { ...link, device: 'irc', trusting: true, history: 0, tags: true };
+  return ({ nick, key, guest }, hooks) => {
+    const keys = key === '' ? ownKeys(nick) : { signer: signerOfKey(key) };
+    return new Client({ ...shared, ...keys, ...hooks, nick, guest, named: nick !== '' && !guest });
+  };
+}
+
+/** A session at a door. It keeps what opened it, for the next worker. */
+export class DoorSession extends ChatSession {
+  constructor(
+    connect: Connect,
+    readonly credentials: Credentials,
+    hooks: SessionHooks,
+  ) {
+    super((own) => connect(credentials, own), hooks);
+  }
+}

@@ -1,0 +1,83 @@
+/** Carries lines over WebSockets, one in each message. */
+import type { IncomingHttpHeaders, IncomingMessage, Server } from 'node:http';
+import type { Socket } from 'node:net';
+import { type WebSocket, WebSocketServer } from 'ws';
+import { addressOf } from './addresses';
+import type { ClientSocket } from './front';
+import { closeSoon, type Newcomers, type OnClient } from './listen';
+
+/** What a kind of client needs of its WebSocket. */
+export interface WebSocketProtocol extends Pick<ClientSocket, 'protocol' | 'farewell'> {
+  readonly subprotocols: readonly string[];
+  /** The subprotocol that has binary messages. */
+  readonly binary?: string;
+  /** A longer line is dropped, and reported as undefined. */
+  readonly lineBytes?: number;
+  mayConnect(headers: IncomingHttpHeaders): boolean;
+}
+
+/** A longer message closes a WebSocket. */
+const MAX_MESSAGE_BYTES = 96 * 1024;
+
+const CR = 0x0d;
+const LF = 0x0a;
+
+/** @param protocolOf says what the client of a request speaks */
+export function acceptWebSockets(
+  server: Server,
+  protocolOf: (request: IncomingMessage) => WebSocketProtocol,
+  onClient: OnClient,
+  newcomers: Newcomers,
+): void {
+  const sockets = new WebSocketServer({
+    noServer: true,
+    clientTracking: false,
+    allowSynchronousEvents: false,
+    maxPayload: MAX_MESSAGE_BYTES,
+    verifyClient: ({ req }: { req: IncomingMessage }) => protocolOf(req).mayConnect(req.headers),
+    handleProtocols: (offered, request) =>
+      [...offered].find((name) => protocolOf(request).subprotocols.includes(name)) ?? false,
+  });
+  server.on('upgrade', (request, tcp, head) => {
+    sockets.handleUpgrade(request, tcp, head, (socket) =>
+      serve(socket, request.socket, protocolOf(request), onClient, newcomers),
+    );
+  });
+}
+
+function serve(
+  socket: WebSocket,
+  tcp: Socket,
+  { protocol, farewell, binary, lineBytes = MAX_MESSAGE_BYTES }: WebSocketProtocol,
+  onClient: OnClient,
+  newcomers: Newcomers,
+): void {
+  const options = { binary: socket.protocol === binary };
+  const handlers = onClient({
+    address: addressOf(tcp),
+    protocol,
+    farewell,
+    send: (lines, onWritten) => {
+      const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();
+      tcp.cork();
+      for (const [at, line] of lines.entries())
+        socket.send(line, options, at === lines.length - 1 ? onLast : undefined);
+      tcp.uncork();
+    },
+    admit: newcomers.remover(tcp),
+    pause: () => socket.pause(),
+    resume: () => socket.resume(),
+    close: () => {
+      socket.close(1000);
+      closeSoon(tcp);
+    },
+  });
+  socket.on('message', (data: Buffer) => {
+    // Some clients end the line all the same.
+    const end = data.indexOf(LF) < 0 ? data.length : data.indexOf(LF);
+    const line = data.subarray(0, data[end - 1] === CR ? end - 1 : end);
+    if (line.length > 0) handlers.onLine(line.length > lineBytes ? undefined : line);
+  });
+  socket.on('error', () => {});
+  socket.on('close', (code) => handlers.onClose(code === 1000 || code === 1001));
+}
