@@ -6,23 +6,12 @@ import path from 'node:path';
 import { launchBrowser } from '../../bench/browser';
 import { freePorts } from '../../bench/ports';
 import { ChatWindow } from './chat-window';
-import { Cluster } from './cluster';
-import { Conversation, closeAll, closedLater, irssi, testWith } from './programs';
+import { Conversation, closedLater, irssi, testWithCluster } from './programs';
 
-let cluster: Cluster;
-
-beforeEach(async () => {
-  cluster = await Cluster.start();
-}, 120_000);
-afterEach(async () => {
-  await closeAll();
-  await cluster.stop();
-});
-
-testWith(
+testWithCluster(
   ['irssi', 'chromium', 'a checkout of gamja in $GAMJA'],
   'gamja talks to irssi and to the window while the leader and the worker die',
-  async () => {
+  async (cluster) => {
     const webPort = await freePorts(2);
     const port = await cluster.startDoor('--web-port', String(webPort));
     const files = closedLater(

@@ -1,21 +1,10 @@
 /** The IRC clients that people have, unchanged, at the door of a real cluster. */
-import { Cluster } from './cluster';
-import { Conversation, closeAll, closedLater, ircFramework, irssi, testWith, weechat } from './programs';
+import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from './programs';
 
-let cluster: Cluster;
-
-beforeEach(async () => {
-  cluster = await Cluster.start();
-}, 120_000);
-afterEach(async () => {
-  await closeAll();
-  await cluster.stop();
-});
-
-testWith(
+testWithCluster(
   ['irssi', 'weechat-headless'],
   'WeeChat, irssi and irc-framework notice nothing when the leader, the balancer and the worker die',
-  async () => {
+  async (cluster) => {
     const port = await cluster.startDoor();
     const people = [
       closedLater(await weechat(port, cluster.folder, 'wee')),

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { spawn as spawnInTerminal } from '@lydell/node-pty';
 import { CHROMIUM, findProgram } from '../../bench/browser';
 import { until } from '../transport/until';
+import { Cluster } from './cluster';
 
 const INSTALLED = {
   irssi: findProgram('irssi'),
@@ -15,10 +16,22 @@ const INSTALLED = {
   'a checkout of gamja in $GAMJA': process.env.GAMJA,
 };
 
-export function testWith(needed: readonly (keyof typeof INSTALLED)[], name: string, run: () => Promise<void>): void {
+type Programs = readonly (keyof typeof INSTALLED)[];
+
+export function testWith(needed: Programs, name: string, run: () => Promise<void>): void {
   const missing = needed.filter((program) => !INSTALLED[program]);
   if (missing.length > 0) process.stderr.write(`skipped, as it needs ${missing.join(' and ')}: ${name}\n`);
   (missing.length > 0 ? test.skip : test)(name, run, 240_000);
+}
+
+/** The test gets a running cluster. It stops afterwards, and so does all that the test has passed to `closedLater`. */
+export function testWithCluster(needed: Programs, name: string, run: (cluster: Cluster) => Promise<void>): void {
+  afterEach(closeAll);
+  testWith(needed, name, async () => {
+    const cluster = await Cluster.start();
+    closedLater({ close: () => cluster.stop() });
+    await run(cluster);
+  });
 }
 
 const open: { close(): unknown }[] = [];
