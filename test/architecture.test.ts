@@ -1,5 +1,7 @@
 /** Keeps the layout of docs/ARCHITECTURE.md true: who may import whom, and where time, chance and node may come in. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { packagesBehind, type SourceFile, violationsOf } from './architecture';
 
@@ -67,6 +69,8 @@ describe('a rule sees what breaks it', () => {
     ['server/core.ts', `const late = import('../cli/server');`, 'server may not import cli'],
     ['server/core.ts', `type Late = import('../cli/server').Server;`, 'server may not import cli'],
     ['client/session/session.ts', `import run = require('../../server/process');`, 'client may not import server'],
+    ['doors/web/server.ts', `import { LINE_BYTES } from '../irc/message';`, 'doors/web may not import doors/irc'],
+    ['doors/worker.ts', `import type { Connection } from './irc/connection';`, 'doors may not import doors/irc'],
     ['nowhere/file.ts', `import { invariant } from '../lib/assert';`, 'nowhere may not import lib'],
     ['server/process.ts', `import { Dealer } from 'zeromq';`, 'zeromq lives in transport/'],
     ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in transport/'],
@@ -74,24 +78,6 @@ describe('a rule sees what breaks it', () => {
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
     ['wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
-    ['paxos/replica.ts', `import { randomBytes } from 'node:crypto';`, 'node:crypto in a pure place'],
-    ['server/core.ts', `import type { Socket } from 'node:net';`, 'node:net in a pure place'],
-    ['client/session/session.ts', `import { createHash } from 'node:crypto';`, 'node:crypto in a pure place'],
-    ['chat/apply.ts', `const time = new Date().getTime();`, 'Date in a pure place'],
-    ['chat/apply.ts', `const hours = new Date(time).getHours();`, 'Date in a pure place'],
-    ['client/model/room.ts', `const today = new Date();`, 'Date in a pure place'],
-    ['paxos/replica.ts', `const time = Date.now();`, 'Date in a pure place'],
-    ['paxos/election.ts', `const wait = 10 * Math.random();`, 'Math.random in a pure place'],
-    ['balancer/core.ts', `setTimeout(() => this.tick(), 10);`, 'setTimeout in a pure place'],
-    ['balancer/core.ts', `const late = setInterval;`, 'setInterval in a pure place'],
-    ['server/core.ts', `const id = process.pid;`, 'process in a pure place'],
-    ['server/core.ts', `const { pid } = process;`, 'process in a pure place'],
-    ['client/terminal/view/view.ts', `const t = performance.now();`, 'performance in a pure place'],
-    ['lib/rate.ts', `const t = globalThis.performance.now();`, 'globalThis in a pure place'],
-    ['lib/prng.ts', `const seed = crypto.getRandomValues(bytes);`, 'crypto in a pure place'],
-    ['chat/digest.ts', `const bytes = Buffer.from(text);`, 'Buffer where node is not known'],
-    ['server/process.ts', `if (bad) process.exit(1);`, 'process.exit belongs in main.ts'],
-    ['transport/outbox.ts', `const now = Date.now();`, 'Date.now belongs in lib/machine.ts'],
   ])('%s: %s', (name, text, expected) => {
     expect(violationsOf({ path: name, text }).join('\n')).toContain(expected);
   });
@@ -105,16 +91,63 @@ describe('a rule lets pass what keeps it', () => {
       'client/session/session.ts',
       `import type { EventKind } from '../../chat/events'; import { fold } from '../../chat/names';`,
     ],
-    ['client/terminal/painter.ts', `import blessed from 'neo-blessed'; const now = performance.now();`],
-    ['client/model/room.ts', `const hours = new Date(time).getHours();`],
+    ['client/terminal/painter.ts', `import blessed from 'neo-blessed';`],
     ['balancer/core.ts', `import { PROTOCOL_VERSION } from '../wire/frames';`],
-    ['balancer/process.ts', `import { randomBytes } from 'node:crypto'; setInterval(tick, 10);`],
     ['config/limits.ts', `import type { ServerLimits } from '../server/limits';`],
-    ['main.ts', `import { Command } from 'commander'; import { run } from './cli/server'; process.exit(0);`],
-    ['lib/machine.ts', `export const now = () => Date.now();`],
-    ['paxos/replica.ts', `/* Date, process.exit, Math.random() */ const text = 'setTimeout(Date.now())'; // Buffer`],
-    ['paxos/replica.ts', `interface Message { readonly process: number; Date: string } const x = message.process;`],
+    ['main.ts', `import { Command } from 'commander'; import { run } from './cli/server';`],
   ])('%s: %s', (name, text) => {
     expect(violationsOf({ path: name, text })).toEqual([]);
   });
+});
+
+/** A file, a line in it, and the rule of the linter that it breaks; '' for none. */
+const LINTED: readonly (readonly [string, string, string])[] = [
+  ['paxos/replica.ts', `import { randomBytes } from 'node:crypto';`, 'noRestrictedImports'],
+  ['server/core.ts', `import type { Socket } from 'node:net';`, 'noRestrictedImports'],
+  ['client/session/session.ts', `import { createHash } from 'node:crypto';`, 'noRestrictedImports'],
+  ['chat/apply.ts', `const time = new Date().getTime();`, 'noRestrictedGlobals'],
+  ['chat/apply.ts', `const hours = new Date(time).getHours();`, 'noRestrictedGlobals'],
+  ['client/model/room.ts', `const today = new Date();`, 'noRestrictedGlobals'],
+  ['paxos/replica.ts', `const time = Date.now();`, 'noRestrictedGlobals'],
+  ['paxos/election.ts', `const wait = 10 * Math.random();`, 'noJsRestrictedProperties'],
+  ['balancer/core.ts', `setTimeout(() => this.tick(), 10);`, 'noRestrictedGlobals'],
+  ['balancer/core.ts', `const late = setInterval;`, 'noRestrictedGlobals'],
+  ['server/core.ts', `const id = process.pid;`, 'noRestrictedGlobals'],
+  ['server/core.ts', `const { pid } = process;`, 'noRestrictedGlobals'],
+  ['client/terminal/view/view.ts', `const t = performance.now();`, 'noRestrictedGlobals'],
+  ['lib/rate.ts', `const t = globalThis.performance.now();`, 'noRestrictedGlobals'],
+  ['lib/prng.ts', `const seed = crypto.getRandomValues(bytes);`, 'noRestrictedGlobals'],
+  ['chat/digest.ts', `const bytes = Buffer.from(text);`, 'noRestrictedGlobals'],
+  ['server/process.ts', `if (bad) process.exit(1);`, 'noJsRestrictedProperties'],
+  ['transport/outbox.ts', `const now = Date.now();`, 'noJsRestrictedProperties'],
+  ['server/core.ts', `import { readFile } from 'node:fs/promises';`, 'noRestrictedImports'],
+  ['client/model/room.ts', `const hours = new Date(time).getHours();`, 'noRestrictedGlobals'],
+  ['paxos/log.ts', `let bytes: Buffer;`, 'noRestrictedGlobals'],
+  ['main.ts', `const now = Date.now();`, 'noJsRestrictedProperties'],
+  ['lib/circle.ts', `import './circle-back';`, 'noImportCycles'],
+  ['lib/circle-back.ts', `import './circle';`, 'noImportCycles'],
+  ['balancer/process.ts', `import { randomBytes } from 'node:crypto'; setInterval(tick, 10);`, ''],
+  ['paxos/replica.ts', `/* Date, process.exit, Math.random() */ const text = 'setTimeout(Date.now())'; // Buffer`, ''],
+  ['paxos/replica.ts', `interface Message { readonly process: number; Date: string } const x = message.process;`, ''],
+  ['client/terminal/painter.ts', `const now = performance.now();`, ''],
+  ['main.ts', `process.exit(0);`, ''],
+];
+
+test('the linter sees what breaks its rules, and nothing else', () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'synod-lint-'));
+  copyFileSync(path.join(SRC, '../biome.jsonc'), path.join(folder, 'biome.jsonc'));
+  const places = LINTED.map(([name, text]) => {
+    const file = path.join(folder, 'src', name);
+    mkdirSync(path.dirname(file), { recursive: true });
+    appendFileSync(file, `${text}\n`);
+    return `${name},line=${readFileSync(file, 'utf8').split('\n').length - 1},`;
+  });
+  const args = [require.resolve('@biomejs/biome/bin/biome'), 'lint', '--reporter=github', '--max-diagnostics=none'];
+  const said = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }).stdout.split('\n');
+  rmSync(folder, { recursive: true });
+  const rulesAt = (place = '') =>
+    said.flatMap(
+      (line) => (line.includes(place) && /^::error .*?\/(no\w*Restricted\w+|noImportCycles),/.exec(line)?.[1]) || [],
+    );
+  expect(LINTED.map(([name, text], at) => [name, text, rulesAt(places[at]).join()])).toEqual(LINTED);
 });

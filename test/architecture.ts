@@ -1,4 +1,7 @@
-/** The rules of the house about src/, as functions from a file's path and text to what is wrong with it. */
+/**
+ * Who may import what in src/. The linter cannot check this, because it does not tell an import of types from one that runs. It has the
+ * other rules (biome.jsonc).
+ */
 import path from 'node:path';
 import ts from 'typescript';
 
@@ -67,24 +70,30 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['preferences'],
     chat: NAMES_AND_SAID,
   },
-  // A door for the clients of another protocol: each of its people is a client.
-  doors: {
+  // Each of a door's people is a client. What doors share knows no protocol, and IRC and the web do not know each other.
+  doors: { lib: 'all', client: ['session/chat-session', 'session/client'], chat: ['names'] },
+  'doors/irc': {
     lib: 'all',
-    client: [
-      'session/balancers',
-      'session/chat-session',
-      'session/client',
-      'session/events',
-      'session/questions',
-      'session/saved-session',
-      'text/dates',
-      'text/events',
-    ],
-    wire: ['client', 'frames'],
-    transport: 'types',
+    doors: 'all',
+    client: ['session/saved-session', 'text/dates', 'text/events'],
+    wire: 'types',
     chat: NAMES_AND_SAID,
   },
-  page: { lib: 'all', client: 'all', chat: ['names'], config: ['preferences'], transport: 'types', doors: 'types' },
+  'doors/web': {
+    lib: 'all',
+    doors: 'all',
+    client: ['session/balancers'],
+    wire: ['client', 'frames'],
+    transport: 'types',
+  },
+  page: {
+    lib: 'all',
+    client: 'all',
+    chat: ['names'],
+    config: ['preferences'],
+    transport: 'types',
+    'doors/web': 'types',
+  },
   // Looks at the other parts from outside.
   monitor: {
     lib: 'all',
@@ -116,7 +125,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     storage: ['work'],
     config: ['problems'],
     'data-folder': 'types',
-    doors: ['irc/message', 'irc/text'],
+    'doors/irc': ['message', 'text'],
     client: ['text/emoji'],
   },
   cli: {
@@ -125,6 +134,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     monitor: 'all',
     doors: 'all',
+    'doors/irc': 'all',
+    'doors/web': 'all',
     'data-folder': 'all',
     config: 'all',
     keys: 'all',
@@ -167,76 +178,14 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   commander: ['cli/', 'main.ts'],
 };
 
-/** Where nothing comes from outside but by arguments, and what in these places is a shell around it all the same. */
-const PURE = [
-  'transfer/catalogue.ts',
-  'transfer/irc-formats.ts',
-  'transfer/naming.ts',
-  'transfer/new-chat.ts',
-  'transfer/omissions.ts',
-  'transfer/slack-authors.ts',
-  'transfer/slack-message.ts',
-  'paxos/',
-  'chat/',
-  'lib/assert.ts',
-  'lib/prng.ts',
-  'lib/rate.ts',
-  'history/',
-  'balancer/',
-  'client/',
-  'server/',
-  'data-folder/',
-  'doors/',
-  'monitor/diagnosis.ts',
-  'monitor/metrics.ts',
-  'monitor/plots.ts',
-];
-const SHELLS = [
-  'doors/accounts.ts',
-  'doors/listen.ts',
-  'doors/tls.ts',
-  'doors/websockets.ts',
-  'doors/irc/sockets.ts',
-  'doors/web/server.ts',
-  'doors/web/page-files.ts',
-  'balancer/process.ts',
-  'client/lines/',
-  'client/session/client.ts',
-  ...['browser', 'draft-saver', 'external-editor', 'keyboard', 'painter', 'window', 'window-files'].map(
-    (name) => `client/terminal/${name}.ts`,
-  ),
-  'server/disk/group-commit.ts',
-  'server/perform.ts',
-  'server/process.ts',
-];
-const IMPURE_GLOBALS = new Set([
-  'Date',
-  'performance',
-  'process',
-  'crypto',
-  'globalThis',
-  'setTimeout',
-  'setInterval',
-  'setImmediate',
-  'queueMicrotask',
-  'require',
-]);
-/** To Paxos a value is bytes, and the state machine has none. */
-const WITHOUT_NODE = ['paxos/', 'chat/'];
-
 /** What is wrong with a file, a line each; empty: nothing. */
 export function violationsOf(file: SourceFile): readonly string[] {
-  const source = parse(file);
-  const found = [...importsOf(source)].flatMap((one) => [...layering(file, one), ...packages(file, one)]);
-  return [...found, ...globals(file, source)].map((what) => `${file.path}: ${what}`);
+  const found = [...importsOf(parse(file))].flatMap((one) => [...layering(file, one), ...packages(file, one)]);
+  return found.map((what) => `${file.path}: ${what}`);
 }
 
 function isIn(file: SourceFile, places: readonly string[]): boolean {
   return places.some((place) => file.path === place || (place.endsWith('/') && file.path.startsWith(place)));
-}
-
-function isPure(file: SourceFile): boolean {
-  return isIn(file, PURE) && !isIn(file, SHELLS);
 }
 
 // ---- Imports ------------------------------------------------------------------------------------------------------
@@ -283,21 +232,27 @@ function target(file: SourceFile, from: string): string {
   return path.posix.join(path.posix.dirname(file.path), from);
 }
 
+/** The part that a path is in, and the path below it. A folder inside of a part is a part of its own if it has rules. */
+function partOf(name: string): readonly [string, string] {
+  const names = name.split('/');
+  const depth = names.slice(0, 2).join('/') in MAY_IMPORT ? 2 : 1;
+  return [names.slice(0, depth).join('/'), names.slice(depth).join('/')];
+}
+
 function layering(file: SourceFile, { from, typesOnly }: Import): readonly string[] {
   if (!from.startsWith('.')) return [];
-  const [part = ''] = file.path.split('/');
-  const [other = '', ...rest] = target(file, from).split('/');
+  const [part] = partOf(file.path);
+  const [other, rest] = partOf(target(file, from));
   if (other === part) return [];
   const grant = MAY_IMPORT[part]?.[other];
   if (grant === undefined) return [`${part} may not import ${other} (${from})`];
   if (grant === 'all' || (typesOnly && (grant === 'types' || part !== 'balancer'))) return [];
   if (grant === 'types') return [`${part} may import only types of ${other} (${from})`];
-  return grant.includes(rest.join('/')) ? [] : [`${part} may import only ${grant.join(', ')} of ${other} (${from})`];
+  return grant.includes(rest) ? [] : [`${part} may import only ${grant.join(', ')} of ${other} (${from})`];
 }
 
 function packages(file: SourceFile, { from }: Import): readonly string[] {
-  if (from.startsWith('.')) return [];
-  if (from.startsWith('node:')) return isPure(file) ? [`${from} in a pure place`] : [];
+  if (from.startsWith('.') || from.startsWith('node:')) return [];
   const homes = HOMES[from];
   if (!homes) return [`${from} is no package of this project's`];
   return isIn(file, homes) ? [] : [`${from} lives in ${homes.join(' and ')}`];
@@ -320,44 +275,4 @@ export function packagesBehind(start: string, files: readonly SourceFile[]): Rea
   };
   visit(start);
   return found;
-}
-
-// ---- What comes from outside --------------------------------------------------------------------------------------
-
-function globals(file: SourceFile, source: ts.SourceFile): readonly string[] {
-  const found: string[] = [];
-  const pure = isPure(file);
-  const visit = (node: ts.Node) => {
-    if (ts.isPropertyAccessExpression(node) && ts.isIdentifier(node.expression)) {
-      const name = `${node.expression.text}.${node.name.text}`;
-      if (name === 'process.exit' && file.path !== 'main.ts') found.push('process.exit belongs in main.ts');
-      if (name === 'Date.now' && file.path !== 'lib/machine.ts') found.push('Date.now belongs in lib/machine.ts');
-      if (name === 'Math.random' && pure) found.push('Math.random in a pure place');
-    }
-    if (ts.isIdentifier(node) && isUse(node)) {
-      const { text } = node;
-      if (pure && IMPURE_GLOBALS.has(text) && !showsTime(file, node)) found.push(`${text} in a pure place`);
-      if (text === 'Buffer' && isIn(file, WITHOUT_NODE)) found.push('Buffer where node is not known');
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(source);
-  return found;
-}
-
-/** A client may show a time that it was given in its reader's time zone: that reads no clock. */
-function showsTime(file: SourceFile, { text, parent }: ts.Identifier): boolean {
-  return (
-    isIn(file, ['client/', 'doors/']) && text === 'Date' && ts.isNewExpression(parent) && parent.arguments?.length === 1
-  );
-}
-
-/** Not the name of a property, of a member or of a field: those may be called as they like. */
-function isUse(node: ts.Identifier): boolean {
-  const { parent } = node;
-  if (ts.isPropertyAccessExpression(parent)) return parent.name !== node;
-  if (ts.isQualifiedName(parent)) return parent.right !== node;
-  if (ts.isPropertyAssignment(parent) || ts.isBindingElement(parent)) return parent.initializer === node;
-  const declares = ts.isPropertySignature(parent) || ts.isMethodSignature(parent);
-  return !declares && !ts.isMethodDeclaration(parent) && !ts.isPropertyDeclaration(parent);
 }

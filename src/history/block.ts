@@ -12,7 +12,7 @@ import { type ChainedRun, EventKind, type EventRun, LINES } from '../chat/events
 import { Texts } from '../chat/text';
 import { invariant } from '../lib/assert';
 import { areUtf8 } from '../lib/utf8';
-import { ByteReader, HistoryError, ByteWriter } from './bytes';
+import { ByteReader, ByteWriter, HistoryError } from './bytes';
 
 /** A page is read in whole blocks: larger ones take less space, smaller ones less time to read. */
 export const BLOCK_EVENTS = 128;

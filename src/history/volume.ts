@@ -18,7 +18,7 @@ import { count, type Of, record, text } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, type Work } from '../storage/work';
 import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, writeBlock } from './block';
-import { ByteReader, HistoryError, ByteWriter } from './bytes';
+import { ByteReader, ByteWriter, HistoryError } from './bytes';
 
 /** A chunk with so many bytes is full. What is read of a volume is whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;

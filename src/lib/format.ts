@@ -29,3 +29,8 @@ export function counted(count: number, what: string): string {
 export function balancerName(id: number, balancers: number): string {
   return balancers === 1 ? 'the balancer' : `balancer ${id}`;
 }
+
+/** For pure code, which may not name `Date`, because that can also read the clock. */
+export function toDate(time: number | string): Date {
+  return new Date(time);
+}

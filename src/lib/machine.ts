@@ -34,6 +34,7 @@ export interface Machine {
 
 export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
+  // biome-ignore lint/nursery/noJsRestrictedProperties: this is the one place
   wallMs: () => Date.now(),
 };
 

@@ -1,5 +1,7 @@
 /** Places in the history of a room, as people type them and as links. */
+
 import { fold, isConversation } from '../../chat/names';
+import { toDate } from '../../lib/format';
 
 /** `position`: a position in the log. `index`: the index of a line in its room. `time`: milliseconds since the epoch. */
 export type Place =
@@ -76,7 +78,7 @@ function timeOf(text: string, now: number): number | undefined {
   if (!words || (day === '' && hour === undefined)) return undefined;
   const date = dayOf(day.toLowerCase(), now);
   if (date === undefined || Number(hour ?? 0) > 23 || Number(minute) > 59 || Number(second) > 59) return undefined;
-  const at = new Date(date);
+  const at = toDate(date);
   at.setHours(Number(hour ?? 0), Number(minute), Number(second), 0);
   if (day === '' && at.getTime() > now) at.setDate(at.getDate() - 1);
   return Math.max(0, at.getTime());
@@ -84,12 +86,12 @@ function timeOf(text: string, now: number): number | undefined {
 
 /** Some time on that day; undefined if the day does not exist. */
 function dayOf(day: string, now: number): number | undefined {
-  const date = new Date(now);
+  const date = toDate(now);
   if (day === '' || day === 'today') return now;
   if (day === 'yesterday') return date.setDate(date.getDate() - 1);
   const [year = 0, month = 0, dayOfMonth = 0] = day.split('-').map(Number);
   // Noon exists on every day, even when the clocks change.
-  const found = new Date(now);
+  const found = toDate(now);
   found.setHours(12);
   found.setFullYear(year, month - 1, dayOfMonth);
   return found.getMonth() === month - 1 && found.getDate() === dayOfMonth ? found.getTime() : undefined;

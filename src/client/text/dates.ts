@@ -1,4 +1,5 @@
 /** Dates and times in the reader's time zone. */
+import { toDate } from '../../lib/format';
 
 const WEEKDAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
 const MONTHS = [
@@ -8,7 +9,7 @@ const MONTHS = [
 
 /** @param time,other milliseconds since the epoch */
 export function isSameDay(time: number, other: number): boolean {
-  const [one, two] = [new Date(time), new Date(other)];
+  const [one, two] = [toDate(time), toDate(other)];
   return (
     one.getDate() === two.getDate() && one.getMonth() === two.getMonth() && one.getFullYear() === two.getFullYear()
   );
@@ -16,19 +17,19 @@ export function isSameDay(time: number, other: number): boolean {
 
 /** `Tuesday, 24 November 2026`, in every locale. */
 export function dayInWords(time: number): string {
-  const date = new Date(time);
+  const date = toDate(time);
   return `${WEEKDAYS[date.getDay()]}, ${date.getDate()} ${MONTHS[date.getMonth()]} ${date.getFullYear()}`;
 }
 
 /** `2026-11-24` */
 export function dateOf(time: number): string {
-  const date = new Date(time);
+  const date = toDate(time);
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
 }
 
 /** `09:10` or `09:10:30`. */
 export function clockOf(time: number, to: 'minutes' | 'seconds' = 'minutes'): string {
-  const date = new Date(time);
+  const date = toDate(time);
   const parts = [date.getHours(), date.getMinutes(), ...(to === 'seconds' ? [date.getSeconds()] : [])];
   return parts.map(two).join(':');
 }

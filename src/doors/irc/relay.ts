@@ -1,8 +1,10 @@
 /** What happens in the chat, as lines for an IRC client. */
+
 import { fold, isConversation } from '../../chat/names';
 import type { MessageEvent, PresenceEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { presenceText } from '../../client/text/events';
+import { toDate } from '../../lib/format';
 import type { DoorCache, Who } from './cache';
 import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
 import { splitLine } from './text';
@@ -26,7 +28,7 @@ export const JOINTS = '+synod/joints';
 
 /** ISO 8601 with milliseconds, as IRCv3 wants it. @param time milliseconds since the epoch */
 export function timeText(time: number): string {
-  return new Date(time).toISOString();
+  return toDate(time).toISOString();
 }
 
 /** Identifies a line. Positions and indexes are in it, so that it leads back to the line. */

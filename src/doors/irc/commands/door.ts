@@ -1,6 +1,8 @@
 /** The door itself: its greeting, and what it tells about itself. */
+
 import { IS_OPERATOR } from '../../../chat/events';
 import { matches } from '../../../chat/names';
+import { toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
@@ -46,7 +48,7 @@ export const DOOR_COMMANDS: Commands = {
     run: (connection, { reply }) => {
       const now = connection.door.machine.clock.wallMs();
       const seconds = String(Math.floor(now / 1000));
-      reply.send(connection.numeric(RPL.TIME, connection.server, seconds, '0', new Date(now).toUTCString()));
+      reply.send(connection.numeric(RPL.TIME, connection.server, seconds, '0', toDate(now).toUTCString()));
     },
   },
   INFO: { help: 'INFO: about this server', run: (...call) => aboutServer(...call) },
@@ -62,7 +64,7 @@ export function showWelcome(connection: Connection): void {
   const say = (code: string, ...params: string[]) => connection.write(connection.numeric(code, ...params));
   say(RPL.WELCOME, `Welcome to ${door.network}, ${source}`);
   say(RPL.YOURHOST, `Your host is ${server}, a door to the Synod cluster ${door.network}`);
-  say(RPL.CREATED, `This door was opened ${new Date(door.since).toUTCString()}`);
+  say(RPL.CREATED, `This door was opened ${toDate(door.since).toUTCString()}`);
   say(RPL.MYINFO, server, 'synod', 'i', 'imnotv', 'ov');
   const tokens = supportOf(connection);
   for (let at = 0; at < tokens.length; at += TOKENS) {

@@ -1,6 +1,8 @@
 /** The past: lines of a room or conversation, which conversations there are, and how far the person has read. */
+
 import { fold, isConversation } from '../../../chat/names';
 import type { MessageEvent, PresenceEvent } from '../../../client/session/events';
+import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Range, readLines } from '../history';
 import type { Answer, Tags } from '../message';
@@ -140,7 +142,7 @@ function numberIn(text = ''): number {
 function placeOf(text: string): Place | 'bad' {
   const [, kind, value = ''] = /^(msgid|timestamp)=(.+)$/.exec(text) ?? [];
   if (kind === 'msgid') return parseLineId(value) ?? 'bad';
-  const time = kind === 'timestamp' ? new Date(value).getTime() : Number.NaN;
+  const time = kind === 'timestamp' ? toDate(value).getTime() : Number.NaN;
   return Number.isNaN(time) ? 'bad' : { time: Math.max(0, time) };
 }
 
