@@ -18,7 +18,7 @@ export function clientsOf(
   config: ClusterConfig,
   transport: Transport,
   whose: () => Signer,
-  otherwise: Partial<Pick<ConnectOptions, 'trusting' | 'history' | 'ready'>> = {},
+  otherwise: Partial<Pick<ConnectOptions, 'history' | 'ready'>> = {},
 ): NewClient {
   const { balancers, cluster, limits } = config;
   return (nick, onEvent) => {
@@ -28,7 +28,6 @@ export function clientsOf(
       nick,
       signer: whose(),
       device: 'test',
-      trusting: true,
       history: 0,
       limits: limits.client,
       transport,

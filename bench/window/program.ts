@@ -47,7 +47,7 @@ async function run(): Promise<void> {
     prefer: (preferences) => preferences,
     keepDrafts: () => '',
     connect: (onEvent, ready) => {
-      const newClient = clientsOf(config, transport, newSigner, { trusting: false, history: HISTORY, ready });
+      const newClient = clientsOf(config, transport, newSigner, { history: HISTORY, ready });
       client = newClient('alice', (event) => {
         watch(event);
         onEvent(event);

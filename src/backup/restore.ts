@@ -9,13 +9,10 @@
 import { Application } from '../chat/apply';
 import { isRestored, restoredFrom } from '../chat/birth';
 import { NEW_CLUSTER } from '../chat/cluster';
-import { Digest, digestAfter, emptyRoomDigest, type RoomDigest } from '../chat/digest';
-import { LINES } from '../chat/events';
-import type { ChatState } from '../chat/state';
+import { Digest } from '../chat/digest';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import { loadStored } from '../data-folder/stored';
-import { type Block, runsOf } from '../history/block';
-import { keepVolume, readVolume, type VolumeInfo } from '../history/volume';
+import { keepVolume, readVolume } from '../history/volume';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
 import { createStorage, isFree, openStorage } from '../storage/server-storage';
@@ -63,18 +60,12 @@ export async function restoreInto(
   files: Storage,
   identity: StorageIdentity,
 ): Promise<Snapshot> {
-  const { chat, round } = snapshot;
+  const { chat, round, volumes } = snapshot;
   leaveOldCluster(snapshot, identity);
-  const chains = new Chains(chat);
-  const volumes: VolumeInfo[] = [];
-  for (const info of snapshot.volumes) {
-    const blocks = (await finish(readVolume(info), files)).map((block) => chains.add(block));
-    volumes.push((await finish(keepVolume(info, blocks), storage)).info);
-  }
-  chains.end();
+  for (const info of volumes) await finish(keepVolume(info, await finish(readVolume(info), files)), storage);
   const file = await keepSnapshot(storage, chat, volumes, round);
   await storage.write([firstWrite(round, identity)]);
-  return { ...snapshot, file, volumes };
+  return { ...snapshot, file };
 }
 
 /** Resets everything in the state that is about the servers of the old cluster. */
@@ -93,27 +84,4 @@ function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
     state: { promised: NO_BALLOT, committed: round, incarnation: 1, standing: 'voter', vector, spoken },
     cut: round,
   };
-}
-
-/** The digests of a room's lines begin with the birth id, so they are computed again. */
-class Chains {
-  private readonly digests = new Map<string, RoomDigest>();
-
-  constructor(private readonly chat: ChatState) {
-    for (const key of chat.roomsByKey.keys()) this.digests.set(key, emptyRoomDigest(key, chat.birth));
-  }
-
-  add(block: Block): Block {
-    const digest = this.digests.get(block.room);
-    // Nobody reads or checks a room that has ended.
-    if (!digest) return { ...block, digest: emptyRoomDigest(block.room, this.chat.birth) };
-    const lines = runsOf(block).filter(({ kind }) => LINES.has(kind));
-    const after = lines.reduce((before, run) => digestAfter(before, run), digest);
-    this.digests.set(block.room, after);
-    return { ...block, digest };
-  }
-
-  end(): void {
-    for (const [key, digest] of this.digests) this.chat.editRoom(key).digest = digest;
-  }
 }

@@ -18,12 +18,11 @@ import {
   type SessionId,
   type Touch,
 } from './commands';
-import { digestAfter } from './digest';
 import {
   type Applied,
-  type ChainedRun,
   type Closed,
   type EventKind,
+  type EventRun,
   type Gap,
   LINES,
   type Opened,
@@ -72,7 +71,7 @@ export interface RunDraft extends Omit<EventDraft, 'text'> {
 
 /** Collects the events and outcomes of a batch while it is applied. */
 export class Application implements Applied {
-  readonly runs: ChainedRun[] = [];
+  readonly runs: EventRun[] = [];
   readonly audiences: (readonly PersonKey[])[] = [];
   readonly outcomes: Outcome[] = [];
   readonly gaps: Gap[] = [];
@@ -115,9 +114,8 @@ export class Application implements Applied {
       if (isLine) room.lines += 1;
     }
     const { session, nick, number } = author;
-    const { key, digest } = room;
-    const run = { kind, position, round, time, room: key, index, session, nick, author: number, seq, texts, digest };
-    if (isLine) room.digest = digestAfter(digest, run);
+    const { key } = room;
+    const run = { kind, position, round, time, room: key, index, session, nick, author: number, seq, texts };
     this.runs.push(run);
     this.work.addRun(run);
     this.audiences.push(isConversation(key) ? conversationOf(key) : room.members);

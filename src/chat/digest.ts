@@ -1,35 +1,18 @@
 /**
- * Digests for comparing states, and the digest of a room's lines. They have 64 bits, are fast, and equal on every
- * machine. They are not cryptographic: they find faults, but somebody could construct two histories with the same
- * digest.
+ * Digests for comparing servers. They have 64 bits, are fast, and equal on every machine. They are not cryptographic: they find
+ * faults, but somebody could construct two inputs with the same digest.
  */
 
-import { converted, countTo, record } from '../lib/schema';
-import { originOf } from './birth';
-import type { ChatEvent } from './events';
-import { dataViewOf, type Texts } from './text';
-
-/** The state of a digest, from which another can continue. Both are signed 32-bit numbers. */
-export interface DigestState {
-  readonly a: number;
-  readonly b: number;
-}
-
-const FIRST: DigestState = { a: 0x811c9dc5 | 0, b: 0x9e3779b9 | 0 };
+import { dataViewOf } from './text';
 
 /** Two independent 32-bit hashes (FNV-1a with different offsets and multipliers) over numbers, texts and bytes. */
 export class Digest {
-  private a: number;
-  private b: number;
+  private a = 0x811c9dc5 | 0;
+  private b = 0x9e3779b9 | 0;
 
-  /** @param from the state of another digest, to continue it */
-  constructor(from = FIRST) {
-    this.a = from.a;
-    this.b = from.b;
-  }
-
-  state(): DigestState {
-    return { a: this.a | 0, b: this.b | 0 };
+  /** The first of the two hashes, unsigned. */
+  get firstWord(): number {
+    return this.a >>> 0;
   }
 
   /** The lower 32 bits of a whole number. */
@@ -57,24 +40,20 @@ export class Digest {
   }
 
   bytes(value: Uint8Array): this {
-    return this.range(dataViewOf(value), 0, value.length);
-  }
-
-  /** Adds the bytes at `from` up to, not including, `end`. */
-  range(value: DataView, from: number, end: number): this {
-    this.word(end - from);
+    const [view, end] = [dataViewOf(value), value.length];
+    this.word(end);
     // Four bytes at a time, and in local variables: most of the input is lines.
     let a = this.a | 0;
     let b = this.b | 0;
-    let at = from;
+    let at = 0;
     for (; at + 4 <= end; at += 4) {
-      const word = value.getInt32(at, true);
+      const word = view.getInt32(at, true);
       a = nextA(a, word);
       b = nextB(b, word);
     }
     this.a = a;
     this.b = b;
-    for (; at < end; at += 1) this.word(value.getUint8(at));
+    for (; at < end; at += 1) this.word(view.getUint8(at));
     return this;
   }
 
@@ -107,69 +86,4 @@ function nextB(b: number, word: number): number {
 
 function hex(word: number): string {
   return (word >>> 0).toString(16).padStart(8, '0');
-}
-
-// ---- The digest of a room's lines ---------------------------------------------------------------------------------
-
-/**
- * A hash chain over the lines of a room: whoever has the same digest has the same lines. It starts from the room's key and the
- * log's birth id. It does not depend on the reader, nor on how lines were grouped into runs. Messages and snapshots have it as
- * two unsigned numbers.
- */
-export const RoomDigest = converted(
-  record({ a: countTo(2 ** 32 - 1), b: countTo(2 ** 32 - 1) }),
-  ({ a, b }): DigestState => ({ a: a | 0, b: b | 0 }),
-  ({ a, b }) => ({ a: a >>> 0, b: b >>> 0 }),
-);
-export type RoomDigest = DigestState;
-
-/** The fields of an EventRun that go into the digest. */
-export interface LineRun extends Pick<ChatEvent, 'kind' | 'index' | 'position' | 'time' | 'nick'> {
-  readonly texts: Texts;
-}
-
-const HEX = /^[0-9a-f]{16}$/;
-
-/** The digest of a room without lines. */
-export function emptyRoomDigest(room: string, birth: string): RoomDigest {
-  return new Digest().text(room).text(originOf(birth)).state();
-}
-
-/** The digest after the first `count` lines of a run. */
-export function digestAfter(
-  before: RoomDigest,
-  { kind, index, position, time, nick, texts }: LineRun,
-  count = texts.count,
-): RoomDigest {
-  // The fields that all lines of a run share are hashed once; each line then adds only the two resulting words.
-  const { a, b } = new Digest().text(kind).text(nick).number(time).state();
-  const digest = new Digest(before);
-  const bytes = dataViewOf(texts.bytes);
-  let start = 0;
-  for (let offset = 0; offset < count; offset += 1) {
-    const end = start + texts.lengthOf(offset);
-    digest
-      .word(a)
-      .word(b)
-      .number(index + offset)
-      .number(position + offset)
-      .range(bytes, start, end);
-    start = end;
-  }
-  return digest.state();
-}
-
-/** 16 hexadecimal digits. */
-export function formatDigest(state: RoomDigest): string {
-  return new Digest(state).hex();
-}
-
-/** @returns undefined if the text is not 16 hexadecimal digits */
-export function parseDigest(text: string): RoomDigest | undefined {
-  if (!HEX.test(text)) return undefined;
-  return { a: Number.parseInt(text.slice(0, 8), 16) | 0, b: Number.parseInt(text.slice(8), 16) | 0 };
-}
-
-export function isSameDigest(one: RoomDigest, other: RoomDigest): boolean {
-  return one.a === other.a && one.b === other.b;
 }

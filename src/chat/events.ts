@@ -3,7 +3,6 @@
  */
 import { count, type Of, oneOf, optional, record, text } from '../lib/schema';
 import { type PersonKey, SessionId } from './commands';
-import { digestAfter, type LineRun, type RoomDigest } from './digest';
 import { Texts } from './text';
 import type { Work } from './work';
 
@@ -95,12 +94,6 @@ export interface ChatEvent {
  */
 export interface EventRun extends Omit<ChatEvent, 'text'> {
   readonly texts: Texts;
-}
-
-/** A run with its place in the room's hash chain. */
-export interface ChainedRun extends EventRun {
-  /** The digest of the room's lines before the run. */
-  readonly digest: RoomDigest;
 }
 
 /** What somebody is, in lists of people: the sum of what applies. A speaker may post in a moderated room. */
@@ -195,7 +188,7 @@ export interface Closed {
 export interface Applied {
   readonly round: number;
   readonly time: number;
-  readonly runs: readonly ChainedRun[];
+  readonly runs: readonly EventRun[];
   /** The people who get each run. Consecutive runs with the same people share one list object. */
   readonly audiences: readonly (readonly PersonKey[])[];
   readonly outcomes: readonly Outcome[];
@@ -250,14 +243,6 @@ export function sliceRun<Run extends EventRun>(run: Run, from: number, to: numbe
   return { ...run, ...moved, texts: texts.slice(from, to) };
 }
 
-/**
- * The digest of the room's lines before an event of a run.
- * @param offset may be the run's length: then after all of it
- */
-export function digestWithin(run: ChainedRun, offset: number): RoomDigest {
-  return LINES.has(run.kind) ? digestAfter(run.digest, run, offset) : run.digest;
-}
-
 /** Copies field by field, which is much faster than spreading. */
 function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
   const { kind, position, round, time, room, index, session, nick, author, seq } = run;
@@ -274,12 +259,4 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
     seq: seq + offset,
     text,
   };
-}
-
-/** The digest of a room after one more event. Events that are not lines do not change it. */
-export function digestAfterLine(
-  before: RoomDigest,
-  event: Omit<LineRun, 'texts'> & { readonly text: string },
-): RoomDigest {
-  return LINES.has(event.kind) ? digestAfter(before, { ...event, texts: Texts.of([event.text]) }) : before;
 }

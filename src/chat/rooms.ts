@@ -1,7 +1,6 @@
 /** Rooms. A conversation of two people is a room that nobody else can see. */
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { PersonKey, ROOM_RULES, RoomRule } from './commands';
-import { emptyRoomDigest, RoomDigest } from './digest';
 import { isConversation } from './names';
 import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
@@ -23,8 +22,6 @@ const facts = {
   topic: text,
   /** The number of lines so far, which is the index of the last one. */
   lines: count,
-  /** The digest of all lines so far. */
-  digest: RoomDigest,
   /** The position of the last event; 0: there was none. */
   lastPosition: count,
   /** The time of the last event on the log's steady clock. */
@@ -79,7 +76,7 @@ export type EditableRoom = Editable<Room>;
 const ABANDONED_MS = 10 * 60 * 1000;
 
 /** @param founder becomes its operator, unless it is a conversation */
-export function newRoom(key: string, name: string, log: Pick<ChatState, 'birth' | 'position'>, founder?: Person): Room {
+export function newRoom(key: string, name: string, log: Pick<ChatState, 'position'>, founder?: Person): Room {
   return {
     key,
     name,
@@ -87,7 +84,6 @@ export function newRoom(key: string, name: string, log: Pick<ChatState, 'birth' 
     since: log.position,
     topic: '',
     lines: 0,
-    digest: emptyRoomDigest(key, log.birth),
     lastPosition: 0,
     lastTime: 0,
     bytes: 0,
@@ -113,7 +109,7 @@ export function shareOf({ key, guest }: Person, room: string): string {
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Room, edition: number): EditableRoom {
-  const { key, name, topic, lines, digest, lastPosition, lastTime, bytes, members, retention, floor } = room;
+  const { key, name, topic, lines, lastPosition, lastTime, bytes, members, retention, floor } = room;
   const { marks, shut, pauseMs, recentPosts, operators, quiet, rules, speakers, invited, founder, since } = room;
   return {
     key,
@@ -122,7 +118,6 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     since,
     topic,
     lines,
-    digest,
     lastPosition,
     lastTime,
     bytes,

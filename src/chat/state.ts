@@ -81,7 +81,7 @@ export class ChatState {
   readonly markers: ReadMarkers;
   /** When server processes started, to recognize a log that was put back. */
   readonly epochs: Epochs;
-  /** A hash chain over all batches and their results. */
+  /** A hash chain over the results of all batches, without the texts of events. */
   chain = EMPTY_CHAIN;
 
   private readonly personTable = new Map<PersonKey, EditablePerson>();
@@ -609,11 +609,8 @@ function nextChain(
   return digest.row(notes).hex();
 }
 
-/** The texts of lines are left out: they are in the digest of their room. */
-function addRun(digest: Digest, { kind, room, session, nick, seq, texts }: EventRun): void {
-  digest.row([kind, room, session, seq, texts.count]);
-  if (LINES.has(kind)) return;
-  digest.text(nick);
-  for (let index = 0; index < texts.count; index += 1) digest.number(texts.lengthOf(index));
-  digest.bytes(texts.bytes);
+/** Texts are left out: the chain stays for good, and must not let anybody guess a text that was erased (ADR 13). */
+function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts }: EventRun): void {
+  digest.text(kind).text(room).text(session).text(nick);
+  digest.number(index).number(author).number(seq).number(texts.count);
 }

@@ -112,7 +112,6 @@ export async function chat(
     named: flags.nick !== undefined,
     guest: flags.guest ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
-    trusting: mode === 'json',
     history: flags.history ?? preferences.history ?? DEFAULT_HISTORY[mode],
     limits: limits.client,
     transport,

@@ -147,10 +147,8 @@ async function historyOf(
 
 /** Checks the volumes that a snapshot names. @throws HistoryError */
 export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
-  const rooms = [...chat.roomsByKey.values()].map(({ key, lines, digest, lastPosition, lastTime, floor }) => {
-    return { room: key, lines, digest, lastPosition, lastTime, floor };
-  });
-  return finish(checkHistory(volumes, rooms, chat.birth), storage);
+  const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
+  return finish(checkHistory(volumes, rooms), storage);
 }
 
 export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {

@@ -16,7 +16,7 @@ export type Connect = (credentials: Credentials, options: SessionHooks) => Clien
 
 /** @param ownKeys the keys of this machine for a nick, for credentials without a key */
 export function connectOver(link: ClusterLink, ownKeys: (nick: string) => Pick<IdentityOptions, 'signer'>): Connect {
-  const shared = { ...link, device: 'irc', trusting: true, history: 0, tags: true };
+  const shared = { ...link, device: 'irc', history: 0, tags: true };
   return ({ nick, key, guest }, hooks) => {
     const keys = key === '' ? ownKeys(nick) : { signer: signerOfKey(key) };
     return new Client({ ...shared, ...keys, ...hooks, nick, guest, named: nick !== '' && !guest });

@@ -1,14 +1,13 @@
 /**
  * A block: events of one room, one after the other.
  *
- *   block: room text · digest 2 × u32 · lines before · lines · position · reach · length · run …
+ *   block: room text · lines before · lines · position · reach · length · run …
  *   run:   author and kind · [session id, nick, person] · skipped · rounds · time · sequence · count · length … · texts
  *
- * `digest` is of the room's lines before the block, and `reach` leads from its first position to its last. A run has its author in
- * full where that is new in the block, and everything else as the difference to what would come next.
+ * `reach` leads from the block's first position to its last. A run has its author in full where that is new in the block, and
+ * everything else as the difference to what would come next.
  */
-import type { RoomDigest } from '../chat/digest';
-import { type ChainedRun, EventKind, type EventRun, LINES } from '../chat/events';
+import { EventKind, type EventRun, LINES } from '../chat/events';
 import { Texts } from '../chat/text';
 import { invariant } from '../lib/assert';
 import { areUtf8 } from '../lib/utf8';
@@ -31,8 +30,6 @@ const MIN_VIEW_BYTES = 4096;
 
 export interface Block {
   readonly room: string;
-  /** Of the room's lines before the block. */
-  readonly digest: RoomDigest;
   /** How many lines the room has before the block, … */
   readonly linesBefore: number;
   /** … and with it. */
@@ -66,7 +63,6 @@ export class BlockWriter {
   private pieces: Uint8Array[] = [];
   private bytes = 0;
   private room = '';
-  private digest: RoomDigest = { a: 0, b: 0 };
   private start = 0;
   private linesBefore = 0;
   private known = 0;
@@ -82,13 +78,12 @@ export class BlockWriter {
   }
 
   /** @returns the block, if it is full now; what comes is in another one */
-  add(run: ChainedRun): Block | undefined {
+  add(run: EventRun): Block | undefined {
     const { kind, room, texts, position, index, round, time } = run;
     const isLine = LINES.has(kind);
     const linesBefore = isLine ? index - 1 : index;
     if (this.events === 0) {
       this.room = room;
-      this.digest = run.digest;
       this.start = this.position = position;
       this.linesBefore = this.lines = linesBefore;
     }
@@ -123,13 +118,13 @@ export class BlockWriter {
   }
 
   private blockOf(rest: Uint8Array): Block {
-    const { room, digest, linesBefore, lines, start, position } = this;
+    const { room, linesBefore, lines, start, position } = this;
     const [pieces, bytes] = [[...this.pieces, rest], this.bytes + rest.length];
-    return { room, digest, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
+    return { room, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
   }
 
   /** Writes who the author is, and the kind. */
-  private authorOf({ session, nick, author: person }: ChainedRun, kind: number): Author {
+  private authorOf({ session, nick, author: person }: EventRun, kind: number): Author {
     const { writer, authors } = this;
     const known = authors.get(session);
     const isKnown = known?.nick === nick && known.person === person;
@@ -148,11 +143,9 @@ export class BlockWriter {
 }
 
 export function writeBlock(block: Block, writer: ByteWriter): void {
-  const { room, digest, bytes } = block;
+  const { room, bytes } = block;
   writer.reserve(NUMBERS_BYTES + UNIT_BYTES * room.length + bytes);
   writer.text(room);
-  writer.word(digest.a);
-  writer.word(digest.b);
   writer.number(block.linesBefore);
   writer.number(block.lines - block.linesBefore);
   writer.number(block.position);
@@ -173,13 +166,12 @@ export function blocksIn(chunk: Uint8Array): readonly Block[] {
 /** @throws HistoryError */
 export function readBlock(reader: ByteReader): Block {
   const room = reader.text();
-  const digest = { a: reader.word() | 0, b: reader.word() | 0 };
   const linesBefore = reader.number();
   const lines = linesBefore + reader.number();
   const position = reader.number();
   const last = position + reader.number();
   const bytes = reader.number();
-  return { room, digest, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
+  return { room, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
 }
 
 /** What happened in a block. Its texts are views of it. @throws HistoryError */

@@ -1,10 +1,8 @@
 /**
- * Whether a history is whole: volumes without a gap, each room's lines without a gap and with the digests that they should have.
- * All of it is read, in the order in which it lies there.
+ * Whether a history is whole: each volume has the hash in its name, and each room's lines have no gap. All of it is read, in the
+ * order in which it lies there.
  */
-import { digestAfter, emptyRoomDigest, formatDigest, isSameDigest, type RoomDigest } from '../chat/digest';
-import { LINES } from '../chat/events';
-import type { Work } from '../storage/work';
+import { call, unlessDamaged, type Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
 import type { Floor } from './pruning';
@@ -31,8 +29,6 @@ export interface RoomLines {
   readonly room: string;
   /** The index of its last line. */
   readonly lines: number;
-  /** Of all of them. */
-  readonly digest: RoomDigest;
   /** Of its last event. */
   readonly lastPosition: number;
   readonly lastTime: number;
@@ -43,33 +39,22 @@ export interface RoomLines {
 /** Where the blocks of a room have come to. */
 interface Reached extends Moment {
   readonly lines: number;
-  /** Of the lines up to there; undefined: it is not known, as some of them are gone. */
-  readonly digest: RoomDigest | undefined;
 }
 
-/**
- * @param volumes those that a snapshot names, and `rooms` are as they were there
- * @param birth the log's
- */
-export function* checkHistory(
-  volumes: readonly VolumeInfo[],
-  rooms: readonly RoomLines[],
-  birth: string,
-): Work<HistoryCheck> {
+/** @param volumes those that a snapshot names, and `rooms` are as they were there */
+export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly RoomLines[]): Work<HistoryCheck> {
   const [holes, problems, damaged]: [Hole[], string[], VolumeInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
   let [blocks, bytes, events, lost] = [0, 0, 0, 0];
   const reachedIn = (room: string): Reached => {
     const { index: lines, position, time } = floors.get(room) ?? NO_FLOOR;
-    const digest = position === 0 ? emptyRoomDigest(room, birth) : undefined;
-    return reached.get(room) ?? { lines, position, time, digest };
+    return reached.get(room) ?? { lines, position, time };
   };
   /** What comes next in a room has so many lines before it. */
   const onNext = (room: string, linesBefore: number, next: Moment) => {
     const after = reachedIn(room);
     if (linesBefore > after.lines) holes.push({ room, from: after.lines + 1, to: linesBefore, after, before: next });
-    return linesBefore === after.lines ? after.digest : undefined;
   };
   const onBlock = (block: Block) => {
     const { room, position, last } = block;
@@ -80,30 +65,26 @@ export function* checkHistory(
     const known = reached.get(room)?.lines ?? 0;
     if (block.linesBefore < known) problems.push(`${room}: line ${known} is there twice`);
     const runs = runsOf(block);
-    const expected = onNext(room, block.linesBefore, { position, time: runs[0]?.time ?? 0 });
-    let digest: RoomDigest | undefined = block.digest;
+    onNext(room, block.linesBefore, { position, time: runs[0]?.time ?? 0 });
     for (const run of runs) {
       events += run.texts.count;
-      if (run.kind === 'lost') {
-        digest = undefined;
-        lost += run.texts.count;
-      } else if (digest && LINES.has(run.kind)) digest = digestAfter(digest, run);
+      if (run.kind === 'lost') lost += run.texts.count;
     }
-    if (digest && expected && !isSameDigest(expected, block.digest)) {
-      problems.push(`${room}: the digest before position ${position} is not that of the lines before it`);
-    }
-    reached.set(room, { lines: block.lines, digest, position: last, time: runs.at(-1)?.time ?? 0 });
+    reached.set(room, { lines: block.lines, position: last, time: runs.at(-1)?.time ?? 0 });
   };
-  for (const info of volumes) if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
-  for (const { room, lines, digest, lastPosition, lastTime, floor } of rooms) {
+  for (const info of volumes) {
+    if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
+    // With the right checksums and the wrong hash, nothing tells which of its lines can be trusted.
+    else if (!(yield* unlessDamaged(call('hasItsHash', info.name)))) {
+      problems.push(`${info.name} does not have the hash in its name`);
+    }
+  }
+  for (const { room, lines, lastPosition, lastTime, floor } of rooms) {
     // Where retention let go of everything, nothing is left to be counted.
     if (!reached.has(room) && lastPosition <= floor.position) continue;
-    const found = onNext(room, lines, { position: lastPosition + 1, time: lastTime });
+    onNext(room, lines, { position: lastPosition + 1, time: lastTime });
     if (reachedIn(room).lines > lines) {
       problems.push(`${room}: the last line is ${reachedIn(room).lines}, it should be ${lines}`);
-    } else if (found && !isSameDigest(found, digest)) {
-      const [is, should] = [formatDigest(found), formatDigest(digest)];
-      problems.push(`${room}: the digest of the lines is ${is}, it should be ${should}`);
     }
   }
   return { blocks, bytes, events, lost, damaged, holes, problems };

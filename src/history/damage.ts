@@ -2,7 +2,7 @@
  * What is left of a history with damaged files. All that can be read is kept. Each line that cannot gets one of the kind `lost`
  * in its place, so that no other line ever has its index.
  */
-import type { ChainedRun } from '../chat/events';
+import type { EventRun } from '../chat/events';
 import { Texts } from '../chat/text';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, unlessDamaged, type Work } from '../storage/work';
@@ -116,21 +116,10 @@ export function* withoutDamage(
   return { volume: blocks.length === 0 ? undefined : yield* keepVolume(info, blocks), holes: others };
 }
 
-function lostLines({ room, from, after }: Hole, position: number, lines: number): ChainedRun {
+function lostLines({ room, from, after }: Hole, position: number, lines: number): EventRun {
   const texts = Texts.of(new Array<string>(lines).fill(TEXT));
   const { time } = after;
-  return {
-    kind: 'lost',
-    position,
-    round: 0,
-    time,
-    room,
-    index: from,
-    ...NOBODY,
-    seq: 0,
-    texts,
-    digest: { a: 0, b: 0 },
-  };
+  return { kind: 'lost', position, round: 0, time, room, index: from, ...NOBODY, seq: 0, texts };
 }
 
 function compare(one: string, other: string): number {

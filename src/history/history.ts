@@ -2,7 +2,7 @@
  * The record of everything that happened, by position and by room: volumes up to a boundary, and what is in none yet in memory. All
  * of it is read in the same way (reading.ts).
  */
-import type { ChainedRun } from '../chat/events';
+import type { EventRun } from '../chat/events';
 import { invariant } from '../lib/assert';
 import type { Work } from '../storage/work';
 import { Events, openVolume, type Volume, type VolumeInfo } from './volume';
@@ -40,7 +40,7 @@ export class History {
   }
 
   /** What a round brought about. */
-  append(runs: readonly ChainedRun[]): void {
+  append(runs: readonly EventRun[]): void {
     const { current } = this;
     for (const run of runs) {
       invariant(run.position === current.through + 1, `position ${run.position} after ${current.through}`);

@@ -1,6 +1,5 @@
-/** Finding lines of a room by something that only grows along it, by halves; and the digest there. */
-import { emptyRoomDigest, type RoomDigest } from '../chat/digest';
-import { type ChatEvent, digestAfterLine, eventsOf } from '../chat/events';
+/** Finding lines of a room by something that only grows along it, by halves. */
+import { type ChatEvent, eventsOf } from '../chat/events';
 import type { Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
@@ -9,20 +8,10 @@ import { blocksTo, isLine } from './reading';
 /** A room as the chat knows it. */
 export interface RoomSpan {
   readonly room: string;
-  /** The log's. */
-  readonly birth: string;
   /** The index of its last line. */
   readonly lines: number;
-  /** Of all its lines. */
-  readonly digest: RoomDigest;
   /** What is at or below it is gone. */
   readonly floor: { readonly index: number; readonly position: number };
-}
-
-export interface DigestPlace {
-  /** Of the line; of the room's floor, when that is where the digest is of. 0: before the first. */
-  readonly position: number;
-  readonly digest: RoomDigest;
 }
 
 type Reached = (line: Pick<ChatEvent, 'position' | 'time'>) => boolean;
@@ -49,26 +38,11 @@ export function* firstLine({ room, lines, floor }: RoomSpan, history: History, i
   return high;
 }
 
-/**
- * The digest of the lines of a room through the one with that index, which is kept, or is the last one that is not.
- * @returns undefined when it was let go meanwhile
- */
-export function* readDigest(span: RoomSpan, index: number, history: History): Work<DigestPlace | undefined> {
-  const { room, birth, lines, floor } = span;
-  if (index === 0) return { position: 0, digest: emptyRoomDigest(room, birth) };
+/** The position of a line that is kept, or of the floor for the last one that is not; undefined: it is gone, or not there yet. */
+export function* positionOf({ room, floor }: RoomSpan, history: History, index: number): Work<number | undefined> {
+  if (index <= floor.index) return index === floor.index ? floor.position : undefined;
   const block = yield* blockWith(history, room, index);
-  const through = block ? linesIn(block).slice(0, index - block.linesBefore) : [];
-  const last = through.at(-1);
-  if (block && last && last.kind !== 'lost') {
-    return { position: last.position, digest: through.reduce(digestAfterLine, block.digest) };
-  }
-  if (!last && index !== floor.index) return undefined;
-  // The line is deleted or lost. What comes after it says what was before.
-  const { position } = last ?? floor;
-  if (index === lines) return { position, digest: span.digest };
-  const next = yield* blockWith(history, room, index + 1);
-  const isThere = next && linesIn(next)[0]?.kind !== 'lost';
-  return isThere ? { position, digest: next.digest } : undefined;
+  return block && linesIn(block)[index - block.linesBefore - 1]?.position;
 }
 
 /** The block with a line; undefined if the room does not keep it, or has no such line yet. */

@@ -13,7 +13,7 @@
  * u32. `end` is like a chunk after the last one.
  */
 import { Digest } from '../chat/digest';
-import { type ChainedRun, digestWithin, lastPositionOf, sliceRun } from '../chat/events';
+import { type EventRun, lastPositionOf, sliceRun } from '../chat/events';
 import { count, type Of, record, text } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, type Work } from '../storage/work';
@@ -56,7 +56,7 @@ export interface RoomPart {
 }
 
 export function hashOf(room: string): number {
-  return new Digest().text(room).state().a >>> (32 - HASH_BITS);
+  return new Digest().text(room).firstWord >>> (32 - HASH_BITS);
 }
 
 /** The lowest number below `end` of which that is true, as it is of all after it; `end` if of none. */
@@ -212,7 +212,7 @@ export class Events {
     return this.last;
   }
 
-  add(run: ChainedRun): void {
+  add(run: EventRun): void {
     const { room } = run;
     this.last = lastPositionOf(run);
     let events = this.rooms.get(room);
@@ -253,12 +253,11 @@ function blocksOf({ blocks, writer }: RoomEvents): readonly Block[] {
 }
 
 /** A run that is larger than a block, in parts. */
-function cut(run: ChainedRun): readonly ChainedRun[] {
+function cut(run: EventRun): readonly EventRun[] {
   const { count: events, bytes } = run.texts;
   if (events === 1 || (events <= BLOCK_EVENTS && bytes.length <= BLOCK_BYTES)) return [run];
   const middle = events >>> 1;
-  const second = { ...sliceRun(run, middle, events), digest: digestWithin(run, middle) };
-  return [...cut(sliceRun(run, 0, middle)), ...cut(second)];
+  return [...cut(sliceRun(run, 0, middle)), ...cut(sliceRun(run, middle, events))];
 }
 
 /** Makes a volume of what `History.takeVolume` gave. */

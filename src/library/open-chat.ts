@@ -75,7 +75,7 @@ class OpenChat implements Chat {
       this.onJoined = resolve;
       this.onRefused = reject;
     });
-    const own = { device: hostname(), named: true, trusting: true, onlyJoined: true, limits: limits.client };
+    const own = { device: hostname(), named: true, onlyJoined: true, limits: limits.client };
     this.session = new ChatSession(
       (hooks) => new Client({ ...options, ...own, ...hooks, transport, machine: thisMachine }),
       { onEvent: (event) => this.onEvent(event), ready: () => this.untilRead() },

@@ -481,12 +481,13 @@ export class ServerCore {
 
   private onCommit({ round, ballot, value }: Extract<Effect, { readonly type: 'commit' }>): void {
     this.parts.trace.onCommitted(round, ballot, this.nowMs());
+    const [next, since] = [this.applier.applied, this.checkpoints.round];
     try {
       this.applier.onCommit(round, value);
     } catch (cause) {
       throw new RoundError(this.options.id, round, cause);
     }
-    this.divergence.onApplied(this.applier.applied);
+    if (this.applier.applied > next) this.divergence.onApplied(round, value, since);
     this.parts.trace.onDelivered(round, this.nowMs());
     const agreementMs = this.parts.trace.agreementMs(round);
     if (agreementMs >= 0) this.counters.agreements.add(agreementMs);

@@ -85,6 +85,10 @@ export class KeptFiles {
     return this.reading(name, (file) => file.read(offset, length));
   }
 
+  hasItsHash(name: string): Promise<boolean> {
+    return this.reading(name, async (file) => name.endsWith(await hashOf(file, await file.size())));
+  }
+
   receive(name: string, offset: number, piece: Uint8Array): Promise<void> {
     return this.writing(async () => {
       const path = this.checked(name) + PART;

@@ -65,6 +65,8 @@ export interface Storage {
   readLast(name: string): Promise<Uint8Array>;
   /** A piece of a file as it lies on the disk, for a peer; shorter at the end. @throws StorageError `damaged-file` */
   readPiece(name: string, offset: number, length: number): Promise<Uint8Array>;
+  /** Reads all of a file, and compares it with the hash in its name. @throws StorageError `damaged-file` */
+  hasItsHash(name: string): Promise<boolean>;
   /** A piece of a file that a peer sends, in any order. */
   receive(name: string, offset: number, piece: Uint8Array): Promise<void>;
   /**

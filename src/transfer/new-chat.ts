@@ -7,7 +7,7 @@
 import { Application } from '../chat/apply';
 import { roomOfKey } from '../chat/checks';
 import { type AccessRules, NO_SESSION, type PersonKey, ROOM_RULES } from '../chat/commands';
-import type { ChainedRun } from '../chat/events';
+import type { EventRun } from '../chat/events';
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold, nickName } from '../chat/names';
 import { Claims } from '../chat/nicks';
@@ -96,7 +96,7 @@ export class NewChat {
    * A text that is too long becomes several lines, an empty one none.
    * @param steady the time from which its age counts; never below that of the line before
    */
-  addLine({ room, time, nick, kind, text }: RecordOf<'line'>, origin: Origin, steady: number): readonly ChainedRun[] {
+  addLine({ room, time, nick, kind, text }: RecordOf<'line'>, origin: Origin, steady: number): readonly EventRun[] {
     const { state } = this;
     const { textBytes } = state.limits;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));

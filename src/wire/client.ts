@@ -28,7 +28,6 @@ import {
   optional,
   record,
   text,
-  textLike,
   typed,
   union,
 } from '../lib/schema';
@@ -86,12 +85,6 @@ const QueryKind = oneOf([
 ]);
 export type QueryKind = Of<typeof QueryKind>;
 
-/**
- * Names a line of a room by its index. If that is 0, `why` means the event at `position`, and `digest` the last line up to
- * `position`. If both are 0, the room's last line is meant.
- */
-const line = { id: count, room: text, index: count, position: count };
-
 /** The answer to a request repeats its `id`. Add new requests at the end. */
 export const ClientRequest = union(
   /** Asks for a challenge. */
@@ -130,14 +123,12 @@ export const ClientRequest = union(
   /** The last `limit` lines of a room that contain a text, before an index (0: from the end). */
   typed('search', { id: count, room: text, text, before: count, limit: count }),
   typed('query', { id: count, what: QueryKind, name: text }),
-  /** How a line was agreed on. */
-  typed('why', line),
+  /** How the line at `index` was agreed on; if that is 0, the event at `position`; if both are, the room's last line. */
+  typed('why', { id: count, room: text, index: count, position: count }),
   /** The status of all servers. */
   typed('cluster', { id: count }),
-  /** The digest of a room's lines up to and including this one. */
-  typed('digest', line),
-  /** The first line of a room at or after a time, milliseconds since the epoch. */
-  typed('place', { id: count, room: text, time: count }),
+  /** The last line of a room up to `position`. If that is 0, the first at or after `time`, milliseconds since the epoch. */
+  typed('place', { id: count, room: text, time: count, position: count }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -297,16 +288,8 @@ export const ServerMessage = union(
     ballot: Ballot,
     servers: listOf(ServerGlance, MAX_SERVERS),
   }),
-  /** The digest of a room's lines up to and including the one at `index`; 0: before the first line. */
-  typed('digest', {
-    id: count,
-    index: count,
-    position: count,
-    /** 16 hexadecimal digits. */
-    digest: textLike(/^[0-9a-f]{16}$/, 'a digest'),
-  }),
-  /** The index of the line; 0 if there is none at or after that time yet. */
-  typed('place', { id: count, index: count }),
+  /** `index` is 0 if there is no such line. `position` is the line's, if a position was asked for. */
+  typed('place', { id: count, index: count, position: count }),
   /**
    * A request was refused: `message` says why. `seq` is the sequence of its first command; 0 if it has none or cannot be
    * decoded.

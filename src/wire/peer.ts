@@ -73,6 +73,9 @@ const StateDigest = typed('StateDigest', {
   /** The state is the one after all rounds below this one. */
   round: count,
   digest: text,
+  /** A digest of the values of the rounds from `since` on, with all their texts. It is stored nowhere. */
+  values: text,
+  since: count,
   /** For each other server: the latest round at which its state was the same as the sender's. */
   equal: listOf(record({ server: ServerId, round: count }), MAX_SERVERS),
 });

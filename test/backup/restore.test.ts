@@ -28,7 +28,8 @@ function talked(): World {
 
 test('a restored folder is intact, has the people and rooms, and nothing of the old servers', async () => {
   const [world, folder] = [talked(), newFolder()];
-  await restore(await backupOf(world), folder);
+  const backup = await backupOf(world);
+  await restore(backup, folder);
   const storage = await openStorage(folder, identityOf(4));
   const { log, snapshot } = await loadStored(storage);
   expect(await examine(storage)).toMatchObject({ problems: [], lost: [] });
@@ -37,8 +38,9 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   expect(snapshot?.chat.birth).not.toBe(world.state.birth);
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
+  expect(snapshot?.volumes).toEqual((await load(backup)).volumes);
   for (const list of ['people', 'roomsByKey'] as const) {
-    const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0, digest: 0 }));
+    const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0 }));
     expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
   }
 });

@@ -197,11 +197,10 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['an outcome too few', field([5, 2, 8], 4002), `the outcomes of session ${ALICE} do not reach its last command`],
     ['a hole in the outcomes', field([6, 2, 10, 1], 2), `the outcomes of session ${BOB} do not reach its last command`],
     ['a room twice', field([8, 2, 0], 'lobby'), 'the snapshot has a room twice'],
-    ['a digest that is none', field([7, 2, 4], 'x'), 'a: not a whole number from 0 to 4294967295'],
-    ['a room of the future', field([7, 2, 6], 99_999), 'room lobby is ahead of the snapshot'],
-    ['no floor', field([7, 2, 12], []), `position: ${NO_COUNT}`],
-    ['a pause that is none', field([7, 2, 19], -1), `pauseMs: ${NO_COUNT}`],
-    ['half a speaker', field([7, 2, 24], ['x']), 'recentPosts: not a list of at most 262144'],
+    ['a room of the future', field([7, 2, 4], 99_999), 'room lobby is ahead of the snapshot'],
+    ['no floor', field([7, 2, 10], []), `position: ${NO_COUNT}`],
+    ['a pause that is none', field([7, 2, 17], -1), `pauseMs: ${NO_COUNT}`],
+    ['half a speaker', field([7, 2, 22], ['x']), 'recentPosts: not a list of at most 262144'],
   ])('%s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(11);

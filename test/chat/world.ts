@@ -9,7 +9,7 @@ import {
   type SessionId,
   toGroupCommands,
 } from '../../src/chat/commands';
-import type { Applied, ChainedRun, ChatEvent, Outcome } from '../../src/chat/events';
+import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
 import { eventsOf } from '../../src/chat/events';
 import type { ChatLimits } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
@@ -66,7 +66,7 @@ export class World {
   timeMs = 0;
   /** How far most clocks are ahead of the right time; negative: behind. */
   jumpMs = 0;
-  readonly runs: ChainedRun[] = [];
+  readonly runs: EventRun[] = [];
   readonly history: ChatEvent[] = [];
   /** The people who get each event of the history. */
   readonly audiences: (readonly PersonKey[])[] = [];

@@ -67,6 +67,10 @@ export class FaultyStorage implements Storage {
     return this.inner.readLast(name);
   }
 
+  hasItsHash(name: string) {
+    return this.inner.hasItsHash(name);
+  }
+
   readPiece(name: string, offset: number, length: number) {
     return this.inner.readPiece(name, offset, length);
   }

@@ -1,20 +1,23 @@
-import type { RoomDigest } from '../../src/chat/digest';
 import { checkHistory, type RoomLines } from '../../src/history/check';
-import { BIRTH, chainUp, eventsFrom } from './events';
+import { History } from '../../src/history/history';
+import { type Events, writeVolume } from '../../src/history/volume';
+import { MemoryDisk } from '../../src/storage/memory-disk';
+import { memoryStorage } from '../../src/storage/server-storage';
+import { finish } from '../../src/storage/work';
+import { eventsFrom, runsFrom } from './events';
 import { filled, forget } from './store';
 
 const LINES = 200;
 const events = eventsFrom(Array.from({ length: LINES }, () => ({ room: 0, kind: 0, text: 'x'.repeat(2000) })));
-const digest = chainUp(events).get('lobby') as RoomDigest;
 const floor = { position: 0, index: 0, time: 0 };
-const room: RoomLines = { room: 'lobby', lines: LINES, digest, lastPosition: LINES, lastTime: 0, floor };
+const room: RoomLines = { room: 'lobby', lines: LINES, lastPosition: LINES, lastTime: 0, floor };
 
 /** What is wrong with what is left, once retention let go of what is up to the floor. */
-function check(floor: number, { missing = -1, lines = room, birth = BIRTH, all = events } = {}) {
-  const { history, store } = filled(all, { every: 50, late: 0 });
+function check(floor: number, { missing = -1, lines = room } = {}) {
+  const { history, store } = filled(events, { every: 50, late: 0 });
   forget(history, history.volumes, store, () => floor);
   const volumes = history.volumes.filter((_, at) => at !== missing);
-  return store.run(checkHistory(volumes, [{ ...lines, floor: { position: floor, index: floor, time: 0 } }], birth));
+  return store.run(checkHistory(volumes, [{ ...lines, floor: { position: floor, index: floor, time: 0 } }]));
 }
 
 const problemsOf = (...of: Parameters<typeof check>) => {
@@ -37,18 +40,20 @@ test('of what retention keeps nothing may be missing', () => {
   expect(problemsOf(LINES - 1, { missing: 0 })).toEqual([`lines ${LINES} to ${LINES} are missing`]);
 });
 
-test.each([0, 100])('a line that is another than it was is seen by the digests, also above a floor at %d', (floor) => {
-  const changed = events.map((event) => (event.index === 150 ? { ...event, text: 'y'.repeat(2000) } : event));
-  expect(problemsOf(floor, { all: changed })).toEqual([
-    expect.stringMatching(/^lobby: the digest before position \d+ is not that of the lines/),
-  ]);
-  expect(problemsOf(floor, { lines: { ...room, digest: { a: 1, b: 2 } } })).toEqual([
-    expect.stringMatching(/^lobby: the digest of the lines is [0-9a-f]{16}, it should be 0000000100000002$/),
-  ]);
-});
-
-test('so is a room that begins otherwise', () => {
-  expect(problemsOf(0, { birth: 'c'.repeat(16) })).toEqual([
-    'lobby: the digest before position 1 is not that of the lines before it',
-  ]);
+test('a line that is another than it was is seen by the hash of its volume, though all checksums are right', async () => {
+  const disk = new MemoryDisk();
+  const storage = memoryStorage(disk);
+  const volumeOf = async (all: typeof events) => {
+    const history = new History([], 0);
+    history.append(runsFrom(all));
+    return (await finish(writeVolume(history.takeVolume() as Events), storage)).info;
+  };
+  const right = await volumeOf(events);
+  expect(await finish(checkHistory([right], [room]), storage)).toMatchObject({ problems: [] });
+  const wrong = await volumeOf(events.map((one) => (one.index === 150 ? { ...one, text: 'y'.repeat(2000) } : one)));
+  await disk.rename(wrong.name, right.name);
+  expect(await finish(checkHistory([right], [room]), storage)).toMatchObject({
+    damaged: [],
+    problems: [`${right.name} does not have the hash in its name`],
+  });
 });

@@ -1,18 +1,16 @@
 /** Whatever is damaged in the volumes: all that is left stays where it was, and nothing takes the place of what is lost. */
 import fc from 'fast-check';
-import { emptyRoomDigest, type RoomDigest } from '../../src/chat/digest';
-import { type ChatEvent, digestAfterLine, eventsOf } from '../../src/chat/events';
+import { type ChatEvent, eventsOf } from '../../src/chat/events';
 import { checkHistory, type RoomLines } from '../../src/history/check';
 import { readBlocks, withoutDamage } from '../../src/history/damage';
 import { History } from '../../src/history/history';
-import { readDigest } from '../../src/history/places';
 import { isLine, readMissed, readPage } from '../../src/history/reading';
 import { searchRoom } from '../../src/history/search';
 import { type Events, type VolumeInfo, writeVolume } from '../../src/history/volume';
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage } from '../../src/storage/server-storage';
 import { finish, type Work } from '../../src/storage/work';
-import { BIRTH, chainUp, eventsFrom, happenings, isTurn, runsFrom } from './events';
+import { eventsFrom, happenings, isTurn, runsFrom } from './events';
 
 const EVERYTHING = { before: Number.POSITIVE_INFINITY, limit: 1e6, floor: 0 };
 const PAGE = { events: 1e6, bytes: 1e9 };
@@ -27,7 +25,6 @@ test('repaired volumes have every line that can be read, and one of its own kind
       const storage = memoryStorage(disk);
       const run = <Result>(work: Work<Result>) => finish(work, storage);
       const events = eventsFrom(all);
-      const digests = chainUp(events);
       const history = new History([], 0);
       const keep = async () => {
         const taken = history.takeVolume();
@@ -45,12 +42,12 @@ test('repaired volumes have every line that can be read, and one of its own kind
         const at = Math.floor((place * bytes) / 1000);
         await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
       }
-      const rooms: readonly RoomLines[] = [...digests].map(([room, digest]) => {
+      const rooms: readonly RoomLines[] = [...new Set(events.map(({ room }) => room))].map((room) => {
         const { index: lines, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
         const floor = { position: 0, index: 0, time: 0 };
-        return { room, lines, digest, lastPosition: position, lastTime: time, floor };
+        return { room, lines, lastPosition: position, lastTime: time, floor };
       });
-      const found = await run(checkHistory(volumes, rooms, BIRTH));
+      const found = await run(checkHistory(volumes, rooms));
       expect(found.problems).toEqual([]);
       let { holes } = found;
       const repaired: VolumeInfo[] = [];
@@ -60,9 +57,9 @@ test('repaired volumes have every line that can be read, and one of its own kind
         if (rest.volume) repaired.push(rest.volume.info);
       }
       expect(holes).toEqual([]);
-      expect(await run(checkHistory(repaired, rooms, BIRTH))).toMatchObject({ problems: [], holes: [], damaged: [] });
+      expect(await run(checkHistory(repaired, rooms))).toMatchObject({ problems: [], holes: [], damaged: [] });
       const after = new History(repaired, events.length);
-      for (const { room, lines, digest } of rooms) {
+      for (const { room } of rooms) {
         const own = events.filter((event) => event.room === room);
         const isLost = (index: number) =>
           found.holes.some((hole) => hole.room === room && hole.from <= index && index <= hole.to);
@@ -81,15 +78,6 @@ test('repaired volumes have every line that can be read, and one of its own kind
         expect(missed.events).toEqual(page.filter(({ position }) => position <= missed.through).filter(isLeft));
         const search = { room, text: '', ...EVERYTHING };
         expect((await run(searchRoom(after, search))).events).toEqual(page.filter(isLine).filter(isLeft).slice(-1e6));
-        // The digest is right wherever it can be known.
-        const span = { room, birth: BIRTH, lines, digest, floor: { position: 0, index: 0 } };
-        let expected: RoomDigest = emptyRoomDigest(room, BIRTH);
-        for (const event of own.filter(isLine)) {
-          expected = digestAfterLine(expected, event);
-          if (event.index % 7 !== 0 && event.index !== lines) continue;
-          const told = await run(readDigest(span, event.index, after));
-          if (told || !isLost(event.index)) expect(told?.digest).toEqual(expected);
-        }
       }
     }),
     { numRuns: 25 },

@@ -1,10 +1,7 @@
 /** Events as the chat would number them, at random. */
 import fc from 'fast-check';
-import { emptyRoomDigest, type RoomDigest } from '../../src/chat/digest';
 import {
-  type ChainedRun,
   type ChatEvent,
-  digestAfterLine,
   type EventKind,
   type EventRun,
   eventsOf,
@@ -23,12 +20,7 @@ export const ROOMS = ['lobby', 'lob', 'Ünï', `@${ALICE}${BOB}`];
 const ROUND_EVENTS = 7;
 const KINDS: readonly EventKind[] = ['message', 'message', 'action', 'join', 'topic'];
 
-/** Of the log that these events are of. */
-export const BIRTH = 'b'.repeat(16);
-/** Of the lines of its room before each event. */
-const digests = new WeakMap<ChatEvent, RoomDigest>();
-
-type Runs = readonly [ChainedRun, ...ChainedRun[]];
+type Runs = readonly [EventRun, ...EventRun[]];
 
 export interface Happening {
   readonly room: number;
@@ -39,7 +31,7 @@ export interface Happening {
 /** Events as the chat would number them. */
 export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent[] {
   const lines = new Map<string, number>();
-  const events = happenings.map(({ room: at, kind: kindAt, text }, offset) => {
+  return happenings.map(({ room: at, kind: kindAt, text }, offset) => {
     const room = ROOMS[at % ROOMS.length] as string;
     const isConversation = room.startsWith('@');
     const kind = isConversation ? 'message' : (KINDS[kindAt % KINDS.length] as EventKind);
@@ -59,8 +51,6 @@ export function eventsFrom(happenings: readonly Happening[]): readonly ChatEvent
       ? { ...common, session: BOB, nick: 'bob', author: 2 }
       : { ...common, session: ALICE, nick: 'alice', author: 1_790_000_000_000 };
   });
-  chainUp(events);
-  return events;
 }
 
 /** A page, with single events. */
@@ -70,7 +60,7 @@ export function eventsIn({ runs, more }: Page): { readonly events: readonly Chat
 
 /** The runs that a chat would make of them: lines in a row of one speaker, room, kind and round are one. */
 export function runsFrom(events: readonly ChatEvent[]): Runs {
-  const runs: ChainedRun[] = [];
+  const runs: EventRun[] = [];
   for (const event of events) {
     const last = runs.at(-1);
     const { kind, room, round, index, position } = event;
@@ -84,20 +74,9 @@ export function runsFrom(events: readonly ChatEvent[]): Runs {
       index > 0;
     const isNext = goesOn && position === last.position + last.texts.count && index === last.index + last.texts.count;
     if (isNext) runs[runs.length - 1] = { ...last, texts: Texts.concat([last.texts, runOf(event).texts]) };
-    else runs.push({ ...runOf(event), digest: digests.get(event) ?? emptyRoomDigest(room, BIRTH) });
+    else runs.push(runOf(event));
   }
   return runs as unknown as Runs;
-}
-
-/** These are all events of a log of that birth: whatever part of them becomes runs says what was before it. */
-export function chainUp(events: readonly ChatEvent[], birth = BIRTH): ReadonlyMap<string, RoomDigest> {
-  const rooms = new Map<string, RoomDigest>();
-  for (const event of events) {
-    const digest = rooms.get(event.room) ?? emptyRoomDigest(event.room, birth);
-    digests.set(event, digest);
-    rooms.set(event.room, digestAfterLine(digest, event));
-  }
-  return rooms;
 }
 
 /** Whether the run has, or goes beyond, an event at which is written: every so many. */

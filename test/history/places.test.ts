@@ -1,19 +1,17 @@
-/** Places of a room and their digests, wherever its lines lie. */
+/** Places of a room, wherever its lines lie. */
 import fc from 'fast-check';
-import { emptyRoomDigest, type RoomDigest } from '../../src/chat/digest';
 import type { ChatEvent } from '../../src/chat/events';
-import { digestAfterLine, LINES } from '../../src/chat/events';
-import { type DigestPlace, firstLine, type RoomSpan, readDigest } from '../../src/history/places';
-import { BIRTH, chainUp, eventsFrom, happenings } from './events';
+import { LINES } from '../../src/chat/events';
+import { firstLine, positionOf, type RoomSpan } from '../../src/history/places';
+import { eventsFrom, happenings } from './events';
 import { filled, forget } from './store';
 
 const ROOM = 'lobby';
 
 function spanOf(events: readonly ChatEvent[], floorAt: number): RoomSpan {
   const own = events.filter(({ room }) => room === ROOM);
-  const digest = chainUp(events).get(ROOM) ?? emptyRoomDigest(ROOM, BIRTH);
   const floor = own.filter(({ position }) => position <= floorAt).at(-1) ?? { index: 0, position: 0 };
-  return { room: ROOM, birth: BIRTH, lines: own.at(-1)?.index ?? 0, digest, floor };
+  return { room: ROOM, lines: own.at(-1)?.index ?? 0, floor };
 }
 
 const shape = fc.record({
@@ -22,7 +20,7 @@ const shape = fc.record({
   floorAt: fc.oneof(fc.constant(0), fc.nat(300)),
 });
 
-test('the first line after a time or a position, and the digest of each, are those of the lines one by one', () => {
+test('the first line after a time or a position, and the position of each, are those of the lines one by one', () => {
   fc.assert(
     fc.property(happenings, shape, (all, { floorAt, ...filling }) => {
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
@@ -36,14 +34,8 @@ test('the first line after a time or a position, and the digest of each, are tho
       for (const at of [0, 1000, 1010, 1020, 5000]) {
         expect(first(({ time }) => time >= at)).toBe(kept.find(({ time }) => time >= at)?.index ?? span.lines + 1);
       }
-      let digest = emptyRoomDigest(ROOM, BIRTH);
-      for (const line of lines) {
-        digest = digestAfterLine(digest, line);
-        if (line.index < span.floor.index) continue;
-        const found = store.run(readDigest(span, line.index, history)) as DigestPlace;
-        expect(found.digest).toEqual(digest);
-        if (line.index === span.floor.index) continue;
-        expect(found.position).toBe(line.position);
+      for (const line of kept) {
+        expect(store.run(positionOf(span, history, line.index))).toBe(line.position);
         expect(first(({ position }) => position >= line.position)).toBe(line.index);
       }
     }),
@@ -57,8 +49,8 @@ test('of a room that has let go of everything the state says it', () => {
   const { store, history } = filled(events, { every: 10, late: 0 });
   forget(history, history.volumes, store, () => 50);
   expect(history.volumes).toEqual([]);
-  expect(store.run(readDigest(span, 50, history))).toEqual({ position: 50, digest: span.digest });
-  expect(store.run(readDigest(span, 49, history))).toBeUndefined();
+  expect(store.run(positionOf(span, history, 50))).toBe(50);
+  expect(store.run(positionOf(span, history, 49))).toBeUndefined();
   expect(store.run(firstLine(span, history, () => true))).toBe(51);
 });
 
@@ -69,6 +61,5 @@ test('in a large room it is found in a few steps', () => {
   const before = store.reads;
   expect(store.run(firstLine(span, history, ({ position }) => position >= 4321))).toBe(4321);
   expect(store.reads - before).toBeLessThan(15);
-  const digest = events.slice(0, 4321).reduce<RoomDigest>(digestAfterLine, emptyRoomDigest(ROOM, BIRTH));
-  expect(store.run(readDigest(span, 4321, history))).toEqual({ position: 4321, digest });
+  expect(store.run(positionOf(span, history, 4321))).toBe(4321);
 });

@@ -35,12 +35,12 @@ export class Store {
       case 'readLast':
         this.reads += 1;
         return this.files.get(task.args[0])?.at(-1);
+      case 'hasItsHash':
+        return task.args[0].endsWith(hashOf(this.files.get(task.args[0]) ?? []));
       case 'keep': {
         const [, start, content] = task.args;
         const chunks = Array.from(content, (chunk) => new Uint8Array(chunk));
-        const hash = createHash('sha256');
-        for (const chunk of chunks) hash.update(chunk);
-        const name = `history/${String(start).padStart(15, '0')}-${hash.digest('hex').slice(0, 32)}`;
+        const name = `history/${String(start).padStart(15, '0')}-${hashOf(chunks)}`;
         this.files.set(name, chunks);
         return { name, bytes: chunks.reduce((sum, { length }) => sum + CHUNK_EXTRA_BYTES + length, 0) };
       }
@@ -57,6 +57,10 @@ export class Store {
     }
     throw new Error(`${name} has no chunk at ${offset}`);
   }
+}
+
+function hashOf(chunks: readonly Uint8Array[]): string {
+  return createHash('sha256').update(Buffer.concat(chunks)).digest('hex').slice(0, 32);
 }
 
 export interface Filling {

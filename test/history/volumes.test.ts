@@ -1,6 +1,5 @@
 /** Volumes are the same on every server, whatever it went through, and retention takes nothing that is kept. */
 import fc from 'fast-check';
-import type { RoomDigest } from '../../src/chat/digest';
 import { type ChatEvent, runOf } from '../../src/chat/events';
 import { blocksIn, runsOf } from '../../src/history/block';
 import { HistoryError } from '../../src/history/bytes';
@@ -9,7 +8,7 @@ import { History } from '../../src/history/history';
 import { type Floor, mostlyDead } from '../../src/history/pruning';
 import { lastLines, readMissed, readPage } from '../../src/history/reading';
 import { hashOf, openVolume, Volume, writeVolume } from '../../src/history/volume';
-import { BIRTH, chainUp, eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
+import { eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
 import { filled, forget, Store } from './store';
 
 type Floors = ReadonlyMap<string, Floor>;
@@ -60,8 +59,7 @@ test('a server that starts again in between has the same volumes, and all that i
         }
         expect(other.volumes).toEqual(one.volumes);
       }
-      const digests = chainUp(events);
-      const rooms = ROOMS.filter((room) => digests.has(room)).map((room) => {
+      const rooms = ROOMS.filter((room) => events.some((event) => event.room === room)).map((room) => {
         const own = events.filter((event) => event.room === room);
         const { index: lines, position: lastPosition } = own.at(-1) as ChatEvent;
         const floor = floors.get(room) ?? { position: 0, index: 0 };
@@ -73,9 +71,9 @@ test('a server that starts again in between has the same volumes, and all that i
         const reached = own.filter(({ position }) => position > floor.position && position <= missed.through);
         expect(missed.events).toEqual(reached);
         const times = { lastTime: 0, floor: { ...floor, time: 0 } };
-        return { room, lines, lastPosition, ...times, digest: digests.get(room) as RoomDigest };
+        return { room, lines, lastPosition, ...times };
       });
-      expect(store.run(checkHistory(one.volumes, rooms, BIRTH)).problems).toEqual([]);
+      expect(store.run(checkHistory(one.volumes, rooms)).problems).toEqual([]);
     }),
     { numRuns: 40 },
   );
@@ -130,7 +128,6 @@ test('rooms with the same hash do not get in each other’s way', () => {
     lines.set(room, index);
     return { ...event, room, index };
   });
-  chainUp(all);
   const { history, store } = filled(all, { every: 1000, late: 0 });
   for (const room of [first, second]) {
     const own = all.filter((event) => event.room === room);

@@ -1,6 +1,6 @@
 /** Rounds of a log in which somebody posts, and what they lead to. */
 import { toGroupCommands } from '../../src/chat/commands';
-import type { ChainedRun } from '../../src/chat/events';
+import type { EventRun } from '../../src/chat/events';
 import { ChatState } from '../../src/chat/state';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';
@@ -32,7 +32,7 @@ export function roundsOf(lines: number, text = (seq: number) => `line ${seq}`): 
 }
 
 /** The chat after these rounds, and all their events. */
-export function played(rounds: readonly Uint8Array[]): { chat: ChatState; runs: readonly ChainedRun[] } {
+export function played(rounds: readonly Uint8Array[]): { chat: ChatState; runs: readonly EventRun[] } {
   const chat = new ChatState();
   const runs = rounds.flatMap((value, round) => {
     if (value.length === 0) return [];

@@ -280,7 +280,7 @@ export class Member {
 
   private onEvent(event: ClientEvent): void {
     if (this.keptThrough !== undefined) return this.onEventAfter(event);
-    if ('room' in event && event.room === SHORT_LIVED.room && event.type !== 'digest-differs') return;
+    if ('room' in event && event.room === SHORT_LIVED.room) return;
     switch (event.type) {
       case 'welcome':
         if (this.session !== '' && event.session !== this.session) {
@@ -335,7 +335,6 @@ export class Member {
       case 'answer':
       case 'why':
       case 'cluster':
-      case 'digest':
       case 'place':
       case 'markers':
       case 'invited':
@@ -345,8 +344,6 @@ export class Member {
           'nothing is left out',
           `${this.name}: ${event.missing} lines of ${event.room} did not come`,
         );
-      case 'digest-differs':
-        throw new Violation('digests agree', `${this.name}: ${event.room} through ${event.index} differs`);
       default:
         unreachable(event);
     }

@@ -239,8 +239,10 @@ export const COMMANDS: readonly CommandEntry[] = [
     name: 'why',
     usage: '[POSITION|#INDEX]',
     help: 'show how the servers agreed on a line: this one, the one that /goto found, or the last one',
-    action: (place, _, room) => askAbout('why', place, room),
-    json: placeForm('why'),
+    action: (place, _, room) => askWhy(place, room),
+    json: jsonForm('why', { room: 'text?', index: 'count?', position: 'count?' }, ({ index = 0, position = 0 }, room) =>
+      ask({ type: 'why', room, index, position }),
+    ),
   },
   {
     name: 'status',
@@ -262,13 +264,6 @@ export const COMMANDS: readonly CommandEntry[] = [
     ...onlyInWindow('each line is posted as soon as it is read'),
     help: 'take back what was not sent yet: the last one, all, or the NUMBER-th from the end',
     action: (which) => ({ type: 'cancel', which }),
-  },
-  {
-    name: 'digest',
-    usage: '[POSITION|#INDEX]',
-    help: 'show a checksum of the lines of this room, or of those up to a place: equal for all who have the same lines',
-    action: (place, _, room) => askAbout('digest', place, room),
-    json: placeForm('digest'),
   },
 
   // ---- Devices and nicks, and what operators may do
@@ -570,18 +565,13 @@ function askHistory(name: string, room: string, typed: string): Action {
 }
 
 /** @param place a position (`1042`), the index of a line (`#12`), or '' */
-function askAbout(type: 'why' | 'digest', place: string, room: string): Action {
+function askWhy(place: string, room: string): Action {
   const [, mark, digits] = /^(#?)([1-9]\d{0,14})$/.exec(place) ?? [];
   if (place !== '' && digits === undefined)
-    return problem(`/${type} takes a position, as 1042, or the index of a line, as #12`);
+    return problem('/why takes a position, as 1042, or the index of a line, as #12');
   const number = Number(digits ?? 0);
   const [index, position] = mark === '#' ? [number, 0] : [0, number];
-  return inRoom(room, (name) => ask({ type, room: name, index, position }));
-}
-
-function placeForm(type: 'why' | 'digest'): JsonForm {
-  const fields = { room: 'text?', index: 'count?', position: 'count?' } as const;
-  return jsonForm(type, fields, ({ index = 0, position = 0 }, room) => ask({ type, room, index, position }));
+  return inRoom(room, (name) => ask({ type: 'why', room: name, index, position }));
 }
 
 /** @param lines how many lines to ask for if `limit` is missing */

@@ -79,7 +79,9 @@ const JSON_FORMS: readonly JsonForm[] = [
   }),
   jsonForm('command', { text: 'text', room: 'text?' }, ({ text }, room) => parseInput(text, room, 'json')),
   ...COMMANDS.flatMap(({ json }) => json ?? []),
-  jsonForm('place', { time: 'count', room: 'text?' }, ({ time }, room) => ask({ type: 'place', room, time })),
+  jsonForm('place', { time: 'count', room: 'text?' }, ({ time }, room) =>
+    ask({ type: 'place', room, time, position: 0 }),
+  ),
 ];
 
 /** Reads a line that is a JSON object, or one that is typed as in a window. @param room the current room */

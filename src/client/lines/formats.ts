@@ -8,7 +8,6 @@ import { dayInWords, isSameDay } from '../text/dates';
 import {
   answerLines,
   auditLines,
-  digestLine,
   foundLines,
   invitation,
   logLine,
@@ -115,8 +114,6 @@ function linesOf(event: ClientEvent, viewer: Pick<Viewer, 'nick' | 'ignored'>, p
       return remarks(foundLines(event, ignored));
     case 'answer':
       return remarks(answerLines(event));
-    case 'digest':
-      return remarks([digestLine(event)]);
     case 'why':
       return remarks(whyLines(event));
     case 'cluster':
@@ -124,7 +121,6 @@ function linesOf(event: ClientEvent, viewer: Pick<Viewer, 'nick' | 'ignored'>, p
     case 'welcome':
       return event.nick === nick ? [] : remarks([`your nick here is ${inertLine(event.nick)}`]);
     case 'error': // Printed on standard error.
-    case 'digest-differs':
     case 'ack':
     case 'sent':
     case 'cancelled':

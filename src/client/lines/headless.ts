@@ -10,16 +10,7 @@ import { EXIT } from '../../lib/exit';
 import { say } from '../commands/commands';
 import { isCommand } from '../commands/input';
 import { Client, type ConnectOptions } from '../session/client';
-import {
-  type ClientEvent,
-  type ErrorEvent,
-  idOf,
-  NO_ORIGIN,
-  type Origin,
-  SESSION_GONE,
-  UNCONFIRMED,
-} from '../session/events';
-import { differsText } from '../text/events';
+import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns } from '../text/relevance';
 import type { LineFormat } from './formats';
@@ -199,8 +190,7 @@ class Headless {
     if (event.type === 'ended') return this.onEnded(event.status);
     // The wait starts again with each confirmation.
     if (event.type === 'ack') this.patience?.refresh();
-    if (event.type === 'digest-differs') this.refuse(event.type, differsText(event), NO_ORIGIN);
-    else if (event.type === 'error') this.onError(event);
+    if (event.type === 'error') this.onError(event);
     else this.print(event);
     if (this.client.unconfirmed === 0) this.currentRoom.onSettled();
     this.maybeReadOn();

@@ -5,7 +5,7 @@
 import { fold, isConversation } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/commands';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
-import type { DigestEvent, HistoryEvent, PlaceEvent } from '../session/events';
+import type { HistoryEvent, PlaceEvent } from '../session/events';
 import { scrollToShow } from '../terminal/view/viewport';
 import { roomLabel } from '../text/events';
 import { findAfter, lastLogLine, scrollToEnd } from './lines';
@@ -57,8 +57,8 @@ export function goToPlace(model: WindowModel, typed: string): Updated {
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
   const going = setOut(model, id, isTime ? undefined : place.position);
   const question = isTime
-    ? ask({ type: 'place', room, time: place.time }, id)
-    : ask({ type: 'digest', room, index: 0, position: place.position }, id);
+    ? ask({ type: 'place', room, time: place.time, position: 0 }, id)
+    : ask({ type: 'place', room, time: 0, position: place.position }, id);
   if (findRoom(model, room)) return { model: going, effects: [question] };
   if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
   // Only members can ask about a room: join it first.
@@ -88,14 +88,14 @@ function roomOfId(id: string): string | undefined {
 }
 
 /** The server says where a position or a time is. @returns undefined if the question did not come from here */
-export function onPlace(model: WindowModel, event: DigestEvent | PlaceEvent): Updated | undefined {
+export function onPlace(model: WindowModel, event: PlaceEvent): Updated | undefined {
   const { room: name, index, id = '' } = event;
   if (!id.startsWith(GOTO)) return undefined;
   if (id !== model.destination?.id) return noEffects(model);
   if (index > 0) return goToIndex(withRemark(model, remarkOn(model, event)), name, index);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLogLine(room)?.index ?? 0) === 0;
-  const when = event.type === 'place' ? 'since then' : 'up to there: /goto #1 shows its first line';
+  const when = model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first line';
   return noEffects(notice(model, `${roomLabel(name)} has no lines ${isEmpty ? 'yet' : when}`));
 }
 
@@ -109,11 +109,11 @@ export function onGotoError(model: WindowModel, id: string, message: string): Wi
 }
 
 /** What to say if the server found another place than the person asked for. */
-function remarkOn({ destination }: WindowModel, event: DigestEvent | PlaceEvent): string {
+function remarkOn({ destination }: WindowModel, event: PlaceEvent): string {
   // The message was deleted, so the server was asked for the oldest one that is left.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
-  if (event.type === 'place' || position === undefined || event.position >= position) return '';
+  if (event.position === undefined || position === undefined || event.position >= position) return '';
   return `position ${position} is not in ${roomLabel(event.room)}: this is the line before it, at ${event.position}`;
 }
 
@@ -182,7 +182,7 @@ export function arrive(model: WindowModel, event: HistoryEvent): Updated {
   const asking = withRemark(done, remark);
   return {
     model: { ...asking, destination: asking.destination && { ...asking.destination, id } },
-    effects: [ask({ type: 'place', room: name, time: 0 }, id)],
+    effects: [ask({ type: 'place', room: name, time: 0, position: 0 }, id)],
   };
 }
 

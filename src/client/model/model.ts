@@ -5,7 +5,7 @@
 import type { Command } from '../../chat/commands';
 import { fold } from '../../chat/names';
 import type { PreferenceName, Preferences } from '../../config/preferences';
-import type { ClusterEvent, DigestDiffersEvent, DiscontinuityEvent, StatusEvent } from '../session/events';
+import type { ClusterEvent, DiscontinuityEvent, StatusEvent } from '../session/events';
 import type { Question } from '../session/questions';
 import { type Editor, editorWith, type KillRing } from '../terminal/input/editor';
 import type { Overlay } from '../terminal/view/overlay';
@@ -59,8 +59,8 @@ export interface WindowModel {
   readonly allRooms: readonly string[];
   /** The menu of a completion, while it is open. */
   readonly menu: Menu | undefined;
-  /** The history of a room differs from the server's, or lines are missing; undefined if neither was noticed. */
-  readonly alarm: Alarm | undefined;
+  /** Lines that were not delivered; undefined if none were noticed. */
+  readonly alarm: DiscontinuityEvent | undefined;
   /** Whether the person has dismissed the alarm. */
   readonly alarmHidden: boolean;
   readonly preferences: Preferences;
@@ -115,8 +115,6 @@ export interface ServersReport {
   /** When the report came, milliseconds since the epoch. */
   readonly time: number;
 }
-
-export type Alarm = DigestDiffersEvent | DiscontinuityEvent;
 
 export interface Destination {
   /** The id of the last question about the destination. Answers to earlier ones are ignored. */

@@ -19,7 +19,7 @@ import { onAlarm } from '../terminal/view/status';
 import { noticeColumns } from '../terminal/view/viewport';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, digestLine, foundLines, invitation, outageText, roomLabel } from '../text/events';
+import { answerLines, auditLines, foundLines, invitation, outageText, roomLabel } from '../text/events';
 import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
 import { onAllRooms } from './completion';
@@ -88,15 +88,12 @@ export function onEvent(model: WindowModel, event: ClientEvent): Updated {
       return noEffects(onAnswer(model, event));
     case 'markers':
       return noEffects(onMarkers(model, event));
-    case 'digest':
-      return onPlace(model, event) ?? noEffects(notice(model, digestLine(event)));
     case 'place':
       return onPlace(model, event) ?? noEffects(model);
     case 'cluster': {
       const lines = () => clusterLines(event, noticeColumns(model));
       return noEffects(onCluster(model, event) ?? notice(model, lines().join('\n')));
     }
-    case 'digest-differs':
     case 'discontinuity':
       return noEffects(onAlarm(model, event));
     case 'seam': {

@@ -271,33 +271,6 @@ export interface ClusterEvent {
   readonly id?: string;
 }
 
-/** The digest of the lines of a room, up to a certain line. */
-export interface DigestEvent {
-  readonly type: 'digest';
-  readonly room: string;
-  /** The index of the last of these lines; 0 for none. */
-  readonly index: number;
-  /** The position of that line, or of the last one that the room has deleted. */
-  readonly position: number;
-  /** The digest of the server's lines: 16 hexadecimal digits, equal for all who have the same lines. */
-  readonly digest: string;
-  /** The digest of the lines that this client received; missing if the client does not know it up to that line. */
-  readonly ours?: string;
-  /** The id of the question. */
-  readonly id?: string;
-}
-
-/** This client has received other lines than its server has: one of the two is wrong. */
-export interface DigestDiffersEvent {
-  readonly type: 'digest-differs';
-  readonly room: string;
-  /** The last line that was compared. */
-  readonly index: number;
-  /** The digests of the client's lines and of the server's, 16 hexadecimal digits. */
-  readonly ours: string;
-  readonly theirs: string;
-}
-
 /** Lines are in the log and were not delivered, though later ones were: a bug of the server or of this client. */
 export interface DiscontinuityEvent {
   readonly type: 'discontinuity';
@@ -309,14 +282,16 @@ export interface DiscontinuityEvent {
   readonly missing: number;
 }
 
-/** The first line of a room at or after a time. */
+/** The first line of a room at or after a time, or the last one up to a position. */
 export interface PlaceEvent {
   readonly type: 'place';
   readonly room: string;
-  /** The time that was asked for. */
+  /** The time that was asked for; 0 if a position was. */
   readonly time: number;
   /** The index of the line; 0 if there is no such line yet. */
   readonly index: number;
+  /** The position of the line, if a position was asked for. */
+  readonly position?: number;
   /** The id of the question. */
   readonly id?: string;
 }
@@ -362,8 +337,6 @@ export type ClientEvent =
   | AnswerEvent
   | WhyEvent
   | ClusterEvent
-  | DigestEvent
-  | DigestDiffersEvent
   | DiscontinuityEvent
   | PlaceEvent
   | MarkersEvent

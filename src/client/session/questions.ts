@@ -20,7 +20,7 @@ import { eventOf } from './rooms';
 
 type SentQuestion = Extract<
   ClientRequest,
-  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'digest' | 'place' }
+  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' }
 >;
 type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
 /**
@@ -31,7 +31,7 @@ export type Question = WithoutId<SentQuestion> & { readonly once?: true };
 
 export type Answer = Extract<
   ServerMessage,
-  { readonly type: 'history' | 'found' | 'answer' | 'why' | 'cluster' | 'digest' | 'place' }
+  { readonly type: 'history' | 'found' | 'answer' | 'why' | 'cluster' | 'place' }
 >;
 type ErrorAnswer = Extract<ServerMessage, { readonly type: 'error' }>;
 type SearchQuestion = Extract<Question, { readonly type: 'search' }>;
@@ -67,8 +67,6 @@ interface Pending extends Asking {
 
 /** What this client itself knows of a line. It is added to the server's answer. */
 export interface OwnKnowledge {
-  /** The digest of the lines that this client received; undefined if the client does not know it up to this line. */
-  digestAt(room: string, index: number): string | undefined;
   /** Whether this client shows such events. */
   shows(event: WireEvent): boolean;
   /** How an own post got into the log. */
@@ -264,15 +262,11 @@ export class Questions {
         const { server, ballot, servers } = answer;
         return { type: 'cluster', server, leader: ballot.server, ballot: ballotText(ballot), servers };
       }
-      case 'digest': {
-        if (question.type !== 'digest') return undefined;
-        const { index, position, digest } = answer;
-        const ours = this.own.digestAt(question.room, index);
-        return { type: 'digest', room: question.room, index, position, digest, ...(ours !== undefined && { ours }) };
-      }
-      case 'place':
+      case 'place': {
         if (question.type !== 'place') return undefined;
-        return { type: 'place', room: question.room, time: question.time, index: answer.index };
+        const { index, position } = answer;
+        return { type: 'place', room: question.room, time: question.time, index, ...(position > 0 && { position }) };
+      }
       case 'found': // Searches take their answers themselves.
         return undefined;
     }
@@ -286,8 +280,6 @@ function nameIn(question: Question): string {
 }
 
 /** `counter.server`; '' for none. */
-
-/** '' if there is none. */
 function ballotText(ballot: Ballot): string {
   return ballot.server === 0 ? '' : showBallot(ballot);
 }

@@ -18,9 +18,7 @@ import type { LinkState } from '../../transport/transport';
 import { encodeEntry } from '../../wire/batch';
 import type { AckRun, ClientRequest, ServerMessage, WireEvent } from '../../wire/client';
 import type { ToClientFrame } from '../../wire/frames';
-import { Comparison } from './comparison';
 import { EffectQueue, type SessionEffect } from './effects';
-import type { MessageEvent, PresenceEvent } from './events';
 import { isOtherLog, NO_ORIGIN, OTHER_BIRTH, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
@@ -51,8 +49,6 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly outbox?: Pick<Outbox, 'saved'>;
   /** A `snapshot` to go on from, for an owner that saves the session itself. */
   readonly resumed?: SavedSession | undefined;
-  /** Whether to skip the comparison of lines with the server's, which costs time for each line. */
-  readonly trusting?: boolean;
 }
 
 type MessageOf<Type extends ServerMessage['type']> = Extract<ServerMessage, { readonly type: Type }>;
@@ -78,7 +74,6 @@ export class ClientSession {
   private readonly questions: Questions;
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
-  private readonly comparison: Comparison;
   private readonly saver: SessionSaver;
 
   constructor(private readonly options: SessionOptions) {
@@ -115,24 +110,18 @@ export class ClientSession {
         return canAsk;
       },
       {
-        digestAt: (room, index) => this.comparison.digestAt(room, index),
         deliveryOf: (position) => this.posts.deliveryOf(position),
         device: () => this.identity.device,
         shows: (event) => options.tags === true || !isTags(event),
       },
     );
-    this.comparison = new Comparison((question) => {
-      const id = this.questions.ask(question, {
-        onAnswer: (answer) => answer.type === 'digest' && this.onComparedDigest(answer),
-        onError: () => this.comparison.onNoAnswer(id as number),
-      });
-      return id;
-    });
-    const onShown = (event: MessageEvent | PresenceEvent) => {
-      out.emit(event);
-      if (event.type === 'message' && !options.trusting) this.comparison.onLine(event);
-    };
-    this.rooms = new Rooms(options, askHistory, forget, onShown, () => this.identity);
+    this.rooms = new Rooms(
+      options,
+      askHistory,
+      forget,
+      (event) => out.emit(event),
+      () => this.identity,
+    );
     this.gaps = new GapDetector(askHistory, forget, (event) => out.emit(event));
     this.outages = new Outages(this.gaps, (event) => out.emit(event));
     const { identity, posts, reader, rooms } = this;
@@ -179,9 +168,9 @@ export class ClientSession {
     return this.posts.unconfirmed;
   }
 
-  /** Questions without an answer, including those for the earlier lines of a joined room, but not those of comparisons. */
+  /** Questions without an answer, including those for the earlier lines of a joined room. */
   get unanswered(): number {
-    return this.questions.size - (this.comparison.isAsking ? 1 : 0);
+    return this.questions.size;
   }
 
   /**
@@ -264,7 +253,6 @@ export class ClientSession {
       this.reader.tick(nowMs);
       this.posts.tick(nowMs);
       if (this.markers.tick(nowMs)) this.sendPosts();
-      if (this.reader.live) this.comparison.tick(nowMs);
     }
     return this.finishStep();
   }
@@ -451,7 +439,6 @@ export class ClientSession {
     }
     if (!sameLog) {
       this.outages.onOtherLog();
-      this.comparison.restart();
       posts.forgetDeliveries();
       this.reader.restart(0);
     }
@@ -512,7 +499,6 @@ export class ClientSession {
         return this.sendPosts();
       case 'found':
       case 'answer':
-      case 'digest':
       case 'place':
       case 'why':
         return this.questions.onAnswer(message);
@@ -567,7 +553,6 @@ export class ClientSession {
     this.sendPosts();
     this.outages.onLive(this.servedBy, this.progress, this.nowMs);
     this.link.emitOnline();
-    this.comparison.onLive(this.nowMs);
   }
 
   /** The next event of the log. */
@@ -627,10 +612,5 @@ export class ClientSession {
   private onState(hasMajority: boolean, reason: string): void {
     this.link.onMajority(hasMajority, reason);
     if (this.reader.live) this.link.emitOnline();
-  }
-
-  private onComparedDigest({ id, index, digest }: MessageOf<'digest'>): void {
-    const { difference } = this.comparison.onDigest(id, index, digest);
-    if (difference) this.out.emit({ type: 'digest-differs', ...difference });
   }
 }

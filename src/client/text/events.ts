@@ -5,8 +5,6 @@ import { isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type {
   AnswerEvent,
-  DigestDiffersEvent,
-  DigestEvent,
   DiscontinuityEvent,
   FoundEvent,
   HistoryEvent,
@@ -131,25 +129,6 @@ export function presenceText({ nick, event, text }: PresenceEvent): string {
 export function invitation(code: string): string {
   // The command comes first: then no narrow window breaks it, and it can be copied.
   return `synod chat --join ${code} on the new device, within ten minutes`;
-}
-
-/** The answer to `/digest`. */
-export function digestLine({ room, index, position, digest, ours }: DigestEvent): string {
-  const where = roomLabel(room);
-  const lines = index === 0 ? 'without a line' : `up to line ${index}, position ${position}`;
-  const here =
-    ours === digest ? '; the same here and on the server' : `; on the server, but ${inFours(ours ?? '')} here`;
-  return inertLine(`${inFours(digest)} ${where} ${lines}${ours === undefined ? '' : here}`);
-}
-
-function inFours(digits: string): string {
-  return digits.replace(/(?<=.)(?=(?:.{4})+$)/g, ' ');
-}
-
-/** Says that this client has received other lines than its server has. */
-export function differsText({ room, index, ours, theirs }: DigestDiffersEvent): string {
-  const where = roomLabel(room);
-  return `the lines of ${where} up to ${index} differ from the server's: checksum ${ours} here, ${theirs} there`;
 }
 
 /** Says that lines were not delivered. */

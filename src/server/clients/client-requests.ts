@@ -4,7 +4,6 @@
  */
 
 import { countOfAll, type PersonKey, type SessionId } from '../../chat/commands';
-import { formatDigest } from '../../chat/digest';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
 import {
   listConversations,
@@ -22,7 +21,7 @@ import {
 import type { Room } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import type { History } from '../../history/history';
-import { firstLine, type RoomSpan, readDigest } from '../../history/places';
+import { firstLine, positionOf, type RoomSpan } from '../../history/places';
 import { eventOfRoom, type Missed, type PageQuery, readMissed, readPage } from '../../history/reading';
 import { searchRoom } from '../../history/search';
 import { unreachable } from '../../lib/assert';
@@ -46,7 +45,7 @@ import { Openings } from './openings';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'digest' | 'place'>;
+type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place'>;
 type Done = (bytes: number) => void;
 
 /** The most bytes that a run of events takes in a message besides its texts, … */
@@ -152,7 +151,6 @@ export class ClientRequests {
         return this.onQuery(client, request, done);
       case 'why':
         return this.onWhy(client, request, done);
-      case 'digest':
       case 'place':
         return this.onPlace(client, request, done);
       default:
@@ -275,12 +273,12 @@ export class ClientRequests {
     });
   }
 
-  private onPlace(client: AttachedClient, request: RequestOf<'digest' | 'place'>, done: Done): void {
+  private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
     const room = this.readable(client, request.id, request.room);
     if (room === undefined) return done(0);
     // The room may have ended by the time that it is read.
-    const span = spanOf(this.parts.chat, room);
-    const reading = () => answerPlace(request, span, this.parts.history);
+    const { lines, floor } = this.parts.chat.roomsByKey.get(room) as Room;
+    const reading = () => answerPlace(request, { room, lines, floor }, this.parts.history);
     this.read(client, request.id, done, reading, (answer) => {
       this.tell(client, answer);
       return 0;
@@ -450,40 +448,17 @@ function bytesOfOne({ texts }: EventRun): number {
   return texts.bytes.length + LENGTH_BYTES * texts.count + RUN_BYTES;
 }
 
-/** What the readings of `history/places.ts` need to know about a room. */
-function spanOf({ birth, roomsByKey }: Pick<ChatState, 'birth' | 'roomsByKey'>, key: string): RoomSpan {
-  const { lines, digest, floor } = roomsByKey.get(key) as Room;
-  return { room: key, birth, lines, digest, floor };
-}
-
-function* answerPlace(request: RequestOf<'digest' | 'place'>, span: RoomSpan, history: History): Work<ServerMessage> {
-  if (request.type === 'digest') return yield* answerDigest(request, span, history);
-  const { id, time } = request;
-  const index = yield* firstLine(span, history, (line) => line.time >= time);
-  return { type: 'place', id, index: index > span.lines ? 0 : index };
-}
-
-function* answerDigest(request: RequestOf<'digest'>, span: RoomSpan, history: History): Work<ServerMessage> {
-  const { id, room } = request;
-  const { lines, floor } = span;
-  const refused = (message: string): ServerMessage => {
-    return { type: 'error', id, seq: 0, code: 'no-such-line', message };
-  };
-  if (request.index > lines) return refused(`${room} has ${lines} lines so far; there is no line ${request.index}`);
-  const index = yield* indexOf(request, span, history);
-  const gone = `${room} no longer has the lines before ${floor.index + 1}`;
-  if (index < floor.index) return refused(gone);
-  const found = yield* readDigest(span, index, history);
-  if (!found) return refused(gone);
-  return { type: 'digest', id, index, position: found.position, digest: formatDigest(found.digest) };
-}
-
-/** The index of the line that was asked for. It is below the floor if the room no longer keeps the line. */
-function* indexOf({ index, position }: RequestOf<'digest'>, span: RoomSpan, history: History): Work<number> {
-  if (index > 0) return index;
-  if (position === 0) return span.lines;
-  if (position < span.floor.position) return span.floor.index - 1;
-  return (yield* firstLine(span, history, (line) => line.position > position)) - 1;
+function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: History): Work<ServerMessage> {
+  const { id, room, time, position: upTo } = request;
+  if (upTo === 0) {
+    const index = yield* firstLine(span, history, (line) => line.time >= time);
+    return { type: 'place', id, index: index > span.lines ? 0 : index, position: 0 };
+  }
+  const index = (yield* firstLine(span, history, (line) => line.position > upTo)) - 1;
+  const position = yield* positionOf(span, history, index);
+  if (position !== undefined && position <= upTo) return { type: 'place', id, index, position };
+  const message = `${room} no longer has the lines before ${span.floor.index + 1}`;
+  return { type: 'error', id, seq: 0, code: 'no-such-line', message };
 }
 
 type Known = Pick<Agreement, 'ballot' | 'accepted' | 'repeats' | 'steps'>;

@@ -58,6 +58,8 @@ export class Checkpoints {
   private size: number;
   /** The floors at the last checkpoint that was written. */
   private floors: Floors;
+  /** The round of the last checkpoint, whether it is written yet or not. */
+  round: number;
   /** Whether files are being removed. */
   removing = false;
   /** Set while the server restores: no snapshot here names the files that it gets. */
@@ -69,6 +71,7 @@ export class Checkpoints {
   ) {
     this.kept = latest ? [latest] : [];
     this.size = latest?.size ?? 0;
+    this.round = latest?.round ?? 0;
     this.floors = floorsOf(parts.chat);
   }
 
@@ -101,8 +104,9 @@ export class Checkpoints {
     const { chat, history } = this.parts;
     const { position } = chat;
     const walk = chat.beginSnapshot();
+    this.round = round + 1;
     const checkpoint = {
-      round: round + 1,
+      round: this.round,
       position,
       size: this.size,
       walk,
@@ -122,6 +126,7 @@ export class Checkpoints {
     this.kept = [snapshot];
     this.due = [];
     this.size = snapshot.size;
+    this.round = snapshot.round;
     this.floors = floorsOf(snapshot.chat);
   }
 

@@ -2,15 +2,19 @@
  * Compares the states of the servers while they run. All servers should have the same state after each round. If one differs,
  * its disk was put back to an older copy or damaged, or there is a bug.
  *
- * every second   StateDigest(round, digest, equal) ─▶ everybody
+ * every second   StateDigest(round, digest, values, since, equal) ─▶ everybody
  *
  * A server that differs from a majority stops and gets everything again. If no majority agrees, nobody knows who is right: all
  * continue, and report the difference.
  *
  * Each digest covers those of all earlier states. So two servers that are equal at one round were equal at all rounds before,
  * and two that differ stay different.
+ *
+ * That digest stays for good, so it has no texts. These are compared by a second one, of the values of the rounds. It is only in
+ * memory, and begins anew at each checkpoint, from where on the hashes of volumes guard the texts (ADR 13).
  */
 import { isBorn } from '../../chat/birth';
+import { Digest } from '../../chat/digest';
 import type { Round, ServerId } from '../../paxos/ballot';
 import type { StateDigest } from '../../wire/peer';
 import type { ServerParts } from '../parts';
@@ -20,9 +24,13 @@ const TELL_MS = 1000;
 /** How many rounds' digests are kept, for peers that are behind. */
 const KEPT_ROUNDS = 4096;
 
+type Digests = Pick<StateDigest, 'round' | 'digest' | 'values' | 'since'>;
+
 export class Divergence {
-  /** The digest of the state before each of the latest rounds. That of round r is at index r modulo KEPT_ROUNDS. */
-  private readonly digests: { readonly round: Round; readonly digest: string }[] = [];
+  /** The digests before each of the latest rounds. Those of round r are at index r modulo KEPT_ROUNDS. */
+  private readonly digests: Digests[] = [];
+  /** Of the values since the last checkpoint. */
+  private values = new Digest();
   /** Digests of peers that are ahead of this server, to be compared when it gets there. */
   private readonly waiting = new Map<ServerId, StateDigest>();
   /** The latest round at which each peer had the same state. */
@@ -33,9 +41,12 @@ export class Divergence {
 
   constructor(private readonly parts: ServerParts) {}
 
-  /** @param round every round below is applied */
-  onApplied(round: Round): void {
-    this.digests[round % KEPT_ROUNDS] = { round, digest: this.parts.chat.chain };
+  /** A round was applied. @param since the round of the last checkpoint before it */
+  onApplied(applied: Round, value: Uint8Array, since: Round): void {
+    if (applied === since) this.values = new Digest();
+    const values = this.values.bytes(value).hex();
+    const round = applied + 1;
+    this.digests[round % KEPT_ROUNDS] = { round, digest: this.parts.chat.chain, values, since };
   }
 
   onDigest(from: ServerId, told: StateDigest): void {
@@ -53,8 +64,9 @@ export class Divergence {
     if (nowMs < this.tellDueMs || restoring || !isBorn(this.parts.chat.birth)) return;
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
-    const message = { type: 'StateDigest', round: applied, digest: this.parts.chat.chain, equal } as const;
-    this.parts.send({ type: 'broadcast', message });
+    // A server that has just begun from a snapshot has seen no values.
+    const own = this.at(applied) ?? { round: applied, digest: this.parts.chat.chain, values: '', since: applied };
+    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal } });
   }
 
   /** Forgets all other servers. */
@@ -69,11 +81,17 @@ export class Divergence {
     return [...this.differsAt.keys()].sort((a, b) => a - b);
   }
 
-  private compareWith(from: ServerId, { round, digest, equal }: StateDigest): void {
+  private at(round: Round): Digests | undefined {
     const own = this.digests[round % KEPT_ROUNDS];
-    if (own?.round !== round) return;
+    return own?.round === round ? own : undefined;
+  }
+
+  private compareWith(from: ServerId, told: StateDigest): void {
+    const { round, equal } = told;
+    const own = this.at(round);
+    if (!own) return;
     this.waiting.delete(from);
-    if (own.digest === digest) {
+    if (own.digest === told.digest && (own.since !== told.since || own.values === told.values)) {
       this.equalAt.set(from, round);
       this.differsAt.delete(from);
       return;

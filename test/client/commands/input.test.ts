@@ -19,7 +19,7 @@ function retain(limits: object) {
 }
 
 const TYPES =
-  'post, command, join, leave, nick, topic, retain, away, names, people, rooms, whois, history, search, why, cluster, digest, invite, quit, place';
+  'post, command, join, leave, nick, topic, retain, away, names, people, rooms, whois, history, search, why, cluster, invite, quit, place';
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -61,11 +61,8 @@ describe('a line typed in #lobby', () => {
     ],
     ['/search -all two words', { type: 'window', command: { type: 'search-all', text: 'two words' } }],
     ['/search', problem('/search needs TEXT')],
-    ['/digest', { type: 'ask', question: { type: 'digest', room: 'lobby', index: 0, position: 0 } }],
-    ['/digest 1042', { type: 'ask', question: { type: 'digest', room: 'lobby', index: 0, position: 1042 } }],
-    ['/digest #12', { type: 'ask', question: { type: 'digest', room: 'lobby', index: 12, position: 0 } }],
-    ['/digest twelve', problem('/digest takes a position, as 1042, or the index of a line, as #12')],
-    ['/digest 0', problem('/digest takes a position, as 1042, or the index of a line, as #12')],
+    ['/why twelve', problem('/why takes a position, as 1042, or the index of a line, as #12')],
+    ['/why 0', problem('/why takes a position, as 1042, or the index of a line, as #12')],
     ['/history 501', problem('/history takes 1 to 500')],
     ['/history 0', problem('/history takes 1 to 500')],
     ['/history many', problem('/history takes 1 to 500')],

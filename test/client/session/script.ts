@@ -73,7 +73,6 @@ export class Script {
       code?: string;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
-      trusting?: true;
       onlyJoined?: true;
       otherSigner?: () => Signer;
       outbox?: { readonly saved: SavedSession | undefined };
@@ -97,7 +96,6 @@ export class Script {
       history: options.history ?? 0,
       spareNicks: options.spareNicks ?? [],
       ...(options.outbox && { outbox: options.outbox }),
-      ...(options.trusting && { trusting: true }),
       ...(options.otherSigner && { otherSigner: options.otherSigner, named: true }),
       ...(options.onlyJoined && { onlyJoined: true }),
     });

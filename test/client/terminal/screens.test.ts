@@ -75,7 +75,7 @@ describe('alarms are white on red', () => {
 
   test.each([
     ['a banner', 'no majority', 'NO MAJORITY'],
-    ['a history that differs', 'a history that differs', 'HISTORY DIFFERS'],
+    ['missing lines', 'lines that were not delivered', 'LINES MISSING'],
     ['a seam behind which something is missing', 'a server lost, and a line lost with it', 'server 2 failed'],
     ['that a second Ctrl-C leaves', 'Ctrl-C pressed once', 'Ctrl-C again leaves'],
   ])('%s', async (_, story, text) => {

@@ -36,14 +36,8 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'Ctrl-C pressed once': (story) => story.type('a draft').press('C-c'),
   'a server lost': (story) => evening(story).hear(seam({ resent: 1 })),
   'a server lost, and a line lost with it': (story) => evening(story).hear(seam({ lost: 1 })),
-  'a history that differs': (story) =>
-    evening(story).hear({
-      type: 'digest-differs',
-      room: 'lobby',
-      index: 4,
-      ours: '0123456789abcdef',
-      theirs: 'f'.repeat(16),
-    }),
+  'lines that were not delivered': (story) =>
+    evening(story).hear({ type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 }),
   'all servers': (story) => clusterOf(story, []),
   'one server lost': (story) => clusterOf(story, [3]),
   'the majority lost': (story) => clusterOf(story, [1, 3]),

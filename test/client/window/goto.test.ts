@@ -101,7 +101,7 @@ test('many notices hide neither a gap nor the lines of a room', () => {
   expect(rows(story)).toContain(' -- loading 3 lines');
   const words = Story.online().hear(...lines(2, 5));
   for (let at = 0; at < 300; at += 1) words.happen({ type: 'notice', text: `word ${at}`, time: TIME });
-  words.enter('/goto 1').hear({ type: 'digest', room: 'lobby', index: 0, position: 0, digest: '', id: 'goto 1 lobby' });
+  words.enter('/goto 1').hear({ type: 'place', room: 'lobby', time: 0, index: 0, position: 0, id: 'goto 1 lobby' });
   expect(rows(words).join('\n')).not.toContain('#lobby has no lines yet');
 });
 
@@ -198,7 +198,7 @@ test('a window that is opened with a link goes to its place', () => {
   const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
   expect(opening(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
     { type: 'post', command: { type: 'join', room: 'lobby' } },
-    { type: 'ask', question: { type: 'digest', room: 'lobby', position: 1042 }, id: 'goto 1042 lobby' },
+    { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
   ]);
 });
 
@@ -267,9 +267,9 @@ describe('/goto', () => {
       .hear(...lines(2, 90))
       .enter('/goto 1042');
     expect(story.effects()).toEqual([
-      { type: 'ask', question: { type: 'digest', room: 'lobby', index: 0, position: 1042 }, id: 'goto 1042 lobby' },
+      { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
     ]);
-    story.hear({ type: 'digest', room: 'lobby', index: 40, position: 1040, digest: '', id: 'goto 1042 lobby' });
+    story.hear({ type: 'place', room: 'lobby', time: 0, index: 40, position: 1040, id: 'goto 1042 lobby' });
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 40');
     story.enter('/goto 09:00');
     expect(story.effects()).toMatchObject([
@@ -306,8 +306,8 @@ describe('/goto', () => {
     expect(story.effects()).toEqual([]);
   });
 
-  const digest = (asked: number, index: number, position = index) =>
-    ({ type: 'digest', room: 'lobby', index, position, digest: '', id: `goto ${asked} lobby` }) as const;
+  const found = (asked: number, index: number, position = index) =>
+    ({ type: 'place', room: 'lobby', time: 0, index, position, id: `goto ${asked} lobby` }) as const;
   const told = (story: Story) => {
     const last = currentRoom(story.model).lines.at(-1);
     return last?.type === 'notice' ? last.text : '';
@@ -315,19 +315,19 @@ describe('/goto', () => {
 
   test('shows the line before a position that is not in the room, and says so', () => {
     const story = Story.online().hear(...lines(2, 90));
-    story.enter('/goto 99999').hear(digest(99_999, 90));
+    story.enter('/goto 99999').hear(found(99_999, 90));
     expect(told(story)).toBe('position 99999 is not in #lobby: this is the line before it, at 90');
-    story.enter('/goto 30').hear(digest(30, 30));
+    story.enter('/goto 30').hear(found(30, 30));
     expect(told(story)).toBe('position 99999 is not in #lobby: this is the line before it, at 90');
-    story.enter('/goto 31').hear(digest(31, 30));
+    story.enter('/goto 31').hear(found(31, 30));
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 30');
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
   });
 
   test('says when a room has no line at or before a position', () => {
-    const story = Story.online().enter('/goto 1').hear(digest(1, 0));
+    const story = Story.online().enter('/goto 1').hear(found(1, 0));
     expect(told(story)).toBe('#lobby has no lines up to there: /goto #1 shows its first line');
-    const none = new Story().enter('/goto 5').hear(digest(5, 0));
+    const none = new Story().enter('/goto 5').hear(found(5, 0));
     expect(told(none)).toBe('#lobby has no lines yet');
     const empty = new Story().enter('/goto #1');
     empty.hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #1 lobby' });
@@ -339,9 +339,9 @@ describe('/goto', () => {
       .hear(...lines(9900, 9950))
       .enter('/goto 5')
       .enter('/goto 1042')
-      .hear(digest(5, 5));
+      .hear(found(5, 5));
     expect(told(story)).toBe('');
-    story.enter('/goto #70').enter('/goto #5000').hear(digest(1042, 1040));
+    story.enter('/goto #70').enter('/goto #5000').hear(found(1042, 1040));
     story.hear({ type: 'history', room: 'lobby', more: true, lines: lines(30, 129), id: 'goto #70 lobby' });
     expect(told(story)).toBe('');
     story.hear({ type: 'history', room: 'lobby', more: true, lines: lines(4960, 5059), id: 'goto #5000 lobby' });
@@ -383,7 +383,7 @@ describe('/goto', () => {
     story.effects();
     story.hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #5 lobby' });
     expect(story.effects()).toEqual([
-      { type: 'ask', question: { type: 'place', room: 'lobby', time: 0 }, id: 'goto first lobby' },
+      { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 0 }, id: 'goto first lobby' },
     ]);
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
     story.hear({ type: 'history', room: 'lobby', lines: lines(1793, 1850), more: false, id: 'goto #1793 lobby' });
@@ -396,17 +396,17 @@ describe('/goto', () => {
     story.effects();
     expect(story.enter('/goto synod://dev/7').effects()).toMatchObject([
       { type: 'post', command: { type: 'join', room: 'dev' } },
-      { type: 'ask', question: { type: 'digest', room: 'dev', position: 7 }, id: 'goto 7 dev' },
+      { type: 'ask', question: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
     ]);
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...lines(4, 60, { room: 'dev' }));
-    story.press('M-1').hear({ type: 'digest', room: 'dev', index: 5, position: 7, digest: '', id: 'goto 7 dev' });
+    story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     expect(story.model.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5');
   });
 
   test('waits for the join if the place is known first', () => {
     const story = Story.online().enter('/goto synod://dev/7');
-    story.hear({ type: 'digest', room: 'dev', index: 5, position: 7, digest: '', id: 'goto 7 dev' });
+    story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     story.hear(...lines(4, 60, { room: 'dev', earlier: true }));
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
     expect(currentRoom(story.model)).toMatchObject({ name: 'dev', highlighted: 5 });

@@ -16,7 +16,7 @@ const lobby = (story: Story) => story.model.rooms[0] as RoomModel;
 function renewed(code = 'other-birth'): Story {
   const story = Story.online().hear(...lines(2, 500));
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 501 }));
-  story.hear({ type: 'digest-differs', room: 'lobby', index: 41, ours: 'aa', theirs: 'bb' });
+  story.hear({ type: 'discontinuity', room: 'lobby', after: 40, before: 42, missing: 1 });
   return story
     .press('M-2')
     .hear(

@@ -52,10 +52,10 @@ test('/goto finds the room of a position in the list', () => {
   const story = searching().hear(found('lobby'), found('dev', 30), found('@bob'));
   story.effects();
   expect(story.enter('/goto 30').effects()).toContainEqual(
-    expect.objectContaining({ question: { type: 'digest', room: 'dev', index: 0, position: 30 } }),
+    expect.objectContaining({ question: { type: 'place', room: 'dev', time: 0, position: 30 } }),
   );
   expect(story.enter('/goto 31').effects()).toContainEqual(
-    expect.objectContaining({ question: { type: 'digest', room: 'lobby', index: 0, position: 31 } }),
+    expect.objectContaining({ question: { type: 'place', room: 'lobby', time: 0, position: 31 } }),
   );
 });
 

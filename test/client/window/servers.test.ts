@@ -87,17 +87,6 @@ describe('when posting has stopped', () => {
   });
 });
 
-test('a history that differs is a loud alarm until the person dismisses it', () => {
-  const story = Story.online();
-  story.hear({ type: 'digest-differs', room: 'lobby', index: 41, ours: 'aa', theirs: 'bb' });
-  expect(bare(shown(story).banner)[0]).toMatch(/^ HISTORY DIFFERS \(Esc hides this\): the lines of #lobby up to 41/);
-  expect(bare([shown(story).status])[0]).not.toContain('up to date');
-  story.press('escape');
-  expect(shown(story).banner).toEqual([]);
-  // Seen, and still so.
-  expect(bare([shown(story).status])[0]).toContain('| history differs');
-});
-
 describe('missing lines', () => {
   const MISSING = { type: 'discontinuity', room: 'lobby', after: 1, before: 4, missing: 2 } as const;
   const statusOf = (story: Story) => bare([shown(story).status])[0]?.trimEnd();
@@ -113,12 +102,6 @@ describe('missing lines', () => {
     const lines = [message({ index: 2, position: 2 }), message({ index: 3, position: 3 })];
     story.hear({ type: 'history', room: 'lobby', lines, more: true, id: 'gap lobby' });
     expect(statusOf(story)).toMatch(/\| up to date$/);
-  });
-
-  test('do not replace the alarm that a history differs', () => {
-    const story = Story.online();
-    story.hear({ type: 'digest-differs', room: 'lobby', index: 41, ours: 'aa', theirs: 'bb' }, MISSING);
-    expect(bare(shown(story).banner)[0]).toMatch(/^ HISTORY DIFFERS/);
   });
 
   test('that were deleted do not count', () => {

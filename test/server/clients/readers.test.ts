@@ -40,8 +40,9 @@ test('whoever has left a private room, even if invited again, learns nothing new
   const questions: readonly ClientRequest[] = [
     HISTORY,
     SEARCH,
-    { type: 'place', id: 1, room, time: 0 },
-    ...(['why', 'digest'] as const).map((type) => ({ type, id: 1, room, index: 2, position: 0 })),
+    { type: 'place', id: 1, room, time: 0, position: 0 },
+    { type: 'place', id: 1, room, time: 0, position: 9 },
+    { type: 'why', id: 1, room, index: 2, position: 0 },
     ...(['names', 'rules', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
   ];
   for (const question of questions) expect(answerTo(server, question)).toMatchObject({ type: 'error' });

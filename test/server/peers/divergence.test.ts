@@ -34,6 +34,21 @@ test('a server whose state differs from that of a majority stops, to get everyth
   await cluster.until('they say so', () => others.every((id) => cluster.core(id).status().differs.length === 0));
 });
 
+test('so does one that had another text in a round, though the states are equal', async () => {
+  const cluster = await talking();
+  const odd = cluster.ids.find((id) => id !== cluster.leader()) as number;
+  const core = cluster.core(odd) as unknown as { onCommit(commit: { value: Uint8Array }): void };
+  const onCommit = core.onCommit.bind(core);
+  core.onCommit = (commit) => {
+    const changed = Buffer.from(commit.value).toString('latin1').replace('line 5', 'lime 5');
+    onCommit({ ...commit, value: Buffer.from(changed, 'latin1') });
+  };
+  await cluster.say(cluster.leader(), 1, 2, 10);
+  await cluster.until('all states are equal', () => cluster.equal());
+  await cluster.until('it stops', () => cluster.damaged.size > 0);
+  expect([...cluster.damaged.keys()]).toEqual([odd]);
+});
+
 test('if there is no majority with the same state, nobody stops, and all report who differs', async () => {
   const cluster = await talking();
   spoil(cluster, { 1: 'a', 2: 'b' });

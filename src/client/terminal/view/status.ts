@@ -4,9 +4,10 @@
  */
 import { counted, formatDuration } from '../../../lib/format';
 import { isLogLine, type Line, type List, linesBefore } from '../../model/lines';
-import { type Alarm, notice, type WindowModel } from '../../model/model';
+import { notice, type WindowModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
-import { differsText, missingText } from '../../text/events';
+import type { DiscontinuityEvent } from '../../session/events';
+import { missingText } from '../../text/events';
 import { cellsOf, padTo, printableLine } from './cells';
 import { SGR } from './style';
 
@@ -22,14 +23,9 @@ const HEADLINES: Readonly<Record<WindowModel['link']['state'], string>> = {
 /** Windows with fewer rows have no banner. The status line shows its text instead. */
 export const BANNER_FROM_ROWS = 8;
 
-/** Shows an alarm. A history that differs is worse than missing lines, so it is not replaced by them. */
-export function onAlarm(model: WindowModel, event: Alarm): WindowModel {
-  const alarm = model.alarm?.type === 'digest-differs' && event.type === 'discontinuity' ? model.alarm : event;
-  return notice({ ...model, alarm, alarmHidden: false }, `error: ${alarmText(event)}`);
-}
-
-function alarmText(alarm: Alarm): string {
-  return alarm.type === 'digest-differs' ? differsText(alarm) : missingText(alarm);
+/** Shows that lines are missing. */
+export function onAlarm(model: WindowModel, alarm: DiscontinuityEvent): WindowModel {
+  return notice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
 }
 
 /** Whether something is wrong that the person must know. */
@@ -65,8 +61,7 @@ function troubleText(model: WindowModel, posts: string): string {
     return `${connecting.what}${waiting}${progress}`;
   }
   if (link.state === 'online' && alarm) {
-    const what = alarm.type === 'digest-differs' ? 'HISTORY DIFFERS' : 'LINES MISSING';
-    return `${what}${waiting} (Esc hides this): ${printableLine(alarmText(alarm))}`;
+    return `LINES MISSING${waiting} (Esc hides this): ${printableLine(missingText(alarm))}`;
   }
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
   const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
@@ -97,9 +92,8 @@ export function statusRow(model: WindowModel, where: string, hasBanner: boolean)
 }
 
 /** Whether the window has every line of the log that is for this person, in few words; '' if the banner says it. */
-function completenessOf({ link, alarm, rooms }: WindowModel): string {
+function completenessOf({ link, rooms }: WindowModel): string {
   if (link.state !== 'online') return '';
-  if (alarm?.type === 'digest-differs') return 'history differs';
   const missing = rooms.reduce((sum, room) => sum + missingIn(room), 0);
   if (missing === 0) return 'up to date';
   return `${counted(missing, 'line')} not loaded`;

@@ -127,7 +127,7 @@ function isBefore(place: Place): (entry: Entry) => boolean {
 /** The index of the line at a place, or of the first one after it. */
 async function indexNear(connection: Connection, room: string, place: Place): Promise<number> {
   if ('index' in place) return place.index;
-  const found = await connection.session.ask({ type: 'place', room, time: place.time });
+  const found = await connection.session.ask({ type: 'place', room, time: place.time, position: 0 });
   if (found.type === 'place' && found.index > 0) return found.index;
   const { lines } = await readLines(connection.session, room, { after: 0, limit: 1 });
   return (lines.at(-1)?.index ?? 0) + 1;
