@@ -5,7 +5,7 @@ import { CommanderError } from 'commander';
 import { toExitError } from './cli/errors';
 import { commandLine } from './cli/program';
 import { EXIT, ExitError } from './lib/exit';
-import { announce } from './lib/log';
+import { announce, parseLogLevel } from './lib/log';
 
 void main();
 
@@ -37,6 +37,7 @@ function closeLostTerminals(): void {
 async function run(argv: readonly string[]): Promise<number> {
   let status: number = EXIT.ok;
   try {
+    checkLogLevel();
     const program = commandLine((ended) => {
       status = ended;
     });
@@ -45,6 +46,12 @@ async function run(argv: readonly string[]): Promise<number> {
   } catch (error) {
     return report(error);
   }
+}
+
+function checkLogLevel(): void {
+  const { SYNOD_LOG: level } = process.env;
+  if (!level || parseLogLevel(level)) return;
+  throw new ExitError(EXIT.config, `SYNOD_LOG: found ${JSON.stringify(level)}, allowed: debug, info, warn, error`);
 }
 
 /** Prints one line for each thing that went wrong, and the stack only with SYNOD_LOG=debug. @returns the exit status */

@@ -23,7 +23,7 @@ export const DEFAULT_CONFIG = path.resolve(__dirname, '../../config/cluster-3.js
 
 export interface ConfigFlags {
   readonly config?: string;
-  readonly storage?: string;
+  readonly storage?: ClusterConfig['storage'];
 }
 
 /**
@@ -36,10 +36,8 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
   if (named === DEFAULT_CONFIG && !existsSync(named)) {
     throw new ConfigError(['no configuration: name one with --config, or create one with synod init']);
   }
-  return loadConfig(
-    isFolder(named) ? path.join(named, 'cluster.json') : named,
-    flags.storage === undefined ? {} : { storage: flags.storage },
-  );
+  const config = loadConfig(isFolder(named) ? path.join(named, 'cluster.json') : named);
+  return { ...config, storage: flags.storage ?? config.storage };
 }
 
 /** False if the file cannot be examined: reading it will give the better error. */

@@ -30,7 +30,7 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
   if (!keys.servers) {
     throw new ConfigError([`${config.keys}: found no key of a server; run synod doctor on the host of one`]);
   }
-  const { limits, timeouts } = config;
+  const { limits } = config;
   // It logs no refusals: they are among the findings.
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
@@ -44,7 +44,7 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
     hosts: [...servers, { name: 'this host', isServer: false, checkup, clock: { aheadMs: 0, errorMs: 0 } }],
     ports,
     problems: problemsOf(report, limits.server.servingLagRounds),
-    electionTimeoutMs: timeouts.electionTimeoutMs,
+    electionTimeoutMs: limits.paxos.electionTimeoutMs,
   });
   const lines = flags.json ? findings.map((finding) => JSON.stringify(finding)) : showFindings(findings);
   process.stdout.write(`${lines.join('\n')}\n`);
@@ -76,7 +76,7 @@ async function clockOf(ask: Ask): Promise<Host['clock']> {
 async function checkupOf(ask: Ask): Promise<Host['checkup']> {
   for (let poll = 0; poll < POLLS; poll += 1) {
     const answer = await ask({ type: 'CheckupRequest', begin: poll === 0 });
-    if (typeof answer === 'string') return answer === 'not-understood' ? 'older' : answer;
+    if (answer === 'silent') return answer;
     if (answer.message.type === 'CheckupReply' && answer.message.checkup) return answer.message.checkup;
     await sleep(POLL_MS);
   }

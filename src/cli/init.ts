@@ -65,7 +65,7 @@ export async function init(flags: InitFlags): Promise<string> {
   try {
     for (const folder of folders) makeFolder(path.join(flags.out, folder), BY_UMASK);
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
-    const written = loadConfig(file, {}, {});
+    const written = loadConfig(file);
     await makeKeys(written);
     for (const [at, folder] of isHere ? [] : folders.entries()) {
       await fillHostFolder(written, folder, [serverHolder(at + 1), ...(at < balancers ? [BALANCER] : [])]);

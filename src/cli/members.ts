@@ -214,7 +214,7 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flag
 type Edit = (servers: readonly ServerConfig[]) => readonly ServerConfig[];
 type Agreed = Pick<MemberReport, 'generation' | 'members'>;
 
-/** The file as it is now, without defaults and overrides. */
+/** The file as it is now, without defaults. */
 function written({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
   return JSON.parse(readFileSync(file, 'utf8'));
 }

@@ -1,6 +1,5 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file or an address. */
 import { type Limits, limitsWithoutConfig } from '../config/limits';
-import { checkedOverrides } from '../config/load';
 import { endpointsOf, isAddress, MAX_BALANCERS } from '../config/schema';
 import { targetOfKey } from '../keys/key-file';
 import { EXIT, ExitError } from '../lib/exit';
@@ -41,7 +40,6 @@ export function targetOf(flags: TargetFlags): Target {
   }
   const hasConfig = config !== undefined || (process.env.SYNOD_CONFIG ?? '') !== '';
   if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
-  checkedOverrides();
   return { ...byKey(flags, key, named), limits: limitsWithoutConfig() };
 }
 

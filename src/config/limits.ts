@@ -17,23 +17,14 @@ export type Setting = readonly [least: number, most: number, fallback: number];
 
 /** What a configuration may set under `timeouts`, in milliseconds. */
 export const TIMEOUT_SETTINGS = {
-  // `PaxosLimits` explains these four.
-  heartbeatMs: timeout(DEFAULT_PAXOS_LIMITS.heartbeatMs),
-  electionTimeoutMs: timeout(DEFAULT_PAXOS_LIMITS.electionTimeoutMs),
-  retransmitMs: timeout(DEFAULT_PAXOS_LIMITS.retransmitMs),
-  questionTimeoutMs: timeout(DEFAULT_PAXOS_LIMITS.questionTimeoutMs),
-  /** The balancer treats a server as dead after this silence. */
-  deadAfterMs: timeout(1000),
-};
+  /** A server that hears nothing of the leader for this long tries to lead. The other timeouts are multiples of it. */
+  electionTimeoutMs: [200, 600_000, DEFAULT_PAXOS_LIMITS.electionTimeoutMs],
+} as const satisfies Readonly<Record<string, Setting>>;
 
 /** What a configuration may set under `limits`. */
 export const LIMIT_SETTINGS = {
   /** The longest message, in bytes of UTF-8. */
   textBytes: [64, 65_536, 4096],
-  /** The most rounds that are proposed and not yet committed. */
-  windowRounds: [1, 1024, DEFAULT_PAXOS_LIMITS.windowRounds],
-  /** The largest value of a round, in bytes. */
-  batchBytes: [8192, 4 * 1024 * 1024, DEFAULT_PAXOS_LIMITS.batchBytes],
   /** The most clients of a balancer, which has all of them when the others fail. */
   clients: [1, 200_000, 20_000],
   /** The most rooms and conversations. One person may found a fiftieth of them. */
@@ -50,14 +41,6 @@ export const LIMIT_SETTINGS = {
   postsPerSecond: [1, 1_000_000, 100],
   /** How many it may send at once after a quiet time. */
   postBurst: [1, 1_000_000, 200],
-  /** How many sessions one server opens per second. Each needs a signature to be checked, which takes time. */
-  opensPerSecond: [100, 10_000, 1000],
-  /** The most bytes that are sent to a client and not yet confirmed as read. */
-  clientQueueBytes: [2 * 1024 * 1024, 64 * 1024 * 1024, 4 * 1024 * 1024],
-  /** The most frames that one client may send per second. */
-  framesPerSecond: [1000, 1_000_000, 2000],
-  /** How long a new connection may take to identify itself, milliseconds. */
-  handshakeMs: [500, 60_000, 5000],
   /** A snapshot is taken after this many bytes of values or work. The log in memory and on disk gets up to twice as large. */
   snapshotBytes: [64 * 1024, 1024 * 1024 * 1024, 8 * 1024 * 1024],
 } as const satisfies Readonly<Record<string, Setting>>;
@@ -68,10 +51,6 @@ export type LimitSettings = Settings<typeof LIMIT_SETTINGS>;
 
 export const DEFAULT_TIMEOUTS: Timeouts = defaultsOf(TIMEOUT_SETTINGS);
 export const DEFAULT_LIMITS: LimitSettings = defaultsOf(LIMIT_SETTINGS);
-
-function timeout(fallback: number): Setting {
-  return [5, 600_000, fallback];
-}
 
 function defaultsOf<Table extends Readonly<Record<string, Setting>>>(table: Table): Settings<Table> {
   return Object.fromEntries(Object.entries(table).map(([name, [, , fallback]]) => [name, fallback])) as Settings<Table>;
@@ -122,19 +101,21 @@ const MAX_MESSAGE_BYTES = 8 * MIB;
 export const QUEUES_BYTES = 120 * MIB;
 
 /** All limits, from the few that a configuration sets. */
-export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
-  const { deadAfterMs, ...paxosTimeouts } = timeouts;
+export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSettings): Limits {
+  const times = (factor: number) => Math.round(factor * electionTimeoutMs);
+  const [questionTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
+  const batchBytes = Math.min(DEFAULT_PAXOS_LIMITS.batchBytes, settings.snapshotBytes);
   const limits: Limits = {
     paxos: {
-      ...paxosTimeouts,
-      windowRounds: settings.windowRounds,
-      pipelineRounds: Math.min(DEFAULT_PAXOS_LIMITS.pipelineRounds, settings.windowRounds),
-      batchBytes: settings.batchBytes,
+      ...DEFAULT_PAXOS_LIMITS,
+      electionTimeoutMs,
+      heartbeatMs: times(1 / 8),
+      retransmitMs: times(1 / 4),
+      questionTimeoutMs,
+      batchBytes,
       pageBytes: Math.min(DEFAULT_PAXOS_LIMITS.pageBytes, settings.snapshotBytes),
-      pageRounds: DEFAULT_PAXOS_LIMITS.pageRounds,
-      roomBytes: 4 * settings.batchBytes,
-      backlogBytes: 16 * 1024 * 1024 + 4 * settings.batchBytes,
-      aheadBytes: DEFAULT_PAXOS_LIMITS.aheadBytes,
+      roomBytes: 4 * batchBytes,
+      backlogBytes: 16 * MIB + 4 * batchBytes,
     },
     chat: {
       ...FIRST_LIMITS,
@@ -155,10 +136,10 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
       pendingBytesOfAll: 32 * MIB,
       slowedBytes: MIB / 4,
       slowedBytesOfAll: 8 * MIB,
-      waitingBytes: Math.max(64 * MIB, 4 * settings.windowRounds * settings.batchBytes),
+      waitingBytes: 64 * MIB,
       postsPerSecond: settings.postsPerSecond,
       postBurst: settings.postBurst,
-      opensPerSecond: settings.opensPerSecond,
+      opensPerSecond: 1000,
       readings: 256,
       readingsAtOnce: 16,
       questionsOfClient: 16,
@@ -169,26 +150,26 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
       restorePauseMs: 40,
       restorePauseEvents: 200,
       pieceBytes: MIB,
-      retryMs: Math.max(2000, 2 * timeouts.questionTimeoutMs),
+      retryMs: Math.max(2000, 2 * questionTimeoutMs),
       pageEvents: 500,
       pageBytes: MIB / 2,
       touchMs: 10_000,
       detachGraceMs: 2000,
-      noMajorityAfterMs: Math.max(1000, 2 * timeouts.electionTimeoutMs),
-      servingLagRounds: 16 * settings.windowRounds,
+      noMajorityAfterMs: Math.max(1000, 2 * electionTimeoutMs),
+      servingLagRounds: 16 * DEFAULT_PAXOS_LIMITS.windowRounds,
       snapshotBytes: settings.snapshotBytes,
       snapshotRounds: 16_384,
     },
     balancer: {
       deadAfterMs,
       clientDeadAfterMs: 10_000,
-      drainAfterMs: Math.max(2000, 4 * timeouts.electionTimeoutMs),
+      drainAfterMs: Math.max(2000, 4 * electionTimeoutMs),
       clients: settings.clients,
-      clientQueueBytes: settings.clientQueueBytes,
+      clientQueueBytes: 4 * MIB,
       allQueuesBytes: 128 * MIB,
       checkBytes: 256 * 1024,
-      framesPerSec: settings.framesPerSecond,
-      framesAtOnce: 2 * settings.framesPerSecond,
+      framesPerSec: 2000,
+      framesAtOnce: 4000,
       frameBytes: FRAME_BYTES,
     },
     clientIntake: { messages: 16, frameBytes: MAX_STRING_BYTES + OVERHEAD_BYTES },
@@ -216,7 +197,7 @@ export function limitsOf(timeouts: Timeouts, settings: LimitSettings): Limits {
       peerQuestions: 64,
       reconnectMs: 20,
       reconnectMaxMs: 500,
-      handshakeMs: settings.handshakeMs,
+      handshakeMs: 5000,
       unreadMs: 30_000,
       zmtpHeartbeatMs: 1000,
       zmtpTimeoutMs: 5000,
@@ -246,6 +227,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   invariant(group + OVERHEAD_BYTES <= clientIntake.frameBytes, 'the balancer accepts a group, and the longest text');
   invariant(clientIntake.frameBytes <= MAX_REQUEST_BYTES, 'a server accepts what the balancer accepts');
   invariant(paxos.batchBytes <= largest && paxos.pageBytes <= largest, 'a batch and a page fit in a message');
+  invariant(chat.textBytes + OVERHEAD_BYTES <= paxos.batchBytes, 'the longest text fits in a batch');
   invariant(paxos.batchBytes <= server.snapshotBytes, 'a snapshot covers more than one value');
   invariant(paxos.pageBytes <= server.snapshotBytes, 'a page of the log is not larger than what a snapshot covers');
   invariant(server.pageBytes + chat.textBytes <= largest, 'a page of events fits in a message');

@@ -1,7 +1,6 @@
 /** Checks values of a configuration against each other. Each of them may be valid by itself. */
 import path from 'node:path';
-import type { LimitSettings, Timeouts } from './limits';
-import { OVERHEAD_BYTES } from './limits';
+import { type LimitSettings, OVERHEAD_BYTES } from './limits';
 import { type KeyPath, showPath } from './problems';
 import type { BalancerConfig, ServerConfig } from './schema';
 import { listeningAddresses } from './schema';
@@ -19,17 +18,11 @@ export interface Settings {
   readonly balancers: readonly BalancerConfig[];
   /** Whether the file has `balancer` in place of the list. */
   readonly isShort?: boolean;
-  readonly timeouts: Timeouts;
   readonly limits: LimitSettings;
 }
 
-/** The least number of heartbeats in an election timeout, so that one lost heartbeat does not start an election. */
-const HEARTBEATS_PER_ELECTION = 4;
-/** Must be well above the interval at which servers report to the balancer. */
-const LEAST_DEAD_AFTER_MS = 400;
-
 export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
-  const { servers, balancers, timeouts, limits } = settings;
+  const { servers, balancers, limits } = settings;
   const sharedAddresses = repeats('an address of its own', [
     ...addressesOfBalancers(settings).flat(),
     ...servers.flatMap(({ pub, rep }, index) => [
@@ -48,7 +41,7 @@ export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
     ),
     ...(sharedAddresses.length > 0 ? sharedAddresses : sharedPorts(settings)),
     ...sharedFolders(servers),
-    ...tooSmall(timeouts, limits),
+    ...tooSmall(limits),
   ];
 }
 
@@ -104,26 +97,9 @@ function isWithin(inner: string, outer: string): boolean {
   return !(relative === '..' || relative.startsWith(`..${path.sep}`) || path.isAbsolute(relative));
 }
 
-function tooSmall(timeouts: Timeouts, limits: LimitSettings): readonly BrokenRelation[] {
-  const { heartbeatMs, electionTimeoutMs, questionTimeoutMs, deadAfterMs } = timeouts;
-  const bounds: readonly (readonly [path: KeyPath, found: number, least: number, why: string])[] = [
-    [
-      ['timeouts', 'electionTimeoutMs'],
-      electionTimeoutMs,
-      HEARTBEATS_PER_ELECTION * heartbeatMs,
-      `${HEARTBEATS_PER_ELECTION} times timeouts.heartbeatMs`,
-    ],
-    [['timeouts', 'deadAfterMs'], deadAfterMs, LEAST_DEAD_AFTER_MS, 'servers report a few times a second'],
-    [['timeouts', 'questionTimeoutMs'], questionTimeoutMs, heartbeatMs, 'timeouts.heartbeatMs'],
-    [
-      ['limits', 'batchBytes'],
-      limits.batchBytes,
-      limits.textBytes + OVERHEAD_BYTES,
-      `limits.textBytes and ${OVERHEAD_BYTES} more`,
-    ],
-    [['limits', 'snapshotBytes'], limits.snapshotBytes, limits.batchBytes, 'limits.batchBytes'],
-  ];
-  return bounds
-    .filter(([, found, least]) => found < least)
-    .map(([path, found, least, why]) => ({ path, found, allowed: `at least ${least} (${why})` }));
+/** No round is larger than what a snapshot covers, and the longest text has to fit in a round. */
+function tooSmall({ snapshotBytes, textBytes }: LimitSettings): readonly BrokenRelation[] {
+  const least = textBytes + OVERHEAD_BYTES;
+  const allowed = `at least ${least} (limits.textBytes and ${OVERHEAD_BYTES} more)`;
+  return snapshotBytes < least ? [{ path: ['limits', 'snapshotBytes'], found: snapshotBytes, allowed }] : [];
 }

@@ -3,7 +3,7 @@ import { isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
 import type { AccessRules } from '../chat/commands';
 import { isKeyText } from '../lib/signer';
-import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS, type Timeouts } from './limits';
+import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
 
 /** The possible numbers of servers: 2f+1 for f = 0, 1, 2, 3. */
 export const CLUSTER_SIZES: readonly number[] = [1, 3, 5, 7];
@@ -158,18 +158,6 @@ const SECTIONS = {
   limits: Object.keys(limits.shape),
 } as const;
 
-/** The paths of all values that an environment variable can set. */
-export const VALUE_PATHS: readonly (readonly string[])[] = [
-  ['cluster'],
-  ['storage'],
-  ['keys'],
-  ['access'],
-  ...Object.entries(SECTIONS)
-    .flatMap(([section, keys]) => keys.map((key) => [section, key]))
-    .filter(([, key]) => key !== 'listen'),
-  ...Object.keys(balancerListen.shape).map((key) => ['balancer', 'listen', key]),
-];
-
 /** The keys that are allowed at a path. */
 export function keysAt(path: readonly PropertyKey[]): readonly string[] {
   const [section] = path;
@@ -223,7 +211,6 @@ export interface ClusterConfig {
   readonly keys: string;
   /** Who may use the cluster, and who has special rights. */
   readonly access: AccessRules;
-  readonly timeouts: Timeouts;
   readonly limits: Limits;
 }
 

@@ -70,7 +70,7 @@ export async function checkHost(
     version: VERSION,
     protocol: PROTOCOL_VERSION,
     keys: keysDigest(config),
-    settings: digestOf([portsOf(config), config.access, config.timeouts, config.limits]),
+    settings: digestOf([portsOf(config), config.access, config.limits]),
     ports: await Promise.all(trying),
     disk: await disk?.check(),
   };

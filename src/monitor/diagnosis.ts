@@ -125,7 +125,7 @@ function ofVersions(checked: readonly Checked[], hosts: readonly Host[]): readon
 
 /** Compares within each version, because another one has other defaults. */
 function ofSettings(hosts: readonly Checked[]): readonly Verdict[] {
-  const advice = 'give all the same cluster.json and SYNOD_ variables, and restart those that started with others';
+  const advice = 'give all the same cluster.json, and restart those that started with another one';
   return grouped(hosts, versionOf)
     .filter((same) => same.length > 1)
     .map((same) => {

@@ -101,7 +101,7 @@ class ServerProcess implements RunningServer {
     this.peerCodec = createPeerCodec(config.cluster, options.speaks);
     this.clientCodec = createClientCodec(config.cluster);
     // Half of the time that the peer waits, so that it can ask once more before it gives up.
-    this.questions = new PeerQuestions(options.machine.timers, config.timeouts.questionTimeoutMs / 2);
+    this.questions = new PeerQuestions(options.machine.timers, config.limits.paxos.questionTimeoutMs / 2);
     this.failed = new Promise((resolve) => {
       this.fail = resolve;
     });
@@ -129,7 +129,7 @@ class ServerProcess implements RunningServer {
       dataDir: this.self.dataDir,
       peerCodec: this.peerCodec,
       clientCodec: this.clientCodec,
-      questionTimeoutMs: config.timeouts.questionTimeoutMs,
+      questionTimeoutMs: config.limits.paxos.questionTimeoutMs,
       log,
       onAnswer: (from, payload, question) => this.onAnswer(from, payload, question),
       questions: this.questions,

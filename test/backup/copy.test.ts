@@ -28,7 +28,7 @@ let client: Client;
 
 beforeAll(async () => {
   const noLoss = () => ({ random: freshRandom(), loss: 0, reorder: 0, late: 0 });
-  cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536, batchBytes: 65_536 });
+  cluster = await LocalCluster.start(3, noLoss, undefined, { snapshotBytes: 65_536 });
   client = cluster.client('alice', () => {});
   client.post({ type: 'join', room: 'lobby' });
   // A large round that follows an almost full volume makes that volume twice as large.

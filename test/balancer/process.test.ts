@@ -196,7 +196,6 @@ describe('the balancer on sockets', () => {
       storage: 'memory',
       keys: '',
       access: OPEN_TO_ALL,
-      timeouts: { heartbeatMs: 1, electionTimeoutMs: 1, retransmitMs: 1, questionTimeoutMs: 1, deadAfterMs: NEVER_MS },
       limits: {
         ...limits,
         balancer: {

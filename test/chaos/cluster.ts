@@ -11,7 +11,7 @@ import type { Processes } from './processes';
 import { PATIENCE_S, run, untilNone } from './tools';
 
 /** Small, so that snapshots are taken and sent all the time, although people post slowly. */
-const LIMITS = { snapshotBytes: 64 * 1024, batchBytes: 64 * 1024 };
+const LIMITS = { snapshotBytes: 64 * 1024 };
 
 interface Configuration {
   balancers: { id: number; clients: string; servers: string }[];

@@ -33,7 +33,7 @@ test.each([1, 3, 5, 7])('a new cluster of %i can be loaded, and its data folders
   const out = path.join(next(), 'below');
   const told = await init({ servers, basePort: 40_000, out });
   const file = path.join(out, 'cluster.json');
-  const config = loadConfig(file, {}, {});
+  const config = loadConfig(file);
   expect(config.cluster).toBe(`synod-${servers}`);
   expect(config.balancers).toEqual([{ id: 1, clients: 'tcp://127.0.0.1:40000', servers: 'tcp://127.0.0.1:40001' }]);
   const ports = config.servers.flatMap(({ pub, rep }) => [pub, rep]).map((address) => Number(address.split(':')[2]));
@@ -61,7 +61,7 @@ test('the printed commands can be pasted into a shell', async () => {
 test('the cluster gets the requested name and storage', async () => {
   const out = next();
   await init({ servers: 1, basePort: 40_000, out, cluster: 'ours', storage: 'memory' });
-  expect(loadConfig(path.join(out, 'cluster.json'), {}, {})).toMatchObject({ cluster: 'ours', storage: 'memory' });
+  expect(loadConfig(path.join(out, 'cluster.json'))).toMatchObject({ cluster: 'ours', storage: 'memory' });
 });
 
 test('an existing configuration is not overwritten', async () => {
@@ -116,7 +116,7 @@ describe('on several hosts', () => {
     const out = next();
     const told = await init({ hosts: 'node1, Node2,2001:db8::3', basePort: 7400, out });
     const file = path.join(out, 'cluster.json');
-    const { balancers, servers } = loadConfig(file, {}, {});
+    const { balancers, servers } = loadConfig(file);
     expect(balancers).toEqual([
       { id: 1, clients: 'tcp://node1:7400', servers: 'tcp://node1:7401' },
       { id: 2, clients: 'tcp://Node2:7408', servers: 'tcp://Node2:7409' },

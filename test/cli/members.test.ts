@@ -31,7 +31,7 @@ beforeEach(() => {
 /** A cluster whose servers have all been started once. */
 async function begun(servers: number): Promise<void> {
   await init({ servers, basePort: 40_000, out });
-  const loaded = loadConfig(config, {}, {});
+  const loaded = loadConfig(config);
   for (const one of loaded.servers) await (await openStorage(one.dataDir, identityOf(loaded, one))).close();
 }
 
@@ -89,7 +89,7 @@ test.each(CHANGES)(
     const before = readFileSync(config, 'utf8');
     change(edit);
     const files = filesIn(out);
-    const { servers } = loadConfig(config, {}, {});
+    const { servers } = loadConfig(config);
     const commands = [
       ...servers.map(
         ({ id }) =>
@@ -109,7 +109,7 @@ test.each(CHANGES)(
     }
     expect(filesIn(out)).toEqual(files);
     writeFileSync(config, before);
-    expect(await otherMembers(loadConfig(config, {}, {}))).toBeUndefined();
+    expect(await otherMembers(loadConfig(config))).toBeUndefined();
   },
 );
 
@@ -117,7 +117,7 @@ test("a host that has only one server's folder notices as well", async () => {
   await begun(3);
   for (const id of [1, 3]) rmSync(path.join(out, `server-${id}`), { recursive: true });
   change((servers) => [...servers, another(4), another(5)]);
-  expect(await otherMembers(loadConfig(config, {}, {}))).toMatch(
+  expect(await otherMembers(loadConfig(config))).toMatch(
     /put those ids back, and change them with synod members/,
   );
 });
@@ -125,9 +125,9 @@ test("a host that has only one server's folder notices as well", async () => {
 test('folders of other clusters, and those without an identity, are ignored', async () => {
   await begun(3);
   change((servers) => [...servers, another(4), another(5)]);
-  expect(await otherMembers({ ...loadConfig(config, {}, {}), cluster: 'other' })).toBeUndefined();
+  expect(await otherMembers({ ...loadConfig(config), cluster: 'other' })).toBeUndefined();
   for (const id of [1, 2, 3]) writeFileSync(path.join(out, `server-${id}`, 'owner.json'), '{');
-  expect(await otherMembers(loadConfig(config, {}, {}))).toBeUndefined();
+  expect(await otherMembers(loadConfig(config))).toBeUndefined();
 });
 
 test('keygen creates keys one by one, and names servers without a key and those that cannot join', async () => {
@@ -138,7 +138,7 @@ test('keygen creates keys one by one, and names servers without a key and those 
   );
   expect(await keygen({ config, for: 'server-5' })).not.toMatch(/has no key yet|of no use/);
   change((servers) => servers.slice(0, 3));
-  const loaded = loadConfig(config, {}, {});
+  const loaded = loadConfig(config);
   await (await openStorage(loaded.servers[0]?.dataDir ?? '', identityOf(loaded, { id: 1 }))).close();
   change((servers) => [...servers, another(4), another(5)]);
   expect(await keygen({ config, for: 'server-4' })).toMatch(

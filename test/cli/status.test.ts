@@ -6,7 +6,7 @@ import type { Dealer, Frames, Requester, Transport } from '../../src/transport/t
 import { type BalancerInfo, encodeToClient } from '../../src/wire/frames';
 import type { ServerStatus } from '../../src/wire/peer';
 
-const ofTwo = loadConfig(path.resolve(__dirname, '../../config/cluster-3.json'), {}, {});
+const ofTwo = loadConfig(path.resolve(__dirname, '../../config/cluster-3.json'));
 const config = { ...ofTwo, balancers: [ofTwo.balancers[0]] as const };
 const INFO: BalancerInfo = {
   cluster: config.cluster,

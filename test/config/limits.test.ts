@@ -11,18 +11,10 @@ import { brokenRelations } from '../../src/config/relations';
 import { clusterSchema } from '../../src/config/schema';
 import { DEFAULT_PAXOS_LIMITS } from '../../src/paxos/options';
 
-const settings = {
-  heartbeatMs: fc.integer({ min: 5, max: 2000 }),
-  electionTimeoutMs: fc.integer({ min: 5, max: 600_000 }),
-  retransmitMs: fc.integer({ min: 5, max: 600_000 }),
-  questionTimeoutMs: fc.integer({ min: 5, max: 600_000 }),
-  deadAfterMs: fc.integer({ min: 5, max: 600_000 }),
-};
+const settings = { electionTimeoutMs: fc.integer({ min: 200, max: 600_000 }) };
 /** The lowest and the highest value of each setting. */
 const BOUNDS = {
   textBytes: [64, 65_536],
-  windowRounds: [1, 1024],
-  batchBytes: [8192, 4_194_304],
   clients: [1, 200_000],
   rooms: [1000, 10_000_000],
   roomsPerPerson: [1, 4096],
@@ -31,10 +23,6 @@ const BOUNDS = {
   nameChars: [16, 128],
   postsPerSecond: [1, 1_000_000],
   postBurst: [1, 1_000_000],
-  opensPerSecond: [100, 10_000],
-  clientQueueBytes: [2_097_152, 67_108_864],
-  framesPerSecond: [1000, 1_000_000],
-  handshakeMs: [500, 60_000],
   snapshotBytes: [65_536, 1_073_741_824],
 } as const satisfies Record<keyof LimitSettings, readonly [number, number]>;
 const NAMES = Object.keys(BOUNDS) as (keyof LimitSettings)[];
@@ -44,7 +32,7 @@ const balancers = [{ id: 1, clients: 'tcp://127.0.0.1:1', servers: 'tcp://127.0.
 test('every valid configuration gives consistent limits above 0', () => {
   fc.assert(
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
-      if (brokenRelations({ servers: [], balancers, timeouts, limits }).length > 0) return;
+      if (brokenRelations({ servers: [], balancers, limits }).length > 0) return;
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) expect([name, value > 0]).toEqual([name, true]);
       }
@@ -53,7 +41,7 @@ test('every valid configuration gives consistent limits above 0', () => {
 });
 
 test('the defaults are valid, and are those of a client without a configuration', () => {
-  expect(brokenRelations({ servers: [], balancers, timeouts: DEFAULT_TIMEOUTS, limits: DEFAULT_LIMITS })).toEqual([]);
+  expect(brokenRelations({ servers: [], balancers, limits: DEFAULT_LIMITS })).toEqual([]);
   expect(defaultLimits()).toEqual(limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS));
   expect(defaultLimits().paxos).toEqual(DEFAULT_PAXOS_LIMITS);
   const { timeouts, limits } = clusterSchema.shape;
@@ -61,10 +49,11 @@ test('the defaults are valid, and are those of a client without a configuration'
 });
 
 test('the lowest and the highest settings give consistent limits', () => {
-  const least = { heartbeatMs: 5, electionTimeoutMs: 20, retransmitMs: 5, questionTimeoutMs: 5, deadAfterMs: 400 };
+  const least = { electionTimeoutMs: 200 };
   const most = mapLimits(([, max]) => max);
-  expect(brokenRelations({ servers: [], balancers, timeouts: least, limits: most })).toEqual([]);
-  expect(limitsOf(least, most).server.beatMs).toBeLessThanOrEqual(least.deadAfterMs / 2);
+  expect(brokenRelations({ servers: [], balancers, limits: most })).toEqual([]);
+  const { server, balancer } = limitsOf(least, most);
+  expect(server.beatMs).toBeLessThanOrEqual(balancer.deadAfterMs / 2);
 });
 
 test.each(NAMES)('%s has a lowest and a highest value, and nothing beyond them is accepted', (name) => {
@@ -90,7 +79,7 @@ test('with the defaults, the queues of a server fit into its memory', () => {
 });
 
 test('inconsistent limits are noticed', () => {
-  expect(() => limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, batchBytes: 9_000_000 })).toThrow('fit in a message');
+  expect(() => limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, snapshotBytes: 5000 })).toThrow('fits in a batch');
   expect(() => limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, textBytes: 70_000 })).toThrow('the log accepts');
 });
 

@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { configOf } from '../../src/cli/context';
 import { loadConfig } from '../../src/config/load';
 import { ConfigError } from '../../src/config/problems';
 import { listeningAddresses } from '../../src/config/schema';
@@ -25,15 +26,15 @@ function written(change: (config: Written) => void = () => {}): string {
   return JSON.stringify(config);
 }
 
-function load(text: string, environment: NodeJS.ProcessEnv = {}, flags = {}) {
+function load(text: string) {
   writeFileSync(file, text);
-  return loadConfig(file, flags, environment);
+  return loadConfig(file);
 }
 
 /** The lines that the user sees, without the name of the file. */
-function problems(text: string, environment: NodeJS.ProcessEnv = {}): readonly string[] {
+function problems(text: string): readonly string[] {
   try {
-    load(text, environment);
+    load(text);
   } catch (error) {
     if (error instanceof ConfigError) return error.message.split('\n').map((line) => line.replace(`${file}: `, ''));
     throw error;
@@ -45,14 +46,14 @@ const server = (config: Written, index: number) => config.servers[index] ?? {};
 
 describe('a configuration is accepted', () => {
   test.each([1, 3, 5, 7])('for the cluster of %i in the repository', (size) => {
-    const config = loadConfig(path.join(CONFIGS, `cluster-${size}.json`), {}, {});
+    const config = loadConfig(path.join(CONFIGS, `cluster-${size}.json`));
     expect(config.servers.map(({ id }) => id)).toEqual(Array.from({ length: size }, (_, index) => index + 1));
     expect(config.storage).toBe('disk');
     expect(config.servers[0]?.dataDir).toBe(path.resolve(CONFIGS, `../data/cluster-${size}/server-1`));
   });
 
   test('for all clusters of the repository at the same time', () => {
-    const configs = readdirSync(CONFIGS).map((name) => loadConfig(path.join(CONFIGS, name), {}, {}));
+    const configs = readdirSync(CONFIGS).map((name) => loadConfig(path.join(CONFIGS, name)));
     const addresses = configs.flatMap(({ balancers, servers }) => [
       ...balancers.flatMap((one) => [one.clients, one.servers]),
       ...servers.flatMap(({ pub, rep }) => [pub, rep]),
@@ -66,7 +67,7 @@ describe('a configuration is accepted', () => {
   test('with defaults for everything that may be left out', () => {
     const config = load(written((config) => delete config.storage));
     expect(config.storage).toBe('disk');
-    expect(config.timeouts).toMatchObject({ heartbeatMs: 50, electionTimeoutMs: 400, deadAfterMs: 1000 });
+    expect([config.limits.paxos.electionTimeoutMs, config.limits.balancer.deadAfterMs]).toEqual([400, 1000]);
     expect(config.limits.chat.textBytes).toBe(4096);
     expect(config.limits.paxos).toMatchObject({ heartbeatMs: 50, windowRounds: 8, batchBytes: 262_144 });
   });
@@ -74,10 +75,9 @@ describe('a configuration is accepted', () => {
   test('and each setting has its effect', () => {
     const config = load(
       written((config) => {
-        config.timeouts = { heartbeatMs: 20, deadAfterMs: 900 };
+        config.timeouts = { electionTimeoutMs: 800 };
         config.limits = {
           textBytes: 100,
-          windowRounds: 1,
           clients: 11,
           roomsPerPerson: 12,
           sessionsPerPerson: 13,
@@ -85,21 +85,16 @@ describe('a configuration is accepted', () => {
           nameChars: 16,
           postsPerSecond: 17,
           postBurst: 18,
-          opensPerSecond: 119,
-          clientQueueBytes: 2_097_153,
-          framesPerSecond: 1001,
-          handshakeMs: 502,
         };
       }),
     );
-    expect(config.limits.paxos).toMatchObject({ heartbeatMs: 20, windowRounds: 1, pipelineRounds: 1 });
-    expect(config.limits.balancer.deadAfterMs).toBe(900);
-    const { chat, client, server, balancer, transport } = config.limits;
+    expect(config.limits.paxos).toMatchObject({ heartbeatMs: 100, retransmitMs: 200, questionTimeoutMs: 1000 });
+    expect(config.limits.balancer.deadAfterMs).toBe(2000);
+    const { chat, client, server, balancer } = config.limits;
     expect([chat.textBytes, client.textBytes]).toEqual([100, 100]);
     expect(chat).toMatchObject({ roomsPerPerson: 12, sessionsPerPerson: 13, nicksPerPerson: 14, nameChars: 16 });
-    expect(server).toMatchObject({ postsPerSecond: 17, postBurst: 18, opensPerSecond: 119 });
-    expect(balancer).toMatchObject({ clients: 11, clientQueueBytes: 2_097_153, framesPerSec: 1001 });
-    expect(transport.handshakeMs).toBe(502);
+    expect(server).toMatchObject({ postsPerSecond: 17, postBurst: 18 });
+    expect(balancer).toMatchObject({ clients: 11 });
   });
 
   test('with its servers in any order; they are sorted, and their folders are absolute', () => {
@@ -119,99 +114,14 @@ describe('a configuration is accepted', () => {
   });
 });
 
-describe('the environment and flags', () => {
-  test('override the file, and flags override the environment', () => {
-    const environment = {
-      SYNOD_STORAGE: 'memory',
-      SYNOD_TIMEOUTS_ELECTION_TIMEOUT_MS: '800',
-      SYNOD_LIMITS_CLIENTS: '7',
-      SYNOD_BALANCER_CLIENTS: 'tcp://127.0.0.1:9999',
-      SYNOD_CLUSTER: 'from-outside',
-    };
-    const config = load(written(), environment);
-    expect([config.storage, config.timeouts.electionTimeoutMs, config.cluster]).toEqual([
-      'memory',
-      800,
-      'from-outside',
-    ]);
-    expect([config.limits.balancer.clients, config.balancers[0].clients]).toEqual([7, 'tcp://127.0.0.1:9999']);
-    expect(load(written(), environment, { storage: 'disk' }).storage).toBe('disk');
-  });
-
-  test('set nothing if a variable is empty or not a setting', () => {
-    expect(load(written(), { SYNOD_STORAGE: '', SYNOD_LOG: 'debug', SYNOD_CONFIG: '/else' }).storage).toBe('disk');
-  });
-
-  test('are named in errors about their values', () => {
-    const environment = { SYNOD_STORAGE: 'tape', SYNOD_TIMEOUTS_HEARTBEAT_MS: 'soon', SYNOD_LIMITS_CLIENTS: '1.5' };
-    expect(problems(written(), environment)).toEqual([
-      'SYNOD_STORAGE: found "tape", allowed: "disk" or "memory"',
-      'SYNOD_TIMEOUTS_HEARTBEAT_MS: found "soon", allowed: a whole number of milliseconds from 5 to 600000',
-      'SYNOD_LIMITS_CLIENTS: found 1.5, allowed: a whole number from 1 to 200000',
-    ]);
-    expect(problems(written(), { SYNOD_TIMEOUTS_ELECTION_TIMEOUT_MS: '100' })).toEqual([
-      'SYNOD_TIMEOUTS_ELECTION_TIMEOUT_MS: found 100, allowed: at least 200 (4 times timeouts.heartbeatMs)',
-    ]);
-  });
-
-  test('are checked for unknown variables', () => {
-    expect(problems(written(), { SYNOD_TIMEOUTS_ELECTION_MS: '800' })).toEqual([
-      'SYNOD_TIMEOUTS_ELECTION_MS: no such setting; did you mean SYNOD_TIMEOUTS_ELECTION_TIMEOUT_MS?',
-    ]);
-  });
-
-  test.each([
-    [{ SYNOD_STORGE: 'memory' }, 'SYNOD_STORGE: no such setting; did you mean SYNOD_STORAGE?'],
-    [{ SYNOD_CONFG: '/else' }, 'SYNOD_CONFG: no such setting; did you mean SYNOD_CONFIG?'],
-    [{ SYNOD_LOG: 'loud' }, 'SYNOD_LOG: found "loud", allowed: debug, info, warn, error'],
-    [{ SYNOD_PORT: '7100' }, 'SYNOD_PORT: no such setting; did you mean SYNOD_LOG?'],
-    [{ SYNOD_NAME: 'alice' }, 'SYNOD_NAME: no such setting; did you mean SYNOD_STORAGE?'],
-    [{ SYNOD_ENV_STORAGE: 'memory' }, 'SYNOD_ENV_STORAGE: no such setting; did you mean SYNOD_STORAGE?'],
-  ])('are checked for misspelt variables and log levels: %j', (environment, expected) => {
-    expect(problems(written(), environment)).toEqual([expected]);
-  });
-
-  it.each(['SYNOD', 'SYNOD_BALANCER', 'SYNOD_1', 'SYNOD_STORAGE', 'SYNOD_LIMITS', 'SYNOD_LOG', 'SYNOD_ENV'])(
-    'nothing of what Kubernetes and Docker say of a service called %s',
-    (name) => {
-      const kubernetes = {
-        [`${name}_SERVICE_HOST`]: 'fd00::7',
-        [`${name}_SERVICE_PORT`]: '7100',
-        [`${name}_SERVICE_PORT_FOR_CLIENTS`]: '7100',
-        [`${name}_PORT`]: 'tcp://[fd00::7]:7100',
-        [`${name}_PORT_7100_TCP`]: 'tcp://[fd00::7]:7100',
-        [`${name}_PORT_7100_TCP_PROTO`]: 'tcp',
-        [`${name}_PORT_7100_TCP_PORT`]: '7100',
-        [`${name}_PORT_7100_TCP_ADDR`]: 'fd00::7',
-      };
-      const docker = {
-        [`${name}_NAME`]: '/web/synod',
-        [`${name}_ENV_SYNOD_STORAGE`]: 'memory',
-        [`${name}_ENV_PATH`]: '/bin',
-        [`${name}_PORT_7100_TCP_START`]: 'tcp://172.17.0.2:7100',
-        [`${name}_PORT_7100_TCP_PORT_END`]: '7101',
-      };
-      expect(load(written(), { ...kubernetes, ...docker })).toEqual(load(written()));
-    },
-  );
-
-  test('may contain the variables that tests and processes set for their children', () => {
-    expect(() => load(written(), { SYNOD_SUPERVISED: '1', SYNOD_RUNS: '9', SYNOD_SEED: '1' })).not.toThrow();
-  });
-
-  test('do not hide a section that is not an object', () => {
-    const text = written((config) => {
-      config.timeouts = [];
-    });
-    expect(problems(text, { SYNOD_TIMEOUTS_HEARTBEAT_MS: '20' })).toEqual([
-      'timeouts: found a list of 0, allowed: an object',
-    ]);
-  });
+test('--storage overrides the file', () => {
+  writeFileSync(file, written());
+  expect([configOf({ config: file }).storage, configOf({ config: file, storage: 'memory' }).storage]).toEqual(['disk', 'memory']);
 });
 
 describe('the address where a process listens', () => {
-  const listening = (change: (config: Written) => void, environment: NodeJS.ProcessEnv = {}) => {
-    const config = load(written(change), environment);
+  const listening = (change: (config: Written) => void) => {
+    const config = load(written(change));
     const { pub, rep } = config.servers[0] ?? { pub: '', rep: '' };
     return [config.balancers[0].clients, pub, rep].map((address) => listeningAddresses(config).get(address));
   };
@@ -232,11 +142,6 @@ describe('the address where a process listens', () => {
       Object.assign(server(config, 0), { pub: 'tcp://203.0.113.7:17302', listen: { pub: 'tcp://[::]:7302' } });
     });
     expect(addresses).toEqual(['tcp://*:80', 'tcp://[::]:7302', 'tcp://127.0.0.1:7303']);
-  });
-
-  test('can be set for the balancer by the environment', () => {
-    const environment = { SYNOD_BALANCER_LISTEN_CLIENTS: 'tcp://0.0.0.0:81' };
-    expect(listening(() => {}, environment)[0]).toBe('tcp://0.0.0.0:81');
   });
 
   test.each<[string, (config: Written) => void, string]>([
@@ -316,7 +221,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.timeouts = { electionTimeout: 400 };
       },
-      'timeouts.electionTimeout: unknown key, allowed: heartbeatMs, electionTimeoutMs, retransmitMs, questionTimeoutMs, deadAfterMs; did you mean electionTimeoutMs?',
+      'timeouts.electionTimeout: unknown key, allowed: electionTimeoutMs; did you mean electionTimeoutMs?',
     ],
     [
       'an even number of servers',
@@ -354,37 +259,23 @@ describe('a configuration is refused with', () => {
     [
       'a number beyond its bounds',
       (config) => {
-        config.limits = { windowRounds: 0 };
+        config.limits = { roomsPerPerson: 0 };
       },
-      'limits.windowRounds: found 0, allowed: a whole number from 1 to 1024',
+      'limits.roomsPerPerson: found 0, allowed: a whole number from 1 to 4096',
     ],
     [
-      'an election timeout that heartbeats cannot keep',
+      'a leader that is given up at once',
       (config) => {
-        config.timeouts = { heartbeatMs: 200 };
+        config.timeouts = { electionTimeoutMs: 100 };
       },
-      'timeouts.electionTimeoutMs: found 400, allowed: at least 800 (4 times timeouts.heartbeatMs)',
+      'timeouts.electionTimeoutMs: found 100, allowed: a whole number of milliseconds from 200 to 600000',
     ],
     [
-      'a server that is dead at once',
+      'snapshots of less than the longest message',
       (config) => {
-        config.timeouts = { deadAfterMs: 100 };
+        config.limits = { textBytes: 65_536, snapshotBytes: 65_536 };
       },
-      'timeouts.deadAfterMs: found 100, allowed: at least 400 (servers report a few times a second)',
-    ],
-    [
-      'a batch that the longest message does not fit in',
-      (config) => {
-        config.limits = { textBytes: 65_536, batchBytes: 65_536 };
-      },
-      'limits.batchBytes: found 65536, allowed: at least 69632 (limits.textBytes and 4096 more)',
-    ],
-    [
-      'snapshots of less than one batch',
-      (config) => {
-        config.limits = { snapshotBytes: 131_072 };
-      },
-      'limits.snapshotBytes: found 131072, allowed: at least 262144 (limits.batchBytes)',
+      'limits.snapshotBytes: found 65536, allowed: at least 69632 (limits.textBytes and 4096 more)',
     ],
   ])('%s', (_, change, line) => {
     expect(problems(written(change))).toEqual([line]);
@@ -464,7 +355,7 @@ describe('a file that cannot be parsed', () => {
 
   test('is refused if it is not UTF-8', () => {
     writeFileSync(file, Buffer.from([0x7b, 0xff, 0x7d]));
-    expect(() => loadConfig(file, {}, {})).toThrow(`${file}: not JSON: the text is not UTF-8`);
+    expect(() => loadConfig(file)).toThrow(`${file}: not JSON: the text is not UTF-8`);
   });
 
   test('is refused if it is nested too deeply', () => {
@@ -509,11 +400,5 @@ describe('a list of balancers', () => {
     ],
   ])('is refused: %s', (problem, text) => {
     expect(problems(text)).toEqual([problem]);
-  });
-
-  test('cannot be changed by the variables of a single balancer', () => {
-    expect(problems(listing(one), { SYNOD_BALANCER_CLIENTS: 'tcp://c:1' })).toEqual([
-      expect.stringMatching(/^SYNOD_BALANCER_CLIENTS: is for a single balancer/),
-    ]);
   });
 });

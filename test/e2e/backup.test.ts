@@ -11,7 +11,7 @@ afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.stop()))
 async function created(servers: number): Promise<Cluster> {
   const cluster = await Cluster.create({ servers });
   clusters.push(cluster);
-  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
+  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   return cluster;
 }
 

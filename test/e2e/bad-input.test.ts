@@ -61,13 +61,19 @@ test('a configuration that is missing, broken or wrong names the file, the key a
 });
 
 test('each problem of a configuration is a line of its own', async () => {
-  const env = { ...process.env, SYNOD_STORGE: 'memory', SYNOD_LOG: 'loud' };
-  const { status, stderr } = await synod(['status', '--config', cluster.config], '', env);
+  const file = path.join(cluster.folder, 'misspelt.json');
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(cluster.config, 'utf8')), storge: 1, access: 1 }));
+  const { status, stderr } = await synod(['status', '--config', file]);
   expect(status).toBe(78);
   expect(stderr.trimEnd().split('\n')).toEqual([
-    expect.stringMatching(/^synod: SYNOD_STORGE: .*SYNOD_STORAGE/),
-    expect.stringMatching(/^synod: SYNOD_LOG: .*debug/),
+    expect.stringMatching(/^synod: .* access: .*listed/),
+    expect.stringMatching(/^synod: .* storge: .*did you mean storage/),
   ]);
+});
+
+test('an unknown level in SYNOD_LOG is refused', async () => {
+  const { status, stderr } = await synod(['status'], '', { ...process.env, SYNOD_LOG: 'loud' });
+  expect([status, stderr]).toEqual([78, 'synod: SYNOD_LOG: found "loud", allowed: debug, info, warn, error\n']);
 });
 
 test('an empty SYNOD_CONFIG names no file', async () => {

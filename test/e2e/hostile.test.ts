@@ -32,7 +32,6 @@ import type { JsonClient } from './json-client';
 
 jest.setTimeout(120_000);
 
-const HANDSHAKE_MS = 1000;
 const NOTHING = Buffer.alloc(0);
 /** Of somebody else, or nobody. */
 const ATTACHMENTS = [0, 1, 2, 99, 65_535];
@@ -46,10 +45,9 @@ const strangers: zmq.Socket[] = [];
 
 beforeAll(async () => {
   cluster = await Cluster.create();
-  cluster.configure(({ limits }) => Object.assign(limits, { handshakeMs: HANDSHAKE_MS }));
   cluster.startAll();
   await cluster.untilServing();
-  config = loadConfig(cluster.config, {}, {});
+  config = loadConfig(cluster.config);
   client = cluster.client('still');
   await client.joined();
 });

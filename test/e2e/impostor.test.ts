@@ -62,7 +62,7 @@ function logWatch(names: readonly string[]) {
 
 test('an impostor at the addresses of a server that is down is not heard, whatever key of another it has', async () => {
   cluster = await Cluster.start();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const client = cluster.client('still');
   await client.joined();
   const { leader } = await cluster.untilServing();
@@ -104,7 +104,7 @@ test('an impostor at the addresses of a server that is down is not heard, whatev
 
 test("an impostor at the balancer's addresses stops no server and no client, and gets nothing from them", async () => {
   cluster = await Cluster.start();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const client = cluster.client('still');
   await client.joined();
   const before = await cluster.status();
@@ -136,7 +136,7 @@ test("an impostor at the balancer's addresses stops no server and no client, and
 
 test('what an impostor says is believed where it has the key of the one whose addresses it has', async () => {
   cluster = await Cluster.start();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const client = cluster.client('misled');
   await client.joined();
   const own = (holder: string) => pairOf(readKeyFile(keyFileOf(config, holder)));

@@ -10,7 +10,7 @@ afterEach(() => cluster.stop());
 
 test('three grow to five, shrink to three and replace a dead one, while people talk', async () => {
   cluster = await Cluster.create();
-  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
+  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   cluster.startAll();
   await cluster.untilServing();
   const load = await Load.start(cluster, 2);

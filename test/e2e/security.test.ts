@@ -41,7 +41,7 @@ function portsOf(file: string) {
   const {
     balancers: [balancer],
     servers,
-  } = loadConfig(file, {}, {});
+  } = loadConfig(file);
   return [
     { name: "the balancer's ROUTER for clients", address: balancer.clients, of: 'balancer', admits: 'client' },
     { name: "the balancer's ROUTER for servers", address: balancer.servers, of: 'balancer', admits: 'server-1' },
@@ -54,7 +54,7 @@ function portsOf(file: string) {
 
 test('every port of a cluster admits its role, and no other key, and nothing in the clear', async () => {
   cluster = await Cluster.start();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const known = readPublicKeys(config);
   const holders = ['balancer', 'server-1', 'server-2', 'client'];
   for (const { name, address, of, admits, kind } of portsOf(cluster.config)) {
@@ -124,7 +124,7 @@ test('the key of a server, and then of the balancer, is replaced under load, and
 test('a server that goes on with its old key is told to start again, and does when it has', async () => {
   cluster = await Cluster.start();
   await synod(['keygen', '--config', cluster.config, '--for', 'server-1']);
-  const { keys } = loadConfig(cluster.config, {}, {});
+  const { keys } = loadConfig(cluster.config);
   await cluster.untilLogged(
     'server 1',
     /server-1\.key: not the key that public\.json has for server-1; .* restart this process/,
@@ -144,7 +144,7 @@ test('a server that goes on with its old key is told to start again, and does wh
 
 test('a client whose key is taken away, or has never been on the list, is told so', async () => {
   cluster = await Cluster.start();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const made = await synod(['keygen', '--config', cluster.config, '--for', 'client-alice']);
   const word = keyFileOf(config, 'client-alice');
   expect([made.status, made.stdout]).toEqual([
@@ -170,7 +170,7 @@ test('a client whose key is taken away, or has never been on the list, is told s
 
 test('who is connected with a key that is taken away, or replaced, is cut off, and nobody else', async () => {
   cluster = await Cluster.start();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const keygen = (...flags: string[]) => synod(['keygen', '--config', cluster.config, ...flags]);
   await keygen('--for', 'client-alice');
   const key = path.join(cluster.folder, 'alice.key');
@@ -213,7 +213,7 @@ test('who is connected with a key that is taken away, or replaced, is cut off, a
 
 test('without keys nothing starts, nor with those that others may read', async () => {
   cluster = await Cluster.create();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const { keys } = config;
   const commands = [['balancer'], ['server', '--id', '1'], ['chat', '--plain'], ['status'], ['history']];
   const results = () => Promise.all(commands.map((command) => synod([...command, '--config', cluster.config])));
@@ -231,7 +231,7 @@ test('without keys nothing starts, nor with those that others may read', async (
 
 test('--insecure says so loudly, works on one host, and nowhere else', async () => {
   cluster = await Cluster.create({ insecure: true });
-  const { keys } = loadConfig(cluster.config, {}, {});
+  const { keys } = loadConfig(cluster.config);
   rmSync(keys, { recursive: true });
   cluster.startAll();
   await cluster.untilServing();
@@ -239,7 +239,7 @@ test('--insecure says so loudly, works on one host, and nowhere else', async () 
   expect(cluster.logs.get('balancer')).toContain('INSECURE: nothing is encrypted');
   const {
     balancers: [balancer],
-  } = loadConfig(cluster.config, {}, {});
+  } = loadConfig(cluster.config);
   const chat = await synod(['chat', '--plain', '--insecure', '--connect', balancer.clients], 'hello\n');
   expect([chat.status, chat.stderr]).toEqual([0, expect.stringContaining('INSECURE')]);
   const shell = new Shell();
@@ -265,7 +265,7 @@ test('--insecure says so loudly, works on one host, and nowhere else', async () 
 
 test('a server that starts while its key is being changed waits for the list', async () => {
   cluster = await Cluster.create({ supervised: true });
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const list = readFileSync(publicKeysFile(config), 'utf8');
   expect((await synod(['keygen', '--config', cluster.config, '--for', 'server-2'])).status).toBe(0);
   const changed = readFileSync(publicKeysFile(config), 'utf8');
@@ -288,13 +288,13 @@ test('a client without a key is told what it needs', async () => {
   cluster = await Cluster.create();
   const {
     balancers: [balancer],
-  } = loadConfig(cluster.config, {}, {});
+  } = loadConfig(cluster.config);
   const bare = await synod(['chat', '--plain', '--connect', balancer.clients]);
   expect([bare.status, bare.stderr]).toEqual([
     2,
     expect.stringMatching(/^synod: --connect .*: add .* --key FILE, .*\n$/),
   ]);
-  const wrong = await synod(['chat', '--plain', '--key', keyFileOf(loadConfig(cluster.config, {}, {}), 'server-1')]);
+  const wrong = await synod(['chat', '--plain', '--key', keyFileOf(loadConfig(cluster.config), 'server-1')]);
   expect([wrong.status, wrong.stderr]).toEqual([
     78,
     expect.stringMatching(/found the key of server-1; a client's key is needed, such as client.key\n$/),
@@ -303,7 +303,7 @@ test('a client without a key is told what it needs', async () => {
 
 test('status asks those for whom there is a key, and says whom it did not ask', async () => {
   cluster = await Cluster.create();
-  const { keys } = loadConfig(cluster.config, {}, {});
+  const { keys } = loadConfig(cluster.config);
   const status = () => synod(['status', '--config', cluster.config]);
   for (const name of ['balancer', 'server-1', 'server-3', 'client']) rmSync(path.join(keys, `${name}.key`));
   const onServer = await status();
@@ -328,7 +328,7 @@ test('status asks those for whom there is a key, and says whom it did not ask', 
 
 test('an address that is not for clients, and keys together with none, are usage errors', async () => {
   cluster = await Cluster.create();
-  const config = loadConfig(cluster.config, {}, {});
+  const config = loadConfig(cluster.config);
   const flags = ['chat', '--plain', '--config', cluster.config];
   for (const address of [config.balancers[0].servers, config.servers[0]?.pub ?? '']) {
     const { status, stderr } = await synod([...flags, '--connect', address]);
@@ -339,15 +339,14 @@ test('an address that is not for clients, and keys together with none, are usage
   }
   const both = await synod([...flags, '--insecure', '--key', keyFileOf(config, 'client')]);
   expect([both.status, both.stderr]).toEqual([2, 'synod: --insecure and --key: use only one of them\n']);
-  const named = await synod(['server', '--config', cluster.config, '--id', '1', '--insecure'], '', {
-    ...process.env,
-    SYNOD_BALANCER_SERVERS: 'tcp://localhost:7101',
-  });
+  const withName = `${cluster.config}.named`;
+  writeFileSync(withName, readFileSync(cluster.config, 'utf8').replace(config.balancers[0].servers, 'tcp://localhost:7101'));
+  const named = await synod(['server', '--config', withName, '--id', '1', '--insecure']);
   expect([named.status, named.stderr]).toEqual([2, expect.stringContaining('found tcp://localhost:7101')]);
 });
 
 function secretsIn({ config }: Cluster): readonly string[] {
-  const loaded = loadConfig(config, {}, {});
+  const loaded = loadConfig(config);
   const holders = ['balancer', 'server-1', 'server-2', 'server-3', 'client'];
   return holders.map((holder) => JSON.parse(readFileSync(keyFileOf(loaded, holder), 'utf8')).secretKey as string);
 }

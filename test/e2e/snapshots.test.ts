@@ -22,7 +22,7 @@ afterEach(async () => {
 async function started(): Promise<Cluster> {
   cluster = await Cluster.create();
   cluster.configure((config) => {
-    Object.assign(config.limits, { snapshotBytes: SNAPSHOT_BYTES, batchBytes: SNAPSHOT_BYTES });
+    Object.assign(config.limits, { snapshotBytes: SNAPSHOT_BYTES });
   });
   cluster.startAll();
   await cluster.untilServing();

@@ -14,7 +14,7 @@ afterEach(() => cluster.stop());
 test('a cluster is upgraded one process at a time under load, and goes back once', async () => {
   cluster = await Cluster.create();
   // Snapshots of both versions have to be the same bytes.
-  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536, batchBytes: 65_536 }));
+  cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   const next = installNextVersion(cluster.folder);
   cluster.startAll();
   await cluster.untilServing();

@@ -81,7 +81,6 @@ class Cluster:
         self.folder = Path(tempfile.mkdtemp(prefix="synod-irctest-"))
         self.config = self.folder / "c" / "cluster.json"
         self.secret = self.folder / "secret"
-        # Synod refuses settings that it does not know: these here are DOOR_…, and no SYNOD_… of the caller's gets there.
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("SYNOD_")}
         self.environment = {**inherited, **{f"XDG_{k}_HOME": str(self.folder / k) for k in ("DATA", "CONFIG", "STATE")}}
         self.processes: List[subprocess.Popen] = []

@@ -32,7 +32,7 @@ beforeEach(async () => {
   made += 1;
   const out = path.join(root, `cluster-${made}`);
   await init({ servers: 3, basePort: 40_000, out });
-  config = loadConfig(path.join(out, 'cluster.json'), {}, {});
+  config = loadConfig(path.join(out, 'cluster.json'));
 });
 
 const HOLDERS = ['balancer', 'server-1', 'server-2', 'server-3', 'client'];
@@ -423,7 +423,7 @@ test("the hosts' folders get a changed configuration, and no further secret", as
   const file = path.join(out, 'cluster.json');
   const keys = readdirSync(path.join(out, 'c/keys'));
   change(file, '{', '{"founders": [1, 2, 3], "generation": 2,');
-  await updateHostFolders(loadConfig(file, {}, {}));
-  expect(loadConfig(path.join(out, 'c/cluster.json'), {}, {}).generation).toBe(2);
+  await updateHostFolders(loadConfig(file));
+  expect(loadConfig(path.join(out, 'c/cluster.json')).generation).toBe(2);
   expect(readdirSync(path.join(out, 'c/keys'))).toEqual(keys);
 });

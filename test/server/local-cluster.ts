@@ -47,7 +47,6 @@ export class LocalCluster {
       storage: 'memory',
       keys: '',
       access: OPEN_TO_ALL,
-      timeouts: DEFAULT_TIMEOUTS,
       limits: limitsOf(DEFAULT_TIMEOUTS, {
         ...DEFAULT_LIMITS,
         postsPerSecond: 1_000_000,

@@ -23,7 +23,6 @@ export function configOf(plan: Plan): ClusterConfig {
     keys: '',
     // The first to come keep order.
     access: { ...OPEN_TO_ALL, operators: [1, 2].map(personKey) },
-    timeouts: DEFAULT_TIMEOUTS,
     limits: limits(plan),
   };
 }

@@ -3,7 +3,7 @@
  * that late ones can be ignored.
  */
 import { OPEN_TO_ALL } from '../../../src/chat/permissions';
-import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
+import { defaultLimits } from '../../../src/config/limits';
 import type { ClusterConfig } from '../../../src/config/schema';
 import { createLogger } from '../../../src/lib/log';
 import { thisMachine } from '../../../src/lib/machine';
@@ -15,6 +15,7 @@ import { createPeerCodec, type PeerEnvelope } from '../../../src/wire/peer';
 import { MemoryNetwork } from '../../transport/memory';
 import { until } from '../../transport/until';
 
+const LIMITS = defaultLimits();
 const codec = createPeerCodec('test');
 const config: ClusterConfig = {
   file: 'test',
@@ -25,8 +26,7 @@ const config: ClusterConfig = {
   storage: 'memory',
   keys: '',
   access: OPEN_TO_ALL,
-  timeouts: { ...DEFAULT_TIMEOUTS, questionTimeoutMs: 50 },
-  limits: limitsOf({ ...DEFAULT_TIMEOUTS, questionTimeoutMs: 50 }, DEFAULT_LIMITS),
+  limits: { ...LIMITS, paxos: { ...LIMITS.paxos, questionTimeoutMs: 50 } },
 };
 
 let server: RunningServer | undefined;
@@ -35,10 +35,10 @@ afterEach(() => server?.close());
 /**
  * Server 1 with two peers that answer its questions.
  * @param as the server in whose name they answer
- * @param timeouts those of server 1
+ * @param limits those of server 1
  * @returns the numbers of its questions, and its log
  */
-async function withPeers(answerTo: (number: number) => number, as = (id: number) => id, timeouts = config.timeouts) {
+async function withPeers(answerTo: (number: number) => number, as = (id: number) => id, limits = config.limits) {
   const network = new MemoryNetwork();
   const numbers: number[] = [];
   const logged: string[] = [];
@@ -52,7 +52,7 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
   }
   const log = createLogger('test', 'warn', (line) => logged.push(line));
   const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
-  const configured = { ...config, timeouts, limits: limitsOf(timeouts, DEFAULT_LIMITS) };
+  const configured = { ...config, limits };
   server = await runServer({ config: configured, id: 1, storage, transport, machine: thisMachine, random, log });
   await until('it has asked', () => numbers.length >= 6);
   return { numbers, logged };
@@ -60,7 +60,7 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
 
 test('each question has its own number, and an answer with this number is accepted', async () => {
   // A question that times out is repeated under its number, so the machine gets enough time to answer.
-  const { numbers, logged } = await withPeers((number) => number, undefined, DEFAULT_TIMEOUTS);
+  const { numbers, logged } = await withPeers((number) => number, undefined, LIMITS);
   expect(numbers.every((number) => number > 0)).toBe(true);
   expect(new Set(numbers).size).toBe(numbers.length);
   expect(logged).toEqual([]);
