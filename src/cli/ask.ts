@@ -7,8 +7,7 @@ import { createPeerCodec, type MemberReport, type PeerEnvelope } from '../wire/p
 /** How long to wait for an answer, milliseconds. */
 export const ANSWER_TIMEOUT_MS = 1500;
 
-/** A server does not understand a question that came with a later version. */
-export type Ask = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent' | 'not-understood'>;
+export type Ask = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent'>;
 
 /** Keeps one connection to the server while `act` asks. */
 export function askingServer<Result>(
@@ -24,7 +23,7 @@ export function askingServer<Result>(
     const answer = await requester.ask(question, ANSWER_TIMEOUT_MS);
     if (!answer) return 'silent';
     const envelope = codec.decodePeer(answer);
-    return 'bad' in envelope ? 'not-understood' : envelope;
+    return 'bad' in envelope ? 'silent' : envelope;
   };
   return act(ask).finally(() => requester.close());
 }

@@ -270,8 +270,6 @@ interface Course {
 
 class Watch {
   private readonly plots = new Plots();
-  /** The ballot of a leader that did not know the question. It is not asked again, as it would log that each time. */
-  private olderBallot: string | undefined;
 
   constructor(
     private readonly config: ClusterConfig,
@@ -284,16 +282,13 @@ class Watch {
     const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? most - server.committed : undefined]));
     const leading = answered.find(({ id }) => id === leader);
     const rates = this.plots.add({ lags, traffic: leading && (await this.trafficOf(leading)) });
-    const isOlder = leading && leading.ballot === this.olderBallot;
-    const note = isOlder ? ['the leader runs an older version, which tells neither posts nor times'] : [];
-    return { rates, lines: [...this.plots.lines(process.stdout.columns || 80), ...note] };
+    return { rates, lines: this.plots.lines(process.stdout.columns || 80) };
   }
 
-  private async trafficOf({ id, ballot }: ServerStatus): Promise<Look['traffic']> {
+  private async trafficOf({ id }: ServerStatus): Promise<Look['traffic']> {
     const server = this.config.servers.find((one) => one.id === id);
-    if (!server || ballot === this.olderBallot) return undefined;
+    if (!server) return undefined;
     const answer = await askingServer(this.config, server, this.transport, (ask) => ask({ type: 'TrafficRequest' }));
-    if (answer === 'not-understood') this.olderBallot = ballot;
     if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
     return { server: id, ...answer.message.traffic };
   }

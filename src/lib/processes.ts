@@ -20,11 +20,9 @@ export function processMark(pid: number): string {
 export function stateOfProcess(mark: string): ProcessState {
   const [, where, number, start] = /^([0-9a-f]+)-([1-9]\d*)-(\d+)$/.exec(mark) ?? [];
   if (number === undefined) return 'gone';
+  if (where !== pidSpace()) return 'unknown';
   const pid = Number(number);
-  const runsHere = isAlive(pid) && String(startOf(pid)) === start;
-  if (where === pidSpace()) return runsHere ? 'runs' : 'gone';
-  // Earlier versions wrote the host's name in place of boot and namespace: it may be this host.
-  return runsHere && start !== '0' ? 'runs' : 'unknown';
+  return isAlive(pid) && String(startOf(pid)) === start ? 'runs' : 'gone';
 }
 
 /** Whether any user's process has this id. */

@@ -14,8 +14,7 @@ const LOW_SHARE = 0.1;
 export interface Host {
   readonly name: string;
   readonly isServer: boolean;
-  /** `older`: it answers, but does not know the question. */
-  readonly checkup: Checkup | 'older' | 'silent';
+  readonly checkup: Checkup | 'silent';
   /** Against the clock of the command; true within `errorMs`. */
   readonly clock?: { readonly aheadMs: number; readonly errorMs: number };
 }
@@ -47,7 +46,7 @@ export function diagnose({ hosts, ports, problems, electionTimeoutMs }: Examinat
   const subjects = {
     ports: ofPorts(checked, ports),
     keys: ofKeys(checked),
-    versions: ofVersions(checked, hosts),
+    versions: ofVersions(checked),
     settings: ofSettings(checked),
     clocks: ofClocks(hosts),
     disks: checked
@@ -115,10 +114,8 @@ function versionOf({ version, protocol }: Checkup): string {
   return `${version} (protocol ${protocol})`;
 }
 
-function ofVersions(checked: readonly Checked[], hosts: readonly Host[]): readonly Verdict[] {
-  const older = hosts.filter(({ checkup }) => checkup === 'older');
+function ofVersions(checked: readonly Checked[]): readonly Verdict[] {
   const versions = grouped(checked, versionOf).map((same) => `${versionOf(same[0])} on ${names(same)}`);
-  if (older.length > 0) versions.push(`an older one, which cannot check its host, on ${names(older)}`);
   const advice = 'finish the update: install one version everywhere, and restart one process after the other';
   return [versions.length > 1 ? warning(versions.join('; '), advice) : ok(versions.join())];
 }

@@ -117,9 +117,7 @@ test("a host that has only one server's folder notices as well", async () => {
   await begun(3);
   for (const id of [1, 3]) rmSync(path.join(out, `server-${id}`), { recursive: true });
   change((servers) => [...servers, another(4), another(5)]);
-  expect(await otherMembers(loadConfig(config))).toMatch(
-    /put those ids back, and change them with synod members/,
-  );
+  expect(await otherMembers(loadConfig(config))).toMatch(/put those ids back, and change them with synod members/);
 });
 
 test('folders of other clusters, and those without an identity, are ignored', async () => {

@@ -116,7 +116,10 @@ describe('a configuration is accepted', () => {
 
 test('--storage overrides the file', () => {
   writeFileSync(file, written());
-  expect([configOf({ config: file }).storage, configOf({ config: file, storage: 'memory' }).storage]).toEqual(['disk', 'memory']);
+  expect([configOf({ config: file }).storage, configOf({ config: file, storage: 'memory' }).storage]).toEqual([
+    'disk',
+    'memory',
+  ]);
 });
 
 describe('the address where a process listens', () => {

@@ -1,6 +1,6 @@
 /** What goes wrong before anything runs: one line that says what and where, the documented status, no stack trace. */
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { freePorts } from '../../bench/ports';

@@ -340,7 +340,10 @@ test('an address that is not for clients, and keys together with none, are usage
   const both = await synod([...flags, '--insecure', '--key', keyFileOf(config, 'client')]);
   expect([both.status, both.stderr]).toEqual([2, 'synod: --insecure and --key: use only one of them\n']);
   const withName = `${cluster.config}.named`;
-  writeFileSync(withName, readFileSync(cluster.config, 'utf8').replace(config.balancers[0].servers, 'tcp://localhost:7101'));
+  writeFileSync(
+    withName,
+    readFileSync(cluster.config, 'utf8').replace(config.balancers[0].servers, 'tcp://localhost:7101'),
+  );
   const named = await synod(['server', '--config', withName, '--id', '1', '--insecure']);
   expect([named.status, named.stderr]).toEqual([2, expect.stringContaining('found tcp://localhost:7101')]);
 });

@@ -8,11 +8,6 @@ test.each([
   ['a process whose id now belongs to another one is gone', own.replace(/\d+$/, '1'), 'gone'],
   ['a process with an id that nobody has is gone', own.replace(/-\d+-/, '-4194304999-'), 'gone'],
   ['a process on another host, or before the last boot, is unknown', 'abc-1-1', 'unknown'],
-  [
-    'a process that an earlier version marked with the name of this host runs',
-    own.replace(/^[^-]+/, '01234567'),
-    'runs',
-  ],
   ['a text that is not a mark counts as gone', 'x', 'gone'],
 ])('%s', (_, mark, state) => {
   expect(stateOfProcess(mark)).toBe(state);

@@ -51,7 +51,6 @@ test.each<[string, Partial<Checkup>]>([
 });
 
 test('a server that was not checked never passes as well', () => {
-  expect(found({ checkup: 'older' })).toEqual([expect.stringMatching(/^warning: .*an older one.* on server 3$/)]);
   expect(found({ checkup: 'silent' })).toEqual(['problem: server 3 could not be checked']);
 });
 

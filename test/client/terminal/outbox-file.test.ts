@@ -102,18 +102,17 @@ test('the file of a process that has ended is taken over, and that of a running 
 });
 
 describe('a process on another host, in another container or before the last boot', () => {
-  /** @param place where its number counts; earlier versions had eight digits of the host's name there */
-  function elsewhere(silentMs: number, place = '0123456789ab', content = KEPT): string {
+  function elsewhere(silentMs: number, content = KEPT): string {
     const file = abandoned(encodeFile(OUTBOX_FILE, content), process.ppid);
-    const there = file.replace(/-[0-9a-f]+-(\d+-\d+\.json)$/, `-${place}-$1`);
+    const there = file.replace(/-[0-9a-f]+-(\d+-\d+\.json)$/, `-0123456789ab-$1`);
     renameSync(file, there);
     const seconds = (Date.now() - silentMs) / 1000;
     utimesSync(there, seconds, seconds);
     return path.basename(there);
   }
 
-  test.each(['0123456789ab', '01234567'])('its file is taken over when it was not touched for a while: %s', (place) => {
-    elsewhere(60_000, place);
+  test('its file is taken over when it was not touched for a while', () => {
+    elsewhere(60_000);
     expect(open(NAME)).toMatchObject({ found: KEPT, warnings: [] });
   });
 
@@ -122,7 +121,7 @@ describe('a process on another host, in another container or before the last boo
     expect(open(NAME)).toMatchObject({ found: undefined, warnings: [OUTBOX_FILE.warnings.elsewhere] });
     expect(files()).toEqual([file]);
     rmSync(path.join(folder, file));
-    elsewhere(1000, undefined, { ...KEPT, commands: [], earlier: [], sent: 2, done: [] });
+    elsewhere(1000, { ...KEPT, commands: [], earlier: [], sent: 2, done: [] });
     expect(open(NAME).warnings).toEqual([]);
   });
 
