@@ -1,4 +1,4 @@
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
 import { withBackup } from '../../src/backup/folder';
@@ -52,6 +52,21 @@ describe('JSON Lines', () => {
     expect(chat.canRead(keyFor(id(4)), 'secret')).toBe(false);
     expect(chat.permissions.image()).toMatchObject({ mode: 'listed', rulings: [{ kind: 'ban', key: keyFor(id(3)) }] });
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
+  });
+
+  test('an export of a build with data format 14 imports with all people, devices, rooms and lines', async () => {
+    // Commit 89da364 wrote this file. Never write it again: it is the only way from those data folders to this version.
+    const all = readFileSync(path.join(__dirname, 'export-of-format-14.jsonl'), 'utf8');
+    const records = all
+      .trimEnd()
+      .split('\n')
+      .map((one) => JSON.parse(one));
+    const { folder, told, chat } = await imported({ all });
+    expect(await exported(folder)).toMatchObject(records);
+    expect(told).toEqual([]);
+    const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;
+    expect(chat.nickOf(chat.personOf(phone.key))).toBe('bob');
+    expect([chat.canRead(chat.personOf(laptop.key), 'staff'), chat.canRead(me.key, 'staff')]).toEqual([true, false]);
   });
 
   test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
