@@ -5,12 +5,12 @@
  */
 'use strict';
 const { spawnSync } = require('node:child_process');
-const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync } = require('node:fs');
+const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 
 const root = path.join(__dirname, '..');
 const dist = path.join(root, 'dist');
-const inputs = ['src', 'tsconfig.json'].map((name) => path.join(root, name));
+const inputs = ['src', 'package.json', 'tsconfig.json'].map((name) => path.join(root, name));
 /** Its time says when the build began. */
 const MAIN = 'main.js';
 
@@ -32,6 +32,13 @@ function newest(name) {
   return Math.max(...readdirSync(name).map((entry) => newest(path.join(name, entry))));
 }
 
+/** Node takes `imports` from the nearest package.json. Those of the root name sources, so `dist` gets its own. */
+function builtImports() {
+  const built = (source) => source.replace(/^\.\/src(.*)\.ts$/, '.$1.js');
+  const { imports } = require('../package.json');
+  return Object.fromEntries(Object.entries(imports).map(([name, files]) => [name, built(files.default)]));
+}
+
 function build() {
   const began = new Date();
   const next = path.join(root, `dist-${process.pid}`);
@@ -42,6 +49,7 @@ function build() {
       process.exitCode = spawnSync(process.execPath, step, { stdio: 'inherit' }).status ?? 1;
       if (process.exitCode !== 0) return;
     }
+    writeFileSync(path.join(next, 'package.json'), JSON.stringify({ type: 'commonjs', imports: builtImports() }));
     utimesSync(path.join(next, MAIN), began, began);
     if (existsSync(dist)) renameSync(dist, last);
     renameSync(next, dist);

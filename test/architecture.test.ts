@@ -44,6 +44,12 @@ describe('a rule sees what breaks it', () => {
       `import { Replica } from '../paxos/replica';`,
       'storage may import only ballot, messages of paxos',
     ],
+    [
+      'page/chat.ts',
+      `import type { Key } from '../client/terminal/input/keys';`,
+      'only session/, model/, commands/, text/',
+    ],
+    ['client/model/room.ts', `import type { Editor } from '../terminal/input/editor';`, 'what the page shares may not'],
     ['balancer/core.ts', `import { createPeerCodec } from '../wire/peer';`, 'only frames of wire'],
     [
       'balancer/core.ts',

@@ -11,12 +11,17 @@ export interface SourceFile {
   readonly text: string;
 }
 
-/** What a part may import of another: all of it, its types, or some files of it. */
+/** What a part may import of another: all of it, its types, or some files of it. A name that ends with a slash is a folder. */
 type Grant = 'all' | 'types' | readonly string[];
 
 /** Of the chat: what commands, texts and events are, and how they are put together. Not how they are applied. */
 const WHAT_IS_SAID: readonly string[] = ['commands', 'text', 'events', 'limits', 'digest', 'birth', 'epochs'];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
+
+/** Of the client: what runs in a browser as well. */
+const SHARED_CLIENT: readonly string[] = ['session/', 'model/', 'commands/', 'text/'];
+/** Other parts may import the types of any file of a part of which they may import some files. */
+const TYPES_COUNT: readonly string[] = ['balancer', 'page'];
 
 /** Imports point downward only. What is not here is not allowed; a part may always import itself. */
 const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
@@ -88,7 +93,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   page: {
     lib: 'all',
-    client: 'all',
+    client: SHARED_CLIENT,
     chat: ['names'],
     config: ['preferences'],
     transport: 'types',
@@ -168,7 +173,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'fs-native-extensions': ['storage/'],
   zod: ['config/', 'keys/', 'backup/', 'transfer/'],
   'neo-blessed': ['client/terminal/'],
-  'string-width': ['client/'],
+  'string-width': ['client/terminal/'],
   preact: ['page/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],
@@ -184,7 +189,7 @@ export function violationsOf(file: SourceFile): readonly string[] {
   return found.map((what) => `${file.path}: ${what}`);
 }
 
-function isIn(file: SourceFile, places: readonly string[]): boolean {
+function isIn(file: Pick<SourceFile, 'path'>, places: readonly string[]): boolean {
   return places.some((place) => file.path === place || (place.endsWith('/') && file.path.startsWith(place)));
 }
 
@@ -243,16 +248,21 @@ function layering(file: SourceFile, { from, typesOnly }: Import): readonly strin
   if (!from.startsWith('.')) return [];
   const [part] = partOf(file.path);
   const [other, rest] = partOf(target(file, from));
-  if (other === part) return [];
+  if (other === part) return part === 'client' ? sharedClient(file, rest, from) : [];
   const grant = MAY_IMPORT[part]?.[other];
   if (grant === undefined) return [`${part} may not import ${other} (${from})`];
-  if (grant === 'all' || (typesOnly && (grant === 'types' || part !== 'balancer'))) return [];
+  if (grant === 'all' || (typesOnly && (grant === 'types' || !TYPES_COUNT.includes(part)))) return [];
   if (grant === 'types') return [`${part} may import only types of ${other} (${from})`];
-  return grant.includes(rest) ? [] : [`${part} may import only ${grant.join(', ')} of ${other} (${from})`];
+  return isIn({ path: rest }, grant) ? [] : [`${part} may import only ${grant.join(', ')} of ${other} (${from})`];
+}
+
+function sharedClient(file: SourceFile, imported: string, from: string): readonly string[] {
+  const isShared = (name: string) => isIn({ path: name }, SHARED_CLIENT);
+  return isShared(partOf(file.path)[1]) && !isShared(imported) ? [`what the page shares may not import ${from}`] : [];
 }
 
 function packages(file: SourceFile, { from }: Import): readonly string[] {
-  if (from.startsWith('.') || from.startsWith('node:')) return [];
+  if (from.startsWith('.') || from.startsWith('node:') || from.startsWith('#')) return [];
   const homes = HOMES[from];
   if (!homes) return [`${from} is no package of this project's`];
   return isIn(file, homes) ? [] : [`${from} lives in ${homes.join(' and ')}`];

@@ -3,8 +3,8 @@
  * judge a text alike, so nothing here depends on a locale or on the version of Node.
  */
 
+import { areUtf8 } from '#utf8';
 import { custom, isCount, type Schema, SchemaError } from '../lib/schema';
-import { areUtf8 } from '../lib/utf8';
 import type { Refusal } from './events';
 import { type ChatLimits, MAX_STRING_BYTES } from './limits';
 

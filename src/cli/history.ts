@@ -1,6 +1,6 @@
 /** `synod history`: prints what was said in a room of a running cluster. Reads it page by page. */
 import { AUDIT_ROOM, badRoom, roomName } from '../chat/names';
-import { MAX_HISTORY } from '../client/commands/commands';
+import { MAX_HISTORY } from '../client/commands/look-ups';
 import type { AnswerTo } from '../client/session/chat-session';
 import type { ErrorEvent, MessageEvent } from '../client/session/events';
 import type { Question } from '../client/session/questions';

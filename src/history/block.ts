@@ -7,10 +7,11 @@
  * `reach` leads from the block's first position to its last. A run has its author in full where that is new in the block, and
  * everything else as the difference to what would come next.
  */
+
+import { areUtf8 } from '#utf8';
 import { EventKind, type EventRun, LINES } from '../chat/events';
 import { Texts } from '../chat/text';
 import { invariant } from '../lib/assert';
-import { areUtf8 } from '../lib/utf8';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 
 /** A page is read in whole blocks: larger ones take less space, smaller ones less time to read. */

@@ -1,4 +1,4 @@
-/** The cryptography that clients need, from Node. The page has the same from the browser (page/instead). */
+/** `#crypto` in Node: the cryptography that clients need. `imports` in package.json gives a browser page/crypto.ts. */
 import { createHash } from 'node:crypto';
 
 export { randomBytes } from 'node:crypto';

@@ -2,7 +2,7 @@
  * The machine that a process runs on: clocks, timers and randomness. Code that needs them gets a `Machine` as an
  * argument, so that the simulator can run the same code on a virtual one, where a seed decides everything.
  */
-import { randomBytes } from './crypto';
+import { randomBytes } from '#crypto';
 import { type Random, seededRandom } from './prng';
 
 export interface Clock {

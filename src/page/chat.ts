@@ -1,23 +1,18 @@
-/** The loop of the page: events go through the window's logic, whose effects are carried out here. `view/` draws the result. */
+/** The loop of the page: events go through the client's model, whose effects are carried out here. `view/` draws the result. */
 import { DEFAULT_ROOM, isConversation } from '../chat/names';
 import { helpLines } from '../client/commands/input';
 import { draftsOf } from '../client/model/drafts';
+import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
-import {
-  currentRoom,
-  findRoom,
-  noEffects,
-  notice,
-  readerOf,
-  type Updated,
-  type WindowEffect,
-  type WindowModel,
-} from '../client/model/model';
+import { logLineBefore } from '../client/model/lines';
+import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
-import { onPreferenceSet, run } from '../client/model/run-command';
+import { onPreferenceSet } from '../client/model/preferences';
+import type { VisibleMessages } from '../client/model/read-markers';
+import { findRoom, notice, viewerOf } from '../client/model/rooms';
+import { run } from '../client/model/run-command';
 import { onFoundInOne } from '../client/model/search-all';
-import { passToSession } from '../client/model/to-session';
-import { onFocus, onTick, opening, updateBy } from '../client/model/update';
+import { afterChange, onFocus, onTick, opening } from '../client/model/update';
 import { Client } from '../client/session/client';
 import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
 import type { DeviceKey } from '../client/session/identity';
@@ -54,13 +49,15 @@ const HISTORY_LINES = 50;
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
 export class Chat {
-  model: WindowModel;
+  model: ChatModel;
   /** Why the session has ended; '' while it has not. */
   ending = '';
   /** The latest lines for a screen reader, each with a number. */
   spoken: readonly (readonly [number, string])[] = [];
   /** The draft that is shown has changed. */
   onDraft = () => {};
+  /** How many lines of the room the browser showed when it was last scrolled. */
+  visibleLines = 1;
   private readonly client: Client;
   /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
   private readonly others: readonly Outbox[];
@@ -81,7 +78,7 @@ export class Chat {
       drafts: load<[]>('drafts') ?? [],
       textBytes: parts.greeting.limits.textBytes,
     };
-    const { model, effects } = opening(how, { columns: 60, rows: 1 }, systemClock.wallMs());
+    const { model, effects } = opening(how, systemClock.wallMs());
     this.model = model;
     // Only a new session can use a code.
     const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
@@ -92,26 +89,26 @@ export class Chat {
   }
 
   /** Changes the model. */
-  act(change: (model: WindowModel) => Updated | WindowModel, cause?: ClientEvent): void {
-    const before = currentRoom(this.model);
-    const { model, effects } = updateBy(
-      { ...this.model, time: systemClock.wallMs() },
-      (now) => {
-        const changed = change(now);
-        return 'effects' in changed ? changed : noEffects(changed);
-      },
-      cause,
+  act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
+    const before = this.model.current;
+    const changed = change({ ...this.model, time: systemClock.wallMs() });
+    const { model, effects } = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
+      afterChange(this.model, next, this.visibleMessages, cause),
     );
-    const { overlay } = model;
-    this.model = overlay?.type === 'help' ? notice({ ...model, overlay: undefined }, help(overlay.operators)) : model;
-    const { name, lines, editor } = currentRoom(this.model);
-    if (editor !== before.editor) this.onDraft();
+    this.model = model;
+    const { name, lines, draft, draftId } = model.current;
+    if (draft !== before.draft || draftId !== before.draftId) this.onDraft();
     const last = name === before.name && lines.at(-1) !== before.lines.at(-1) && lines.at(-1);
     if (last && (last.type === 'notice' || last.type === 'failed'))
       this.speak(last.type === 'notice' ? last.text : last.reason);
     for (const effect of effects) this.carryOut(effect);
     this.parts.onChange();
   }
+
+  private readonly visibleMessages: VisibleMessages = ({ current: { lines } }, { below }) => {
+    const indexAbove = (count: number) => logLineBefore(lines, lines.length - count)?.index ?? 0;
+    return [indexAbove(below + this.visibleLines) + 1, indexAbove(below)];
+  };
 
   /** Shows a room or a conversation. Joins the room if need be. */
   open(room: string): void {
@@ -203,12 +200,13 @@ export class Chat {
 
   /** Only what has changed here, so that a tab in the background overwrites nothing. */
   private saveDrafts(): void {
+    const { name } = this.model.current;
     const drafts = draftsOf(this.model);
-    const text = JSON.stringify([drafts, this.model.current]);
+    const text = JSON.stringify([drafts, name]);
     if (text === this.savedDrafts) return;
     this.savedDrafts = text;
     save('drafts', drafts);
-    if (!isConversation(this.model.current)) save('room', this.model.current || undefined);
+    if (!isConversation(name)) save('room', name || undefined);
   }
 
   private onEvent(event: ClientEvent): void {
@@ -224,13 +222,13 @@ export class Chat {
       // What a search finds has a pane of its own.
       const searched = event.type === 'found' && onFoundInOne(model, event);
       if (searched) return { ...model, search: searched.search };
-      return onEvent(event.type === 'welcome' && model.nick === '' ? { ...model, nick: event.nick } : model, event);
+      return onEvent(model, event);
     }, event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
-    if (event.type === 'message' && !event.earlier && isOfOthers(readerOf(before), event)) {
+    if (event.type === 'message' && !event.earlier && isOfOthers(viewerOf(before), event)) {
       const said = `${event.nick}: ${event.text}`;
-      if (event.room === before.current) this.speak(said);
-      else if (concerns(event, readerOf(before))) this.speak(`in ${roomLabel(event.room)}, ${said}`);
+      if (event.room === before.current.name) this.speak(said);
+      else if (concerns(event, viewerOf(before))) this.speak(`in ${roomLabel(event.room)}, ${said}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED)
       this.lastError = REFUSALS[event.code === 'not-listed' ? 'bad-nick' : event.code] ?? event.message;
@@ -260,7 +258,7 @@ export class Chat {
     this.spoken = [...this.spoken.slice(1 - MAX_SPOKEN), [(this.spoken.at(-1)?.[0] ?? 0) + 1, text]];
   }
 
-  private carryOut(effect: WindowEffect): void {
+  private carryOut(effect: Effect): void {
     passToSession(this.client, effect);
     switch (effect.type) {
       case 'set-preference':
@@ -270,6 +268,8 @@ export class Chat {
         return void navigator.serviceWorker?.ready.then((worker) =>
           worker.showNotification(effect.title, { body: effect.text, tag: effect.text, icon: 'icon.svg' }),
         );
+      case 'help':
+        return this.act((model) => notice(model, help(effect.operators)));
       case 'open-link':
         return void open(effect.address, '_blank', 'noreferrer');
     }

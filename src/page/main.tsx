@@ -1,4 +1,4 @@
-/** The page: the chat in a browser. It has the session and the logic of the terminal's window, and draws with Preact. */
+/** The page: the chat in a browser. It has the same session and model as the terminal's window, and draws with Preact. */
 import { render } from 'preact';
 import type { Greeting } from '../doors/web/page-link';
 import { Chat } from './chat';

@@ -1,6 +1,7 @@
 /** The page's connection to its door (doors/web/page-link.ts), as the transport and the machine of a client. It connects again by itself. */
+
+import { randomBytes } from '#crypto';
 import type { Greeting } from '../doors/web/page-link';
-import { randomBytes } from '../lib/crypto';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnLink } from '../transport/transport';
 

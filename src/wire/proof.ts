@@ -5,8 +5,8 @@
  * taking the real one's name and passing on its nonce.
  */
 
+import { sha256 } from '#crypto';
 import type { SessionId } from '../chat/commands';
-import { sha256 } from '../lib/crypto';
 import { isSignature } from '../lib/signer';
 
 export const SALT_BYTES = 16;

@@ -4,8 +4,8 @@
  * UTF-8; and nothing after the end.
  */
 
+import { isUtf8 } from '#utf8';
 import { MAX_STRING_BYTES } from '../chat/limits';
-import { isUtf8 } from '../lib/utf8';
 import { MAX_DEPTH } from './limits';
 
 /** What follows each first byte: a fixed number of bytes to skip, or one of the kinds below. */

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import os from 'node:os';
 import path from 'node:path';
 import { demo, greetingOf, makeDemoFolder, removeDeadDemos } from '../../src/cli/demo';
-import { opening } from '../../src/client/model/update';
+import { openWindow } from '../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../src/client/terminal/view/style';
 import { view } from '../../src/client/terminal/view/view';
 
@@ -30,7 +30,7 @@ test('a demo removes the folders of killed demos, and leaves all others alone', 
 test('each command of the greeting has a row of its own', () => {
   const folder = '/tmp/synod-AbCdEf';
   const how = { nick: 'a', room: 'lobby', greeting: greetingOf(folder) };
-  const { model } = opening(how, { columns: 80, rows: 24 }, 0);
+  const { model } = openWindow(how, { columns: 80, rows: 24 }, 0);
   const rows = view(model, UNICODE_GLYPHS).conversation;
   for (const command of ['chat', 'status']) {
     expect(rows.filter((row) => row.includes(`npx synod ${command} -c ${folder}`))).toHaveLength(1);

@@ -24,11 +24,11 @@ test('it is the version that was packed', () => {
   expect(synod(['--version'])).toBe(`${version}\n`);
 });
 
-test('it has the page, in at most 60 KB', () => {
+test('it has the page, in at most 150 KB', () => {
   const page = path.join(installed, 'synod/dist/page');
   expect(readdirSync(page)).toEqual(expect.arrayContaining(['index.html', 'main.js.br']));
   const compressed = readdirSync(page).filter((name) => name.endsWith('.br'));
-  expect(Buffer.concat(compressed.map((name) => readFileSync(path.join(page, name)))).length).toBeLessThan(60_000);
+  expect(Buffer.concat(compressed.map((name) => readFileSync(path.join(page, name)))).length).toBeLessThan(150_000);
 });
 
 test('it has the files for operators', () => {

@@ -1,20 +1,7 @@
 /** Reads lines of input, typed ones and JSON, and writes the text of `/help`. */
-import {
-  type Action,
-  ask,
-  COMMANDS,
-  type CommandEntry,
-  findCommand,
-  helpOf,
-  type JsonForm,
-  jsonForm,
-  type Mode,
-  needs,
-  OPERATORS,
-  problem,
-  say,
-  unknown,
-} from './commands';
+import { type Action, ask, needs, problem, say } from './actions';
+import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
+import { COMMANDS, findCommand, helpOf, OPERATORS, unknown } from './table';
 
 /** Arguments that may be many words. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE)$/;

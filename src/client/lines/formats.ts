@@ -1,6 +1,6 @@
 /** How `--plain` and `--json` read and print lines. */
 import { AUDIT_ROOM } from '../../chat/names';
-import type { Action, WindowCommand } from '../commands/commands';
+import type { Action, WindowCommand } from '../commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { ClientEvent } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';

@@ -7,7 +7,7 @@ import { isatty } from 'node:tty';
 import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
-import { say } from '../commands/commands';
+import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';

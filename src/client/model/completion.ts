@@ -1,25 +1,38 @@
 /**
- * Tab completes the word before the cursor: a command, a nick, a room or an emoji. A menu above the input shows the candidates,
- * and the chosen one is inserted into the draft. Pure.
+ * Completes the word before the cursor: a command, a nick, a room or an emoji. The view shows a menu of the candidates, and the
+ * chosen one is in the draft. Pure.
  */
 import { isConversation } from '../../chat/names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
-import { COMMANDS, ownName } from '../commands/commands';
+import { COMMANDS, ownName } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
-import { type Draft, draftOf, textOf } from '../terminal/input/draft';
-import { changeDraft } from '../terminal/input/editor';
-import type { Key } from '../terminal/input/keys';
-import { printableLine, truncate } from '../terminal/view/cells';
-import { type Glyphs, moreMark, SGR } from '../terminal/view/style';
 import { emojiNamed } from '../text/emoji';
-import { ask, currentRoom, editorOf, findRoom, noEffects, type Updated, type WindowModel, withEditor } from './model';
+import { setDraft } from './drafts';
+import { ask, noEffects, type Updated } from './effects';
+import type { ChatModel } from './model';
+import { findRoom, roomsOf } from './rooms';
 
-export interface Menu {
+export interface Completion {
+  /** The menu of a completion, while it is open. */
+  readonly menu: Menu | undefined;
+  /** All rooms of the cluster, as the server last listed them. */
+  readonly allRooms: readonly string[];
+  /** The draft for whose completion the server was last asked for all rooms. */
+  readonly completing: string;
+}
+
+export const NO_COMPLETION: Completion = { menu: undefined, allRooms: [], completing: '' };
+
+export interface Menu extends Typed {
   readonly candidates: readonly Candidate[];
   /** The index of the chosen candidate, which is in the draft. */
   readonly at: number;
-  /** The draft before the completion. */
-  readonly draft: Draft;
+}
+
+/** The draft without a completion, on both sides of the cursor. */
+interface Typed {
+  readonly before: string;
+  readonly after: string;
 }
 
 export interface Candidate {
@@ -44,7 +57,6 @@ interface Words {
 const MAX_CANDIDATES = 100;
 /** How many letters of an emoji's name have to be typed before it is completed. */
 const MIN_EMOJI_LETTERS = 2;
-const MAX_ROWS = 8;
 /** How many of a room's last lines count for the order of nicks: whoever spoke there is likely to be answered. */
 const RECENT_LINES = 200;
 
@@ -70,56 +82,73 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
   [/^\/unignore +\S*$/i, ({ ignored }) => ignored],
 ];
 
-/** Tab opens the menu and moves in it, Esc restores the draft. @returns undefined if the key has its usual meaning */
-export function onCompletionKey(model: WindowModel, key: Key): Updated | undefined {
+/** Opens the menu, or chooses its next candidate. @param by -1: the one before */
+export function complete(model: ChatModel, by: -1 | 1 = 1): Updated {
   const { menu } = model;
-  if (key.name === 'tab' && !key.ctrl && !key.meta) {
-    if (!menu) return key.shift ? undefined : askRooms(model, openMenu(model));
-    const { length } = menu.candidates;
-    return noEffects(choose(model, { ...menu, at: (menu.at + (key.shift ? length - 1 : 1)) % length }));
-  }
-  if (key.name !== 'escape' || !menu) return undefined;
-  return noEffects({ ...withEditor(model, changeDraft(editorOf(model), menu.draft)), menu: undefined });
+  if (!menu) return askRooms(model, openMenu(model));
+  const { length } = menu.candidates;
+  return noEffects(choose(model, { ...menu, at: (menu.at + length + by) % length }));
 }
 
-/** `/join` also completes rooms that this window does not know yet, so it asks the server for them. @param before the key */
-function askRooms(before: WindowModel, model: WindowModel): Updated {
-  if (!JOINING.test(textBefore(editorOf(before))) || model.link.state !== 'online') return noEffects(model);
-  const completing = textOf(editorOf(model));
+/** Closes the menu, and brings back what was typed. */
+export function cancelCompletion(model: ChatModel): ChatModel {
+  const { menu } = model;
+  return menu ? setDraft(model, menu.before + menu.after, menu.before.length) : model;
+}
+
+/** `/join` also completes rooms that are not known here yet, so it asks the server for them. */
+function askRooms(before: ChatModel, model: ChatModel): Updated {
+  if (!isJoining(before) || model.link.state !== 'online') return noEffects(model);
+  const completing = model.current.draft;
   return { model: { ...model, completing }, effects: [ask({ type: 'query', what: 'rooms', name: '' }, ROOMS_ID)] };
 }
 
 /** Shows all rooms, unless the person typed or chose something meanwhile. @returns undefined if the question was another one */
-export function onAllRooms(model: WindowModel, { rows, id }: AnswerEvent): WindowModel | undefined {
+export function onAllRooms(model: ChatModel, { rows, id }: AnswerEvent): ChatModel | undefined {
   if (id !== ROOMS_ID) return undefined;
   const known = { ...model, allRooms: rows.map(({ name }) => name) };
-  const draft = model.menu?.draft ?? editorOf(model);
-  if (textOf(editorOf(model)) !== model.completing || !JOINING.test(textBefore(draft))) return known;
-  return openMenu({ ...withEditor(known, changeDraft(editorOf(model), draft)), menu: undefined });
+  const typed = cancelCompletion(known);
+  return model.current.draft === model.completing && isJoining(typed) ? openMenu(typed) : known;
+}
+
+function isJoining(model: ChatModel): boolean {
+  return JOINING.test(withOwnName(typedIn(model).before));
+}
+
+function typedIn({ current: { draft, cursor } }: ChatModel): Typed {
+  return { before: draft.slice(0, cursor), after: draft.slice(cursor) };
 }
 
 /** Opens the menu. A single candidate is accepted at once. */
-function openMenu(model: WindowModel): WindowModel {
+function openMenu(model: ChatModel): ChatModel {
   const menu = menuFor(model);
   if (!menu) return model;
-  const next = choose(model, menu);
-  return menu.candidates.length === 1 ? { ...next, menu: undefined } : next;
+  return menu.candidates.length === 1 ? accept(model, menu) : choose(model, menu);
 }
 
 /** What the word before the cursor may become; undefined: nothing. */
-export function menuFor(model: WindowModel): Menu | undefined {
-  const draft = editorOf(model);
-  const candidates = candidatesFor(draft, wordsOf(model));
-  return candidates.length === 0 ? undefined : { candidates, at: 0, draft };
+export function menuFor(model: ChatModel): Menu | undefined {
+  const typed = typedIn(model);
+  const candidates = candidatesFor(typed.before, wordsOf(model));
+  return candidates.length === 0 ? undefined : { ...typed, candidates, at: 0 };
 }
 
-export function choose(model: WindowModel, menu: Menu): WindowModel {
-  const candidate = menu.candidates[menu.at] as Candidate;
-  return { ...withEditor(model, changeDraft(editorOf(model), complete(menu.draft, candidate))), menu };
+function choose(model: ChatModel, menu: Menu): ChatModel {
+  return { ...accept(model, menu), menu };
 }
 
-function wordsOf(model: WindowModel): Words {
-  const { lines, people } = currentRoom(model);
+/** Replaces the word before the cursor with the chosen candidate, and adds a colon or a space where one belongs. */
+export function accept(model: ChatModel, { before, after, candidates, at }: Menu): ChatModel {
+  const { text } = candidates[at] as Candidate;
+  const head = before.slice(0, before.length - lastWord(before).length);
+  // A nick at the start of a message addresses that person.
+  const colon = head === '' && /^[\p{L}\p{N}_[\]{}^`|-]/u.test(text) ? ':' : '';
+  const completed = `${head}${text}${colon}${after.startsWith(' ') ? '' : ' '}`;
+  return setDraft(model, completed + after, completed.length);
+}
+
+function wordsOf(model: ChatModel): Words {
+  const { lines, people } = model.current;
   const speakers = new Set<string>();
   for (let at = 1; at <= Math.min(RECENT_LINES, lines.length); at += 1) {
     const line = lines.at(-at);
@@ -130,7 +159,7 @@ function wordsOf(model: WindowModel): Words {
   const others = [...here].filter((nick) => !speakers.has(nick));
   return {
     people: [...recent, ...others].filter((nick) => nick !== model.nick),
-    rooms: model.rooms.map(({ name }) => name),
+    rooms: roomsOf(model).map(({ name }) => name),
     others: model.allRooms.filter((name) => !findRoom(model, name)),
     preferenceNames: model.preferenceNames,
     ignored: model.preferences.ignored,
@@ -138,24 +167,23 @@ function wordsOf(model: WindowModel): Words {
 }
 
 /** What the word before the cursor may become, the likeliest first. */
-function candidatesFor(draft: Draft, words: Words): readonly Candidate[] {
-  const word = wordBefore(draft);
-  const before = textBefore(draft);
+function candidatesFor(before: string, words: Words): readonly Candidate[] {
+  const word = lastWord(before);
   const [, name] = /^:([a-z0-9_+-]*):?$/i.exec(word) ?? [];
   if (name !== undefined) return emojiCandidates(name.toLowerCase());
-  return candidatesOf(before, word, words)
+  return candidatesOf(withOwnName(before), word, words)
     .filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase()))
     .slice(0, MAX_CANDIDATES);
 }
 
-/** The text before the cursor. A command that has arguments there has its own name. */
-function textBefore({ before }: Pick<Draft, 'before'>): string {
-  return before.join('').replace(/^\/(\S+)(?=\s)/, (_, name: string) => `/${ownName(name.toLowerCase())}`);
+/** A command that has arguments gets its own name. */
+function withOwnName(text: string): string {
+  return text.replace(/^\/(\S+)(?=\s)/, (_, name: string) => `/${ownName(name.toLowerCase())}`);
 }
 
-/** The word before the cursor, without an opening bracket or quotation mark; '' for none. */
-function wordBefore({ before }: Draft): string {
-  return /(?:^|\s)["'“‘«(]*(\S*)$/.exec(before.join(''))?.[1] ?? '';
+/** Without an opening bracket or quotation mark; '' for none. */
+function lastWord(text: string): string {
+  return /(?:^|\s)["'“‘«(]*(\S*)$/.exec(text)?.[1] ?? '';
 }
 
 function candidatesOf(before: string, word: string, words: Words): readonly Candidate[] {
@@ -169,7 +197,7 @@ function candidatesOf(before: string, word: string, words: Words): readonly Cand
   }
   const argument = ARGUMENTS.find(([pattern]) => pattern.test(before));
   if (argument) return withoutNotes(argument[1](words));
-  // Nicks need a first letter: Tab after a space completes nothing.
+  // Nicks need a first letter: after a space there is nothing to complete.
   return word === '' ? [] : withoutNotes(people);
 }
 
@@ -180,29 +208,4 @@ function withoutNotes(texts: readonly string[]): readonly Candidate[] {
 function emojiCandidates(name: string): readonly Candidate[] {
   if (name.length < MIN_EMOJI_LETTERS) return [];
   return emojiNamed(name, MAX_CANDIDATES).map((each) => ({ text: each.emoji, note: `:${each.name}:` }));
-}
-
-/** Replaces the word before the cursor with a candidate, and adds a colon or a space where one belongs. */
-function complete(draft: Draft, { text }: Candidate): Draft {
-  const before = draft.before.join('');
-  const head = before.slice(0, before.length - wordBefore(draft).length);
-  // A nick at the start of a message addresses that person.
-  const colon = head === '' && /^[\p{L}\p{N}_[\]{}^`|-]/u.test(text) ? ':' : '';
-  const space = draft.after[0] === ' ' ? '' : ' ';
-  return { before: draftOf(`${head}${text}${colon}${space}`).before, after: draft.after };
-}
-
-/** The menu as rows, for the bottom of a pane. The chosen candidate is highlighted, and marks show where there are more. */
-export function menuRows(menu: Menu, width: number, height: number, glyphs: Glyphs): readonly string[] {
-  const { candidates, at } = menu;
-  const most = Math.max(1, Math.min(MAX_ROWS, height - 1));
-  const first = Math.max(0, Math.min(at - Math.floor(most / 2), candidates.length - most));
-  return candidates.slice(first, first + most).map((candidate, index) => {
-    const isMoreAbove = index === 0 && first > 0;
-    const isMoreBelow = index === most - 1 && first + most < candidates.length;
-    const mark = moreMark(isMoreAbove, isMoreBelow, glyphs) || ' ';
-    const note = candidate.note === '' ? '' : `  ${candidate.note}`;
-    const row = truncate(`${mark}${printableLine(candidate.text)}${note}`, width);
-    return `${first + index === at ? SGR.reverse : SGR.dim}${row}${SGR.reset}`;
-  });
 }

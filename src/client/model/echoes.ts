@@ -5,7 +5,8 @@
 import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
-import { appendNotice, type FailedLine, type Line, List, type Said, scrollToEnd } from './lines';
+import { appendNotice, type FailedLine, type Line, type Said, scrollToEnd } from './lines';
+import { List } from './list';
 import type { RoomModel } from './room';
 
 /** `queued`: not sent yet. `sent`: on its way. `committed`: in the log. */

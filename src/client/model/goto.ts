@@ -3,30 +3,33 @@
  * time is, and for the lines around the message if they are not loaded. Pure.
  */
 import { fold, isConversation } from '../../chat/names';
-import { JOIN_FIRST } from '../commands/commands';
+import { JOIN_FIRST } from '../commands/actions';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
-import { scrollToShow } from '../terminal/view/viewport';
 import { roomLabel } from '../text/events';
-import { findAfter, lastLogLine, scrollToEnd } from './lines';
-import {
-  ask,
-  changeRoom,
-  currentRoom,
-  findRoom,
-  joinRoom,
-  NO_ROOM,
-  noEffects,
-  notice,
-  openRoom,
-  readerOf,
-  showRoom,
-  type Updated,
-  type WindowModel,
-} from './model';
-import { markVisibleRead } from './read-markers';
+import { ask, joinRoom, noEffects, type Updated } from './effects';
+import { findAfter, findMessage, lastLogLine, scrollToEnd } from './lines';
+import type { ChatModel } from './model';
 import type { RoomModel } from './room';
+import { changeCurrent, findRoom, NO_ROOM, notice, openRoom, replaceRoom, showRoom, viewerOf } from './rooms';
 import { firstUnreadAfter, recountUnread } from './unread';
+
+export interface Destination {
+  /** The id of the last question about the destination. Answers to earlier ones are ignored. */
+  readonly id: string;
+  /** The index of the message to show; undefined until the server has said where it is. */
+  readonly index: number | undefined;
+  /** The room of that message, while it is not open yet. */
+  readonly joining?: string;
+  /** The key of that room, from the arrival of its lines until the unread ones are counted. */
+  readonly uncounted?: string;
+  /** The key of the room that was shown when the person asked. */
+  readonly from: string;
+  /** The position that was typed; undefined if it was another kind of place. */
+  readonly position: number | undefined;
+  /** What to say when the message is shown; '' for nothing. */
+  readonly remark: string;
+}
 
 /** How many lines are fetched around a message, and how many of them come before it. */
 const LINES_AROUND = 100;
@@ -35,18 +38,17 @@ const LINES_BEFORE = 40;
 const GOTO = 'goto ';
 
 /** Shows the first unread message. If all are read, shows the first one after the divider, or else the end of the room. */
-export function goToFirstUnread(model: WindowModel): Updated {
-  const room = currentRoom(model);
+export function goToFirstUnread(model: ChatModel): Updated {
+  const room = model.current;
   const { name, divider, unread, readThrough } = room;
   if (name === NO_ROOM) return noEffects(model);
   const after = unread > 0 ? readThrough : divider;
-  if (after === undefined)
-    return noEffects(changeRoom(notice(model, 'you have read everything here'), name, scrollToEnd));
-  return goToIndex(setOut(model), name, firstUnreadAfter(room, after, readerOf(model)));
+  if (after === undefined) return noEffects(changeCurrent(notice(model, 'you have read everything here'), scrollToEnd));
+  return goToIndex(setOut(model), name, firstUnreadAfter(room, after, viewerOf(model)));
 }
 
 /** Shows a place. @param typed a position, an index, a time or a link */
-export function goToPlace(model: WindowModel, typed: string): Updated {
+export function goToPlace(model: ChatModel, typed: string): Updated {
   const place = parsePlace(typed, model.time);
   if (!place) return noEffects(notice(model, placeProblem(typed)));
   const room = roomOfPlace(model, place);
@@ -62,20 +64,20 @@ export function goToPlace(model: WindowModel, typed: string): Updated {
   if (findRoom(model, room)) return { model: going, effects: [question] };
   if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
   // Only members can ask about a room: join it first.
-  const joining = { ...going, joinedFrom: model.current };
+  const joining = { ...going, joinedFrom: model.current.key };
   return { model: joining, effects: [joinRoom(room), question] };
 }
 
 /** A link names its room. A position may be of a line that `/search -all` found in another room. */
-function roomOfPlace({ search, current, nick }: WindowModel, place: Place): string | undefined {
-  if (place.type !== 'position') return current;
+function roomOfPlace({ search, current, nick }: ChatModel, place: Place): string | undefined {
+  if (place.type !== 'position') return current.name;
   const found = search?.lines.find(({ position }) => position === place.position);
-  return place.room === undefined ? (found?.room ?? current) : linkedRoom(place.room, nick);
+  return place.room === undefined ? (found?.room ?? current.name) : linkedRoom(place.room, nick);
 }
 
 /** @param position the position that the person typed, if they typed one */
-function setOut(model: WindowModel, id = '', position?: number): WindowModel {
-  return { ...model, destination: { id, from: model.current, position, index: undefined, remark: '' } };
+function setOut(model: ChatModel, id = '', position?: number): ChatModel {
+  return { ...model, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
 }
 
 function gotoId(room: string, place: string): string {
@@ -88,7 +90,7 @@ function roomOfId(id: string): string | undefined {
 }
 
 /** The server says where a position or a time is. @returns undefined if the question did not come from here */
-export function onPlace(model: WindowModel, event: PlaceEvent): Updated | undefined {
+export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefined {
   const { room: name, index, id = '' } = event;
   if (!id.startsWith(GOTO)) return undefined;
   if (id !== model.destination?.id) return noEffects(model);
@@ -100,7 +102,7 @@ export function onPlace(model: WindowModel, event: PlaceEvent): Updated | undefi
 }
 
 /** The server could not answer. @returns undefined if the error is about something else */
-export function onGotoError(model: WindowModel, id: string, message: string): WindowModel | undefined {
+export function onGotoError(model: ChatModel, id: string, message: string): ChatModel | undefined {
   const room = roomOfId(id);
   if (room === undefined) return undefined;
   // The room could not be joined, and the person has read why.
@@ -109,7 +111,7 @@ export function onGotoError(model: WindowModel, id: string, message: string): Wi
 }
 
 /** What to say if the server found another place than the person asked for. */
-function remarkOn({ destination }: WindowModel, event: PlaceEvent): string {
+function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
   // The message was deleted, so the server was asked for the oldest one that is left.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
@@ -117,24 +119,23 @@ function remarkOn({ destination }: WindowModel, event: PlaceEvent): string {
   return `position ${position} is not in ${roomLabel(event.room)}: this is the line before it, at ${event.position}`;
 }
 
-function withRemark(model: WindowModel, remark: string): WindowModel {
+function withRemark(model: ChatModel, remark: string): ChatModel {
   return { ...model, destination: model.destination && { ...model.destination, remark } };
 }
 
-function sayRemark(model: WindowModel): WindowModel {
+function sayRemark(model: ChatModel): ChatModel {
   const { destination } = model;
   return destination && destination.remark !== '' ? notice(withRemark(model, ''), destination.remark) : model;
 }
 
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
-function goToIndex(model: WindowModel, name: string, index: number): Updated {
+function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
   // The answer may come before the join, which waits for the last lines of the room.
   if (!room)
     return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
-  const at = findAfter(room.lines, index - 1);
-  const line = at === undefined ? undefined : room.lines.at(at);
-  if (at !== undefined && line?.type === 'message' && line.index === index) return noEffects(scrollTo(model, room, at));
+  const at = findMessage(room.lines, index);
+  if (at !== undefined) return reveal(model, room, at);
   const before = index + LINES_AROUND - LINES_BEFORE;
   const id = gotoId(room.name, `#${index}`);
   return {
@@ -144,7 +145,7 @@ function goToIndex(model: WindowModel, name: string, index: number): Updated {
 }
 
 /** The person has joined a room: goes on to the destination, if it has waited for that. */
-export function goOnAfterJoin(model: WindowModel, name: string): Updated {
+export function goOnAfterJoin(model: ChatModel, name: string): Updated {
   if (!model.destination) return noEffects(model);
   const { joining = '', ...destination } = model.destination;
   return fold(joining) === fold(name)
@@ -153,61 +154,67 @@ export function goOnAfterJoin(model: WindowModel, name: string): Updated {
 }
 
 /** Whether these are the lines around the destination. */
-export function isArrival({ destination }: WindowModel, { id }: HistoryEvent): boolean {
+export function isArrival({ destination }: ChatModel, { id }: HistoryEvent): boolean {
   return id?.startsWith(GOTO) === true && id === destination?.id;
 }
 
 /** The lines around the destination have come: shows the message, or says why it cannot be shown. */
-export function arrive(model: WindowModel, event: HistoryEvent): Updated {
+export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   const room = findRoom(model, event.room) as RoomModel;
   const { name } = room;
   const { destination } = model;
   const index = destination?.index ?? 0;
   // Without the id, a second copy of the answer does not move the person again.
-  const done: WindowModel = { ...model, destination: destination && { ...destination, id: '' } };
+  const arrived: ChatModel = { ...model, destination: destination && { ...destination, id: '', uncounted: room.key } };
   const at = findAfter(room.lines, index - 1);
   const line = at === undefined ? undefined : room.lines.at(at);
   if (at === undefined || line?.type !== 'message') {
     const last = lastLogLine(room)?.index ?? 0;
     const what = last > 0 ? `line #${index} yet: the last one is #${last}` : 'lines yet';
-    return noEffects(countHidden(notice(done, `${roomLabel(name)} has no ${what}`), name));
+    return noEffects(notice(arrived, `${roomLabel(name)} has no ${what}`));
   }
-  if (line.index === index) return noEffects(countHidden(scrollTo(done, room, at), name));
+  if (line.index === index) return reveal(arrived, room, at);
   const remark = `line #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
-  if (event.lines.length > 0) {
-    return noEffects(countHidden(scrollTo(withRemark(done, `${remark} #${line.index}`), room, at), name));
-  }
+  if (event.lines.length > 0) return reveal(withRemark(arrived, `${remark} #${line.index}`), room, at);
   // The server knows which message is the oldest one left.
   const id = gotoId(name, 'first');
-  const asking = withRemark(done, remark);
+  const asking = withRemark(model, remark);
   return {
     model: { ...asking, destination: asking.destination && { ...asking.destination, id } },
     effects: [ask({ type: 'place', room: name, time: 0, position: 0 }, id)],
   };
 }
 
-/** Marks what is visible at the destination as read, and then counts the unread messages. */
-function countHidden(model: WindowModel, name: string): WindowModel {
-  const { unread = 0, divider } = findRoom(model, name) ?? {};
-  const seen = markVisibleRead(model);
-  const reader = readerOf(seen, name);
-  if (reader.seesEnd) return seen;
-  return changeRoom(seen, name, (room) => {
-    const counted = recountUnread(room, reader);
-    // There were unread messages before: the divider stays before the first of them.
-    return unread > 0 && counted.unread > 0 ? { ...counted, divider } : counted;
-  });
+/**
+ * Counts the unread messages among the lines that have arrived, once those that are visible at the destination are marked as read.
+ * @param seen the model after that
+ */
+export function countAfterArrival(before: ChatModel, seen: ChatModel): ChatModel {
+  if (seen.destination?.uncounted === undefined) return seen;
+  const { uncounted, ...destination } = seen.destination;
+  const model = { ...seen, destination };
+  const room = model.rooms.get(uncounted);
+  const viewer = viewerOf(model, room);
+  if (!room || viewer.seesEnd) return model;
+  const counted = recountUnread(room, viewer);
+  const { unread, divider } = before.rooms.get(uncounted) ?? room;
+  // There were unread messages before: the divider stays before the first of them.
+  return replaceRoom(model, room, unread > 0 && counted.unread > 0 ? { ...counted, divider } : counted);
 }
 
-/** @param at the index of the message in the list of lines */
-function scrollTo(model: WindowModel, room: RoomModel, at: number): WindowModel {
-  const line = room.lines.at(at);
+/** Scrolls to a message and highlights it. @param at its index in the list of lines */
+function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
+  const { key, name, lines } = room;
+  const line = lines.at(at);
   const highlighted = line?.type === 'message' ? line.index : undefined;
-  const scrolled = scrollToShow(model, room, at);
-  const moved = changeRoom(model, room.name, (same) => ({ ...same, highlighted, scrolled }));
-  if (moved.current === room.name) return sayRemark(moved);
-  // The person has switched to another room meanwhile. What they type there must not go elsewhere.
-  return model.destination?.from === model.current
-    ? sayRemark(showRoom(moved, room.name))
-    : notice(moved, `${roomLabel(room.name)} now shows the place that you asked for`);
+  const scrolled = { below: lines.length - 1 - at, hidden: 0, notices: [] };
+  const moved = replaceRoom(model, room, { ...room, highlighted, scrolled });
+  // The person may have switched to another room meanwhile. What they type there must not go elsewhere.
+  const isWanted = model.current.key === key || model.current.key === model.destination?.from;
+  return {
+    model: isWanted
+      ? sayRemark(showRoom(moved, key))
+      : notice(moved, `${roomLabel(name)} now shows the place that you asked for`),
+    effects: [{ type: 'reveal', room: key }],
+  };
 }

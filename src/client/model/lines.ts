@@ -1,16 +1,19 @@
 /**
- * The lines of a room: those of the log in order, each once, with gaps where some are not loaded, and among them the window's
- * own notices. Pure.
+ * The lines of a room: those of the log in order, each once, with gaps where some are not loaded, and among them notices.
+ * Lines are never changed in place, so a view sees what to draw again by comparing them. Pure.
  */
+import type { Preferences } from '../../config/preferences';
 import type { MessageEvent, OutageEvent, PresenceEvent } from '../session/events';
+import { isIgnored } from '../text/relevance';
+import type { List } from './list';
 import type { RoomModel } from './room';
 
-export type Line = LogLine | NoticeLine | SeamLine | FailedLine | PastLine;
+export type Line = LogLine | NoticeLine | OutageLine | FailedLine | PastLine;
 
 /** A line of the log: a message, or a presence line (somebody joined, left, changed their nick …). */
 export type LogLine = MessageEvent | PresenceEvent;
 
-/** A line from the window itself. */
+/** A line from the client itself. */
 export interface NoticeLine {
   readonly type: 'notice';
   readonly text: string;
@@ -18,9 +21,9 @@ export interface NoticeLine {
 }
 
 /** Shows that the client changed from one server to another. */
-export interface SeamLine {
-  readonly type: 'seam';
-  readonly seam: OutageEvent;
+export interface OutageLine {
+  readonly type: 'outage';
+  readonly outage: OutageEvent;
   readonly time: number;
 }
 
@@ -45,11 +48,17 @@ export const MAX_LINES = 2000;
 /** The most lines that are kept while somebody reads earlier lines. */
 export const MAX_LINES_SCROLLED = 20_000;
 
-/** The most notices at the bottom of a scrolled pane. */
+/** The most notices that a scrolled room shows. */
 const MAX_NOTICES = 8;
 
 export function isLogLine(line: Line | undefined): line is LogLine {
   return line?.type === 'message' || line?.type === 'presence';
+}
+
+/** Whether the person prefers not to see a line. */
+export function isHidden(line: Line, { ignored, joins }: Pick<Preferences, 'ignored' | 'joins'>): boolean {
+  if (line.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
+  return (isLogLine(line) || line.type === 'past') && isIgnored(ignored, line.nick);
 }
 
 /** How many messages of the room come before this line. A presence line has the index of the message before it. */
@@ -94,6 +103,25 @@ export function findAfter(lines: List<Line>, index: number): number | undefined 
   return messageFrom(lines, low);
 }
 
+/** Where in the list the message with this index is; undefined if it is not loaded. */
+export function findMessage(lines: List<Line>, index: number): number | undefined {
+  const at = findAfter(lines, index - 1);
+  return at !== undefined && (lines.at(at) as MessageEvent).index === index ? at : undefined;
+}
+
+/** Changes the message with this index, if it is loaded. It keeps its place, and the room stays scrolled as it is. */
+export function replaceMessage(
+  room: RoomModel,
+  index: number,
+  change: (message: MessageEvent) => MessageEvent,
+): RoomModel {
+  const { lines } = room;
+  const at = findMessage(lines, index);
+  return at === undefined
+    ? room
+    : { ...room, lines: lines.replaced(at, at + 1, [change(lines.at(at) as MessageEvent)]) };
+}
+
 function messageFrom(lines: List<Line>, from: number): number | undefined {
   for (let at = from; at < lines.length; at += 1) if (lines.at(at)?.type === 'message') return at;
   return undefined;
@@ -128,7 +156,7 @@ export function addNewLine(room: RoomModel, line: LogLine): RoomModel {
   return last && last.position > line.position ? insertLines(room, [line]) : appendLine(room, line);
 }
 
-/** Adds a line from before the room was joined: after the other lines of the log, before the window's own notices. */
+/** Adds a line from before the room was joined: after the other lines of the log, before the notices. */
 export function addEarlierLine(room: RoomModel, line: LogLine): RoomModel {
   const { lines, scrolled } = room;
   if (hasLine(room, line)) return room;
@@ -227,69 +255,4 @@ export function dropNewest(room: RoomModel, most: number): RoomModel {
   const below = scrolled && { ...scrolled, below: Math.max(0, scrolled.below - dropped) };
   const last = lastLogLine(room);
   return { ...room, lines: last ? lines.first(most - 1).with(last) : lines.first(most), scrolled: below };
-}
-
-/**
- * An immutable list that can be extended without copying it: the longer list shares the items of the shorter one. An array
- * would copy thousands of lines for each of thousands of messages a second. Items are only added to the shared array behind the
- * end of every list that uses it, so no list changes.
- */
-export class List<T> implements Iterable<T> {
-  static of<T>(items: Iterable<T> = []): List<T> {
-    return List.owning([...items]);
-  }
-
-  private static owning<T>(items: T[]): List<T> {
-    return new List(items, 0, items.length);
-  }
-
-  private constructor(
-    private readonly shared: T[],
-    /** This list is the part of the shared array from `start` to before `end`. */
-    private readonly start: number,
-    private readonly end: number,
-  ) {}
-
-  get length(): number {
-    return this.end - this.start;
-  }
-
-  /** As `Array.at`: a negative index counts from the end. */
-  at(index: number): T | undefined {
-    const at = index < 0 ? this.end + index : this.start + index;
-    return at >= this.start && at < this.end ? this.shared[at] : undefined;
-  }
-
-  *[Symbol.iterator](): Iterator<T> {
-    for (let at = this.start; at < this.end; at += 1) yield this.shared[at] as T;
-  }
-
-  /** Returns this list with one more item at the end. */
-  with(item: T): List<T> {
-    // If this list was extended before, the place after its end is taken, so the items are copied.
-    const shared = this.end < this.shared.length ? this.shared.slice(this.start, this.end) : this.shared;
-    const start = shared === this.shared ? this.start : 0;
-    shared.push(item);
-    return new List(shared, start, shared.length);
-  }
-
-  /** Returns this list with other items in place of those from index `from` to before index `to`. */
-  replaced(from: number, to: number, items: readonly T[]): List<T> {
-    const { shared, start, end } = this;
-    return List.owning(shared.slice(start, start + from).concat(items, shared.slice(start + to, end)));
-  }
-
-  /** The first items, at most `most`. */
-  first(most: number): List<T> {
-    return List.owning(this.shared.slice(this.start, Math.min(this.end, this.start + most)));
-  }
-
-  /** The last items, at most `most`. */
-  last(most: number): List<T> {
-    const start = Math.max(this.start, this.end - most);
-    // Copies the items once more were dropped than are left, so that the dropped ones can be freed.
-    return start > this.end - start
-      ? List.owning(this.shared.slice(start, this.end))
-      : new List(this.shared, start, this.end);
-  }
 }

@@ -1,24 +1,12 @@
-/**
- * One room or conversation of the window: its lines, its people, how far it was read, and its draft. `roomAfter` returns the
- * room after an event that concerns it. Pure.
- */
+/** One room or conversation: its lines, its people, how far it was read, and its draft. And what each event changes in it. Pure. */
 import { IS_OPERATOR } from '../../chat/events';
+import { fold } from '../../chat/names';
 import type { QueryRow } from '../../wire/client';
-import type {
-  AckEvent,
-  AnswerEvent,
-  CancelledEvent,
-  HistoryEvent,
-  MessageEvent,
-  PresenceEvent,
-  SentEvent,
-} from '../session/events';
+import type { AnswerEvent, HistoryEvent, MessageEvent, PresenceEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
-import { textOf } from '../terminal/input/draft';
-import { type Editor, EMPTY_EDITOR, replaceDraft } from '../terminal/input/editor';
 import { presenceText } from '../text/events';
 import type { Viewer } from '../text/relevance';
-import { afterPostNews, type Echo, hasMessage, withoutEchoOf } from './echoes';
+import { type Echo, hasMessage, withoutEchoOf } from './echoes';
 import {
   addEarlierLine,
   addNewLine,
@@ -29,14 +17,16 @@ import {
   insertLines,
   isLogLine,
   type Line,
-  List,
   lastLogLine,
   linesBefore,
   MAX_LINES_SCROLLED,
 } from './lines';
+import { List } from './list';
 import { afterNewMessage, recountUnread } from './unread';
 
 export interface RoomModel {
+  /** The folded name, which is the same however the name is written. */
+  readonly key: string;
   /** `@nick` for a conversation. */
   readonly name: string;
   readonly lines: List<Line>;
@@ -67,16 +57,21 @@ export interface RoomModel {
   readonly earlier: 'unasked' | 'maybe' | 'asked' | 'none';
   /** Whether the person asked who is here. Then the answer is printed; otherwise it only updates the list of people. */
   readonly namesAsked: boolean;
-  readonly editor: Editor;
+  /** What the person has written here and not sent. */
+  readonly draft: string;
+  /** Where they write in the draft, in UTF-16 units from its start. */
+  readonly cursor: number;
+  /** Goes with the draft when that moves to another room or name, so that a view can keep more about it. */
+  readonly draftId: number;
 }
 
 /** How far a room is scrolled up. This is counted from the end, so that earlier lines can be added without moving anything. */
 export interface Scrolled {
   /** How many lines come after the last visible one. */
   readonly below: number;
-  /** How many rows of the last visible line are below the pane. */
+  /** How much of the last visible line is out of sight, in the view's own unit. The model only keeps it. */
   readonly hidden: number;
-  /** The window's notices since the last scrolling. Their lines are at the end of the room, out of sight. */
+  /** The notices since the last scrolling. Their lines are at the end of the room, out of sight. */
   readonly notices: readonly string[];
 }
 
@@ -90,23 +85,11 @@ export interface Person {
   readonly operator: boolean;
 }
 
-/** What a room has to know about the person at this window. */
-export interface Reader extends Viewer {
+/** What a room has to know about the person who uses the chat. */
+export interface RoomViewer extends Viewer {
   /** Whether they look at the end of this room. */
   readonly seesEnd: boolean;
-  /** The present time, milliseconds since the epoch. */
-  readonly time: number;
 }
-
-/** An event that changes a room. An event about own posts goes to every room, but changes only the one that has them. */
-export type RoomEvent =
-  | MessageEvent
-  | PresenceEvent
-  | HistoryEvent
-  | AnswerEvent
-  | SentEvent
-  | AckEvent
-  | CancelledEvent;
 
 /** The state of a room when nothing is known of its log yet. */
 const NOTHING_HEARD = {
@@ -120,9 +103,10 @@ const NOTHING_HEARD = {
   earlier: 'unasked',
 } as const;
 
-export function newRoom(name: string): RoomModel {
+export function newRoom(name: string, draftId: number): RoomModel {
   return {
     ...NOTHING_HEARD,
+    key: fold(name),
     name,
     lines: List.of(),
     echoes: [],
@@ -131,27 +115,10 @@ export function newRoom(name: string): RoomModel {
     people: [],
     scrolled: undefined,
     namesAsked: false,
-    editor: EMPTY_EDITOR,
+    draft: '',
+    cursor: 0,
+    draftId,
   };
-}
-
-export function roomAfter(room: RoomModel, event: RoomEvent, reader: Reader): RoomModel {
-  switch (event.type) {
-    case 'message':
-      return afterMessage(withLogName(room, event.room), event, reader);
-    case 'presence':
-      return afterPresence(withLogName(room, event.room), event, reader);
-    case 'history':
-      return afterHistory(room, event, reader);
-    case 'answer':
-      return event.what === 'names'
-        ? { ...room, people: peopleOf(event.rows), namesAsked: false }
-        : { ...room, topic: event.rows[0]?.text ?? '' };
-    case 'sent':
-    case 'ack':
-    case 'cancelled':
-      return afterPostNews(room, event);
-  }
 }
 
 /** Takes the room's name as the log writes it. The person may have typed it with other capital letters. */
@@ -159,20 +126,23 @@ function withLogName(room: RoomModel, name: string): RoomModel {
   return room.name === name ? room : { ...room, name };
 }
 
-function afterMessage(room: RoomModel, event: MessageEvent, reader: Reader): RoomModel {
-  const echoes = withoutEchoOf(room.echoes, event, event.session === reader.session);
+export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
+  const room = withLogName(before, event.room);
+  const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierLine(room, event) : addNewLine(room, event);
   if (longer === room) return { ...room, echoes };
   // The message belongs before lines that are here already, so it was counted as one that is not loaded.
   const isInserted = !event.earlier && lastLogLine(longer) !== event;
-  if (isInserted) return recountUnread({ ...longer, echoes }, reader);
+  if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // The person was not here for lines from before the join.
-  const isSeen = reader.seesEnd && event.earlier !== true;
-  return { ...longer, echoes, ...afterNewMessage(room, event, reader, isSeen) };
+  const isSeen = viewer.seesEnd && event.earlier !== true;
+  return { ...longer, echoes, ...afterNewMessage(room, event, viewer, isSeen) };
 }
 
-function afterPresence(room: RoomModel, event: PresenceEvent, reader: Reader): RoomModel {
-  const isOwn = event.nick === reader.nick;
+/** Somebody joined, left, set the topic … */
+export function afterRoomEvent(before: RoomModel, event: PresenceEvent, viewer: RoomViewer): RoomModel {
+  const room = withLogName(before, event.room);
+  const isOwn = event.nick === viewer.nick;
   const next = {
     ...addNewLine(room, event),
     // Somebody who was kicked out no longer sees who is in the room.
@@ -181,11 +151,11 @@ function afterPresence(room: RoomModel, event: PresenceEvent, reader: Reader): R
   };
   if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
   // If this person has never read here, nothing from before the join counts as unread.
-  return recountUnread({ ...next, readThrough: next.readThrough || event.index }, reader);
+  return recountUnread({ ...next, readThrough: next.readThrough || event.index }, viewer);
 }
 
 /** Adds lines that were fetched. */
-function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, reader: Reader): RoomModel {
+export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, viewer: RoomViewer): RoomModel {
   const oldest = firstLogLine(room.lines);
   const [first] = lines;
   const isOldest = id === earlierId(room.name) || (first && oldest && first.position < oldest.position);
@@ -195,15 +165,22 @@ function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent, reader
   const positions = new Set(lines.map(({ position }) => position));
   const echoes = room.echoes.filter(({ position }) => !positions.has(position));
   const longer = { ...insertLines(room, lines), echoes, earlier, deletedThrough };
-  const counted = reader.seesEnd ? longer : recountUnread(longer, reader);
+  const counted = viewer.seesEnd ? longer : recountUnread(longer, viewer);
   // If there are too many lines, drops those at the other end, not those that were just fetched.
   return isOldest ? dropNewest(counted, MAX_LINES_SCROLLED) : dropOldest(counted, MAX_LINES_SCROLLED);
+}
+
+/** Takes the people or the topic from an answer about this room. */
+export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
+  return event.what === 'names'
+    ? { ...room, people: peopleOf(event.rows), namesAsked: false }
+    : { ...room, topic: event.rows[0]?.text ?? '' };
 }
 
 /** Adds what another room has of the same conversation. */
 export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
   const both = insertLines(room, [...other.lines].filter(isLogLine));
-  const drafts = new Set([room, other].map(({ editor }) => textOf(editor)).filter((text) => text !== ''));
+  const drafts = new Set([room.draft, other.draft].filter((text) => text !== ''));
   const draft = [...drafts].join('\n');
   return {
     ...both,
@@ -212,7 +189,8 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
     failed: [...room.failed, ...other.failed],
     unread: room.unread + other.unread,
     mentions: room.mentions + other.mentions,
-    editor: draft === textOf(room.editor) ? room.editor : replaceDraft(room.editor, draft),
+    draft,
+    cursor: draft === room.draft ? room.cursor : draft.length,
   };
 }
 
@@ -254,7 +232,7 @@ function asPast(line: Line): Line {
 }
 
 /** Somebody came, went, or marked themselves away. */
-export function afterAttendance(room: RoomModel, event: PresenceEvent): RoomModel {
+export function afterPresence(room: RoomModel, event: PresenceEvent): RoomModel {
   const isHere = room.people.some(({ nick }) => nick === event.nick);
   return isHere ? { ...room, people: peopleAfter(room.people, event) } : room;
 }

@@ -1,54 +1,64 @@
-/** Runs the line that the person entered: posts a text, asks the servers, or changes this window. Pure. */
+/** Runs the line that the person entered: posts a text, asks the servers, or changes the model. Pure. */
 import type { Command } from '../../chat/commands';
 import { fold, isConversation } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
-import type { Preferences } from '../../config/preferences';
-import type { Action, WindowCommand } from '../commands/commands';
-import { say } from '../commands/commands';
+import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
 import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
-import { enterLine } from '../terminal/input/editor';
-import { linksIn } from '../terminal/view/links';
 import { withEmoji } from '../text/emoji';
 import { presenceText, roomLabel } from '../text/events';
-import { ignoredAfter, ignoredInWords, isIgnored } from '../text/relevance';
-import { leaveRoom } from './drafts';
+import { linksIn } from '../text/links';
+import { ignoredAfter, isIgnored } from '../text/relevance';
+import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
+import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { fetchHistory } from './fetch-lines';
 import { goToFirstUnread, goToPlace } from './goto';
-import { List, scrollToEnd } from './lines';
-import {
-  andThen,
-  ask,
-  changeRoom,
-  currentRoom,
-  editorOf,
-  findRoom,
-  joinRoom,
-  noEffects,
-  notice,
-  openRoom,
-  readerOf,
-  showRoom,
-  type Updated,
-  type WindowEffect,
-  type WindowModel,
-  withEditor,
-} from './model';
+import { scrollToEnd } from './lines';
+import { List } from './list';
+import type { ChatModel } from './model';
+import { setPreference } from './preferences';
 import type { RoomModel } from './room';
+import { changeCurrent, changeRoom, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
 import { searchAll } from './search-all';
-import { markAllRead, recountUnread } from './unread';
+import { markAllRead } from './unread';
 
-/** Adds the draft to the history and runs it. A message that is too long for the servers stays, so that it can be shortened. */
-export function enterCommand(model: WindowModel, text: string): Updated {
-  const action = parseInput(text, model.current, 'window');
+export interface Posting {
+  /** How many posts were made. This number is the id of the last one. */
+  readonly posts: number;
+  /** The longest message, in bytes of UTF-8. */
+  readonly maxTextBytes: number;
+  /** The last `/retain`, until the person enters something else. */
+  readonly retainRequest: RetainRequest | undefined;
+  /** The room that the person asked to leave last, with the id of that command. */
+  readonly leaving: { readonly room: string; readonly id: string } | undefined;
+  /** Whether the session is being closed. */
+  readonly quitting: boolean;
+}
+
+/** A `/retain` that would delete lines, which is carried out only when it is entered a second time. */
+interface RetainRequest {
+  readonly typed: string;
+  readonly room: string;
+  /** The id of the post with this command. */
+  readonly id: string;
+  /** Whether the person was told how many lines the command deletes. */
+  readonly isTold: boolean;
+}
+
+export const NOTHING_POSTED = { posts: 0, retainRequest: undefined, leaving: undefined, quitting: false } as const;
+
+/** Empties the draft and runs it. A message that is too long for the servers stays, so that it can be shortened. */
+export function enter(model: ChatModel): Updated {
+  const { name, draft } = model.current;
+  const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(notice(model, problem));
-  const next = withEditor(model, enterLine(editorOf(model)));
+  const next = setDraft(model, '', 0);
   const isRetain = action.type === 'command' && action.command.type === 'retain';
-  const done = isRetain ? retain(next, action.command, text) : run({ ...next, retainRequest: undefined }, action);
-  return { ...done, model: sayIfWaiting(done, text) };
+  const done = isRetain ? retain(next, action.command, draft) : run({ ...next, retainRequest: undefined }, action);
+  return { ...done, model: sayIfWaiting(done, draft) };
 }
 
 /** @param most UTF-8 bytes of a message @returns one line that says how much too long a post is; '' if it is not */
@@ -60,7 +70,7 @@ export function tooLong(action: Action, most: number): string {
 }
 
 /** Says which command has to wait while there is no connection. */
-function sayIfWaiting({ model, effects }: Updated, typed: string): WindowModel {
+function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.link;
   // A server without a majority answers questions, but no commands.
   const waits = effects.some((effect) => {
@@ -73,7 +83,7 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): WindowModel {
   return notice(model, `${command} waits until ${until}`);
 }
 
-export function run(model: WindowModel, action: Action): Updated {
+export function run(model: ChatModel, action: Action): Updated {
   switch (action.type) {
     case 'command':
       return runCommand(model, action.command);
@@ -82,13 +92,13 @@ export function run(model: WindowModel, action: Action): Updated {
     case 'ask':
       return askServer(model, action.question);
     case 'help':
-      return noEffects(showHelp(model, action.about));
+      return showHelp(model, action.about);
     case 'retry':
       return retry(model, action.which);
     case 'cancel':
       return cancel(model, action.which);
     case 'window':
-      return changeWindow(model, action.command);
+      return runLocally(model, action.command);
     case 'invite':
       return { model, effects: [{ type: 'invite' }] };
     case 'quit':
@@ -98,10 +108,10 @@ export function run(model: WindowModel, action: Action): Updated {
   }
 }
 
-function runCommand(model: WindowModel, command: Command): Updated {
+function runCommand(model: ChatModel, command: Command): Updated {
   if (command.type === 'join') {
     const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
-    return post(showRoom({ ...model, joinedFrom: model.current, otherRooms }, command.room), command);
+    return post(showRoom({ ...model, joinedFrom: model.current.key, otherRooms }, command.room), command);
   }
   // The servers do not know a conversation as a room, so closing it here is enough.
   if (command.type === 'leave' && isConversation(command.room))
@@ -113,21 +123,21 @@ function runCommand(model: WindowModel, command: Command): Updated {
 }
 
 /** Posts a command. A message is shown at once, as an echo. */
-function post(model: WindowModel, command: Command): Updated {
+function post(model: ChatModel, command: Command): Updated {
   const id = String(model.posts + 1);
-  let next: WindowModel = { ...model, posts: model.posts + 1 };
+  let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(notice(model, notIn(name)));
   const said = { ...command, text: withEmoji(command.text) };
-  const effects: WindowEffect[] = [{ type: 'post', command: said, id }];
+  const effects: Effect[] = [{ type: 'post', command: said, id }];
   // Whoever says something in the usual room before it is known whether they are there wants to be there.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
   const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, said, 'queued')));
-  if (fold(name) === fold(model.current)) return { model: echoed, effects };
+  if (fold(name) === model.current.key) return { model: echoed, effects };
   // The person stays in the present room: their next line is not for the other one.
   const partner = name.slice(1);
   const where = isConversation(name)
@@ -137,7 +147,7 @@ function post(model: WindowModel, command: Command): Updated {
 }
 
 /** Deletes lines only after the person was told how many, and has entered the same command again. */
-function retain(model: WindowModel, command: Extract<Command, { readonly type: 'retain' }>, typed: string): Updated {
+function retain(model: ChatModel, command: Extract<Command, { readonly type: 'retain' }>, typed: string): Updated {
   const { room } = command;
   const request = model.retainRequest;
   const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
@@ -148,7 +158,7 @@ function retain(model: WindowModel, command: Extract<Command, { readonly type: '
 }
 
 /** Closes a conversation, unless one of its posts has no outcome: nobody would see the outcome. */
-function closeConversation(model: WindowModel, name: string): WindowModel {
+function closeConversation(model: ChatModel, name: string): ChatModel {
   const isPosting = findRoom(model, name)?.echoes.some(({ state }) => state !== 'committed');
   if (!isPosting) return leaveRoom(model, name);
   return notice(
@@ -157,7 +167,7 @@ function closeConversation(model: WindowModel, name: string): WindowModel {
   );
 }
 
-function switchTo(model: WindowModel, name: string): WindowModel {
+function switchTo(model: ChatModel, name: string): ChatModel {
   if (findRoom(model, name)) return showRoom(model, name);
   if (name === '@' || name === '') return notice(model, notIn(name));
   const opened = showRoom(openRoom(model, name), name);
@@ -166,16 +176,12 @@ function switchTo(model: WindowModel, name: string): WindowModel {
   return model.session === '' ? { ...opened, assumedRooms: [...model.assumedRooms, name] } : notice(model, notIn(name));
 }
 
-export function notIn(room: string): string {
-  return `you are not in ${room}; /join ${room}`;
-}
-
 /** Asks the servers. Earlier lines are added to the room; other answers are printed. */
-function askServer(model: WindowModel, question: Question): Updated {
-  if (question.type === 'history' && question.room === model.current) return fetchHistory(model, question.limit);
+function askServer(model: ChatModel, question: Question): Updated {
+  if (question.type === 'history' && question.room === model.current.name) return fetchHistory(model, question.limit);
   if (question.type === 'why') {
     // Without a place, the question is about the message that `/goto` highlighted.
-    const { highlighted } = currentRoom(model);
+    const { highlighted } = model.current;
     const isOpen = question.index === 0 && question.position === 0;
     return { model, effects: [ask(isOpen && highlighted ? { ...question, index: highlighted } : question)] };
   }
@@ -184,33 +190,33 @@ function askServer(model: WindowModel, question: Question): Updated {
   return { model: asked, effects: [ask(question)] };
 }
 
-/** Prints the help on one command. The list of all commands covers the conversation. */
-export function showHelp(model: WindowModel, about: string): WindowModel {
+/** Prints the help on one command. How the list of all commands is shown is up to the view. */
+function showHelp(model: ChatModel, about: string): Updated {
   const operators = about === 'operators';
-  if (about !== '' && !operators) return notice(model, helpLines(about, 'window').join('\n'));
-  return { ...model, overlay: { type: 'help', operators, top: 0 } };
+  if (about !== '' && !operators) return noEffects(notice(model, helpLines(about, 'window').join('\n')));
+  return { model, effects: [{ type: 'help', operators }] };
 }
 
-export function quit(model: WindowModel): Updated {
+export function quit(model: ChatModel): Updated {
   if (model.quitting) return noEffects(model);
-  return { model: { ...model, quitting: true, quitWarned: false }, effects: [{ type: 'close' }] };
+  return { model: { ...model, quitting: true }, effects: [{ type: 'close' }] };
 }
 
 /** Posts failed posts of this room again. @param which `all`, a number counted from the last one, or '' for the last one */
-function retry(model: WindowModel, which: string): Updated {
-  const room = currentRoom(model);
+function retry(model: ChatModel, which: string): Updated {
+  const room = model.current;
   const chosen = choose(room.failed, which);
   if (typeof chosen === 'string') return noEffects(notice(model, `/retry: ${chosen || 'nothing has failed here'}`));
-  const without = noEffects(changeRoom(model, room.name, (same) => withoutFailed(same, chosen)));
-  return chosen.reduce((done, failed) => {
+  const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
+  return chosen.reduce<Updated>((done, failed) => {
     const again = say(room.name, failed.text, kindOf(failed));
     return again.type === 'command' ? andThen(done, (next) => post(next, again.command)) : done;
   }, without);
 }
 
 /** Takes back posts of this room that were never sent. @param which as for `retry` */
-function cancel(model: WindowModel, which: string): Updated {
-  const { echoes } = currentRoom(model);
+function cancel(model: ChatModel, which: string): Updated {
+  const { echoes } = model.current;
   const queued = echoes.filter(({ state }) => state === 'queued');
   const chosen = choose(queued, which);
   if (typeof chosen !== 'string') return { model, effects: chosen.map(({ id }) => ({ type: 'cancel', id })) };
@@ -227,11 +233,11 @@ function choose<Item>(items: readonly Item[], which: string): readonly Item[] | 
   return chosen === undefined ? `choose all, or a number from 1 (the latest) to ${items.length}` : [chosen];
 }
 
-/** Runs a command about the window itself. */
-function changeWindow(model: WindowModel, command: WindowCommand): Updated {
+/** Runs a command that needs no server. */
+function runLocally(model: ChatModel, command: WindowCommand): Updated {
   switch (command.type) {
     case 'set':
-      return set(model, command.key, command.value);
+      return setPreference(model, command.key, command.value);
     case 'ignore':
     case 'unignore': {
       const after = ignoredAfter(model.preferences.ignored, command, model.nick);
@@ -239,7 +245,7 @@ function changeWindow(model: WindowModel, command: WindowCommand): Updated {
       return { model, effects: [{ type: 'set-preference', key: 'ignored', text: after.ignored.join(' ') }] };
     }
     case 'clear':
-      return noEffects(changeRoom(model, model.current, clear));
+      return noEffects(changeCurrent(model, clear));
     case 'goto':
       return goToPlace(model, command.place);
     case 'search-all':
@@ -252,8 +258,8 @@ function changeWindow(model: WindowModel, command: WindowCommand): Updated {
 }
 
 /** @param back 1 for the last link of the room */
-function openLink(model: WindowModel, back: number): Updated {
-  const { lines } = currentRoom(model);
+function openLink(model: ChatModel, back: number): Updated {
+  const { lines } = model.current;
   let left = back;
   for (let at = lines.length - 1; at >= 0; at -= 1) {
     const line = lines.at(at);
@@ -267,7 +273,7 @@ function openLink(model: WindowModel, back: number): Updated {
 }
 
 /** Opens a link in the browser, or goes to its place in the log. */
-export function follow(model: WindowModel, address: string): Updated {
+export function follow(model: ChatModel, address: string): Updated {
   return /^synod:/i.test(address) ? goToPlace(model, address) : { model, effects: [{ type: 'open-link', address }] };
 }
 
@@ -276,50 +282,4 @@ export function follow(model: WindowModel, address: string): Updated {
  */
 function clear(room: RoomModel): RoomModel {
   return { ...markAllRead(scrollToEnd(room)), lines: List.of(room.failed), earlier: 'maybe', divider: undefined };
-}
-
-/** `/set`: shows all preferences without a key, and one preference without a value. */
-function set(model: WindowModel, key: string, value: string): Updated {
-  const { preferences, preferenceNames } = model;
-  if (key === '') {
-    const rows = preferenceNames.map((name) => `  ${preferenceInWords(preferences, name)}`);
-    return noEffects(notice(model, ['your settings', ...rows].join('\n')));
-  }
-  const isKnown = preferenceNames.some((name) => name === key);
-  if (value === '' && isKnown) return noEffects(notice(model, preferenceInWords(preferences, key)));
-  return { model, effects: [{ type: 'set-preference', key, text: value }] };
-}
-
-/** The configuration file was changed, or could not be changed. */
-export function onPreferenceSet(
-  model: WindowModel,
-  key: string,
-  result: Preferences | { readonly problem: string },
-): WindowModel {
-  if ('problem' in result) return notice(model, `error: ${result.problem}`);
-  const changed = { ...model, preferences: result };
-  const text = key === 'ignored' ? ignoredInWords(result.ignored) : preferenceInWords(result, key);
-  if (key !== 'ignored' && key !== 'highlights') return notice(changed, text);
-  // Lines of ignored people do not count as unread, and lines with highlights count as mentions.
-  const rooms = model.rooms.map((room) => recountUnread(room, readerOf(changed)));
-  return notice({ ...changed, rooms }, text);
-}
-
-function preferenceInWords(preferences: Preferences, key: string): string {
-  const value = Object.hasOwn(preferences, key) ? preferences[key as keyof Preferences] : undefined;
-  const isUnset = value === undefined || (Array.isArray(value) && value.length === 0);
-  return `${key}: ${isUnset ? 'not set' : Array.isArray(value) ? value.join(', ') : value}`;
-}
-
-const NEXT_TIMESTAMPS: Readonly<Record<Preferences['timestamps'], Preferences['timestamps']>> = {
-  off: 'time',
-  time: 'seconds',
-  seconds: 'position',
-  position: 'off',
-};
-
-/** Alt-T: shows other timestamps, in this window only. */
-export function nextTimestamps(model: WindowModel): WindowModel {
-  const { preferences } = model;
-  return { ...model, preferences: { ...preferences, timestamps: NEXT_TIMESTAMPS[preferences.timestamps] } };
 }

@@ -1,8 +1,11 @@
 /** `/search -all`: asks about each room, and lists what was found together. Pure. */
-import { DEFAULT_FOUND, JOIN_FIRST } from '../commands/commands';
+import { JOIN_FIRST } from '../commands/actions';
+import { DEFAULT_FOUND } from '../commands/look-ups';
 import type { FoundEvent } from '../session/events';
 import { foundLines } from '../text/events';
-import { ask, NO_ROOM, noEffects, notice, type Updated, type WindowModel } from './model';
+import { ask, noEffects, type Updated } from './effects';
+import type { ChatModel } from './model';
+import { NO_ROOM, notice, roomsOf } from './rooms';
 
 /** The last search in all rooms. */
 export interface SearchInAll extends Pick<FoundEvent, 'text' | 'lines' | 'before'> {
@@ -14,8 +17,10 @@ export interface SearchInAll extends Pick<FoundEvent, 'text' | 'lines' | 'before
 const MAX_ROOMS = 100;
 const ID = 'search all ';
 
-export function searchAll(model: WindowModel, text: string): Updated {
-  const names = model.rooms.map(({ name }) => name).filter((name) => name !== NO_ROOM);
+export function searchAll(model: ChatModel, text: string): Updated {
+  const names = roomsOf(model)
+    .map(({ name }) => name)
+    .filter((name) => name !== NO_ROOM);
   const asked = names.slice(0, MAX_ROOMS);
   if (asked.length === 0) return noEffects(notice(model, JOIN_FIRST));
   const question = { type: 'search', text, before: 0, limit: DEFAULT_FOUND, once: true } as const;
@@ -31,9 +36,9 @@ export function searchAll(model: WindowModel, text: string): Updated {
  * @returns undefined if the question did not come from here
  */
 export function onFoundInOne(
-  model: WindowModel,
+  model: ChatModel,
   { id = '', lines = [], before = 0 }: Partial<FoundEvent>,
-): WindowModel | undefined {
+): ChatModel | undefined {
   const { search } = model;
   if (!id.startsWith(ID)) return undefined;
   if (!search || search.waiting === 0 || id !== ID + search.text) return model;

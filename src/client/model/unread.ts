@@ -18,14 +18,14 @@ export function markAllRead(room: RoomModel): RoomModel {
 }
 
 /** Marks everything up to an index as read. */
-export function markReadTo(room: RoomModel, index: number, reader: Viewer): RoomModel {
+export function markReadTo(room: RoomModel, index: number, viewer: Viewer): RoomModel {
   const from = room.readThrough ?? 0;
   if (index <= from) return room;
-  return { ...room, readThrough: index, ...(room.unread > 0 && countsAfterReading(room, from, index, reader)) };
+  return { ...room, readThrough: index, ...(room.unread > 0 && countsAfterReading(room, from, index, viewer)) };
 }
 
 /** The counts after the messages from `from` to `through` were read. Looks only at these if possible. */
-function countsAfterReading(room: RoomModel, from: number, through: number, reader: Viewer): Counts {
+function countsAfterReading(room: RoomModel, from: number, through: number, viewer: Viewer): Counts {
   const { lines, unread, mentions } = room;
   let [next, read, readMentions] = [from + 1, 0, 0];
   for (let at = findAfter(lines, from) ?? lines.length; at < lines.length && next <= through; at += 1) {
@@ -33,12 +33,12 @@ function countsAfterReading(room: RoomModel, from: number, through: number, read
     if (line?.type !== 'message') continue;
     if (line.index !== next) break;
     next += 1;
-    if (!isOfOthers(reader, line)) continue;
+    if (!isOfOthers(viewer, line)) continue;
     read += 1;
-    if (concerns(line, reader)) readMentions += 1;
+    if (concerns(line, viewer)) readMentions += 1;
   }
   const isComplete = next > through && read <= unread && readMentions <= mentions;
-  return isComplete ? { unread: unread - read, mentions: mentions - readMentions } : countUnread(room, through, reader);
+  return isComplete ? { unread: unread - read, mentions: mentions - readMentions } : countUnread(room, through, viewer);
 }
 
 /**
@@ -46,7 +46,7 @@ function countsAfterReading(room: RoomModel, from: number, through: number, read
  * @param room without the message
  * @param isSeen whether the person sees the message arrive
  */
-export function afterNewMessage(room: RoomModel, event: MessageEvent, reader: Viewer, isSeen: boolean): ReadPosition {
+export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Viewer, isSeen: boolean): ReadPosition {
   const { unread, mentions, divider } = room;
   const { index, earlier } = event;
   // Lines from before the first line of a room do not count as unread.
@@ -56,11 +56,11 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, reader: Vi
   if (isSeen) return { unread, mentions, readThrough: Math.max(readThrough, index), divider };
   const last = Math.max(readThrough, lastLogLine(room)?.index ?? 0);
   const missing = Math.max(0, index - 1 - last);
-  const isNews = isOfOthers(reader, event);
+  const isNews = isOfOthers(viewer, event);
   const unreadNow = unread + missing + (isNews ? 1 : 0);
   return {
     unread: unreadNow,
-    mentions: mentions + (isNews && concerns(event, reader) ? 1 : 0),
+    mentions: mentions + (isNews && concerns(event, viewer) ? 1 : 0),
     // An own message counts as read, unless there are unread messages before it.
     readThrough: unreadNow === 0 ? Math.max(readThrough, index) : readThrough,
     divider: unread === 0 && unreadNow > 0 ? readThrough : divider,
@@ -68,16 +68,16 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, reader: Vi
 }
 
 /** Counts again, after lines were inserted or the list of ignored people has changed. */
-export function recountUnread(room: RoomModel, reader: Viewer): RoomModel {
+export function recountUnread(room: RoomModel, viewer: Viewer): RoomModel {
   const { readThrough } = room;
   if (readThrough === undefined || (lastLogLine(room)?.index ?? 0) <= readThrough) return room;
-  const counts = countUnread(room, readThrough, reader);
+  const counts = countUnread(room, readThrough, viewer);
   return { ...room, ...counts, divider: room.unread === 0 && counts.unread > 0 ? readThrough : room.divider };
 }
 
 /**
- * Applies how far the person has read, here or in another window.
- * @param isFirst whether this is the first read marker: then all that is unread was unread when this window opened
+ * Applies how far the person has read, here or on another device.
+ * @param isFirst whether this is the first read marker: then all that is unread was unread when the chat opened
  * @param isShown whether the room is on the screen, where the divider must not vanish
  */
 export function applyReadMarker(
@@ -85,50 +85,50 @@ export function applyReadMarker(
   index: number,
   isFirst: boolean,
   isShown: boolean,
-  reader: Viewer,
+  viewer: Viewer,
 ): RoomModel {
   if (index <= (room.readThrough ?? -1) && !isFirst) return room;
-  const counts = countUnread(room, index, reader);
+  const counts = countUnread(room, index, viewer);
   const divider = counts.unread > 0 ? index : isShown && !isFirst ? room.divider : undefined;
   return { ...room, ...counts, readThrough: index, divider };
 }
 
 /** Whether the divider stands before this line, because it is the first unread message of others. */
-export function isFirstUnread({ lines, divider }: RoomModel, at: number, reader: Viewer): boolean {
+export function isFirstUnread({ lines, divider }: RoomModel, at: number, viewer: Viewer): boolean {
   const line = lines.at(at);
   if (divider === undefined || line?.type !== 'message' || line.index <= divider) return false;
-  if (!isOfOthers(reader, line)) return false;
+  if (!isOfOthers(viewer, line)) return false;
   for (let before = at - 1; before >= 0; before -= 1) {
     const earlier = lines.at(before);
     if (earlier?.type !== 'message') continue;
     if (earlier.index <= divider) return true;
-    if (isOfOthers(reader, earlier)) return false;
+    if (isOfOthers(viewer, earlier)) return false;
   }
   return true;
 }
 
 /** The index of the first message after `index` that is from others or not loaded. */
-export function firstUnreadAfter({ lines }: RoomModel, index: number, reader: Viewer): number {
+export function firstUnreadAfter({ lines }: RoomModel, index: number, viewer: Viewer): number {
   let next = index + 1;
   for (let at = findAfter(lines, index) ?? lines.length; at < lines.length; at += 1) {
     const line = lines.at(at);
     if (line?.type !== 'message') continue;
-    if (line.index !== next || isOfOthers(reader, line)) return next;
+    if (line.index !== next || isOfOthers(viewer, line)) return next;
     next += 1;
   }
   return next;
 }
 
-function countUnread(room: RoomModel, readThrough: number, reader: Viewer): Counts {
+function countUnread(room: RoomModel, readThrough: number, viewer: Viewer): Counts {
   const { lines } = room;
   let [loaded, others, mentions] = [0, 0, 0];
   for (let at = findAfter(lines, readThrough) ?? lines.length; at < lines.length; at += 1) {
     const line = lines.at(at);
     if (line?.type !== 'message') continue;
     loaded += 1;
-    if (!isOfOthers(reader, line)) continue;
+    if (!isOfOthers(viewer, line)) continue;
     others += 1;
-    if (concerns(line, reader)) mentions += 1;
+    if (concerns(line, viewer)) mentions += 1;
   }
   const missing = Math.max(0, (lastLogLine(room)?.index ?? 0) - readThrough - loaded);
   return { unread: missing + others, mentions };

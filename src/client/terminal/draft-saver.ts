@@ -1,12 +1,17 @@
 /** Saves the drafts for the next window: soon after a change, and at the end. */
 import { type Drafts, draftsOf } from '../model/drafts';
-import type { WindowModel } from '../model/model';
+import { unsentIn } from './input/editor';
+import { editorOf, type WindowState } from './state';
 
 /** How long a change may wait to be saved, milliseconds. A process that is killed may lose the changes of this time. */
 const SAVE_MS = 500;
 
+export function draftsToSave(state: WindowState): Drafts {
+  return draftsOf(state.chat, (room) => unsentIn(editorOf(state, room)));
+}
+
 export class DraftSaver {
-  private model: WindowModel | undefined;
+  private state: WindowState | undefined;
   private timer: NodeJS.Timeout | undefined;
   /** The saved drafts, as JSON. */
   private saved: string;
@@ -24,9 +29,9 @@ export class DraftSaver {
     this.saved = JSON.stringify(found);
   }
 
-  onChange(model: WindowModel): void {
-    if (model.rooms === this.model?.rooms) return;
-    this.model = model;
+  onChange(state: WindowState): void {
+    if (state.chat.rooms === this.state?.chat.rooms) return;
+    this.state = state;
     this.timer ??= setTimeout(() => this.saveNow(), SAVE_MS);
   }
 
@@ -34,8 +39,8 @@ export class DraftSaver {
   saveNow(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    if (!this.model) return;
-    const drafts = draftsOf(this.model);
+    if (!this.state) return;
+    const drafts = draftsToSave(this.state);
     const text = JSON.stringify(drafts);
     if (text === this.saved) return;
     const problem = this.save(drafts);

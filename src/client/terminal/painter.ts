@@ -5,7 +5,7 @@
  */
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
-import type { Size, WindowEffect } from '../model/model';
+import type { Size, WindowEffect } from './state';
 import { cellsOf, cellsOfCharacter } from './view/cells';
 import { CODES } from './view/links';
 import { SGR, withoutColours } from './view/style';

@@ -8,10 +8,9 @@ import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences'
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import type { Drafts } from '../model/drafts';
-import type { WindowEffect } from '../model/model';
+import { passToSession, type SessionOfView } from '../model/effects';
 import { hasUnread } from '../model/read-markers';
-import { passToSession, type SessionOfWindow } from '../model/to-session';
-import { type Opening, opening, update, type WindowEvent } from '../model/update';
+import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
@@ -20,12 +19,14 @@ import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
 import { notificationSequence, Painter, takesLinks } from './painter';
+import type { WindowEffect } from './state';
+import { openWindow, update, type WindowEvent } from './update';
 import { isTroubled } from './view/status';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { view } from './view/view';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
-export interface WindowClient extends SessionOfWindow {
+export interface WindowClient extends SessionOfView {
   /** How many own lines have no outcome. */
   readonly unconfirmedLines: number;
   /** Milliseconds until the client looks for the cluster again; undefined if that is not planned. */
@@ -93,7 +94,7 @@ class ChatWindow {
   private readonly editor = new ExternalEditor(process.env);
   private readonly client: WindowClient;
   private readonly timers: NodeJS.Timeout[] = [];
-  private model;
+  private state;
   private drawing: NodeJS.Timeout | undefined;
   private lastError = '';
   /** Whether the terminal belongs to the shell or to the person's editor for a while. */
@@ -117,8 +118,8 @@ class ChatWindow {
       (drafts) => parts.keepDrafts(drafts),
       (text) => this.notice(text),
     );
-    const first = opening({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
-    this.model = first.model;
+    const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
+    this.state = first.model;
     const pauses = new Pauses(() => performance.now());
     this.client = parts.connect(
       (event) => {
@@ -195,10 +196,10 @@ class ChatWindow {
   }
 
   private tick(): void {
-    const { model } = this;
-    const showsTimes = isTroubled(model) || model.overlay?.type === 'cluster';
+    const { chat, overlay } = this.state;
+    const showsTimes = isTroubled(chat) || overlay?.type === 'cluster';
     // What is unread here may have been read elsewhere.
-    if (!showsTimes && !hasUnread(model) && model.markersInTicks === 0) return;
+    if (!showsTimes && !hasUnread(chat) && chat.markersInTicks === 0) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
   }
 
@@ -206,8 +207,8 @@ class ChatWindow {
   private readonly onNoTerminal = () => this.onSignal('SIGHUP');
 
   private handle(event: WindowEvent): void {
-    const { model, effects } = update(this.model, event);
-    this.model = model;
+    const { model, effects } = update(this.state, event);
+    this.state = model;
     this.drafts.onChange(model);
     this.carryOut(effects);
     this.drawSoon();
@@ -215,9 +216,9 @@ class ChatWindow {
 
   private carryOut(effects: readonly WindowEffect[]): void {
     for (const effect of effects) {
-      passToSession(this.client, effect);
       switch (effect.type) {
         case 'close':
+          this.client.close();
           this.after(CLOSE_MS, () => this.leave());
           break;
         case 'quit':
@@ -241,12 +242,14 @@ class ChatWindow {
         case 'repaint':
           this.painter.forget();
           break;
+        default:
+          passToSession(this.client, effect);
       }
     }
   }
 
   private setPreference(key: string, text: string): void {
-    const result = this.parts.prefer(this.model.preferences, key, text);
+    const result = this.parts.prefer(this.state.chat.preferences, key, text);
     this.handle({ type: 'preference-set', key, result, time: this.parts.wallMs() });
   }
 
@@ -264,7 +267,7 @@ class ChatWindow {
     if (this.suspended || this.restored) return;
     this.drawing ??= setTimeout(() => {
       this.drawing = undefined;
-      this.painter.paint(view(this.model, this.unicode ? UNICODE_GLYPHS : ASCII_GLYPHS));
+      this.painter.paint(view(this.state, this.unicode ? UNICODE_GLYPHS : ASCII_GLYPHS));
     }, DRAW_MS);
   }
 

@@ -197,3 +197,10 @@ export function answerLines({ what, name, rows, device }: AnswerEvent): readonly
   };
   return [inertLine(rows.length === 0 ? `${about}: none` : about), ...rows.map((each) => `  ${inertLine(row(each))}`)];
 }
+
+/** Views choose the colour of a nick by this number. */
+export function hashOfNick(nick: string): number {
+  let hash = 0;
+  for (const character of nick.toLowerCase()) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) >>> 0;
+  return hash;
+}

@@ -1,6 +1,6 @@
 /** Which lines matter to a person: those of others, those that mention them, and none of people whom they ignore. */
 import { fold, isConversation } from '../../chat/names';
-import type { WindowCommand } from '../commands/commands';
+import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
 
 /** The least time between two notifications, milliseconds. */
@@ -34,6 +34,11 @@ export function concerns(
   if (isConversation(room)) return true;
   const said = comparable(text);
   return [nick, ...highlights].some((word) => hasWord(said, comparable(word)));
+}
+
+/** Whether a line of others mentions this person. In a conversation of two every line is for them, so none stands out. */
+export function isMention(line: MessageEvent, viewer: Viewer): boolean {
+  return !isConversation(line.room) && isOfOthers(viewer, line) && concerns(line, viewer);
 }
 
 function hasWord(said: string, name: string): boolean {

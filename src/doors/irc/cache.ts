@@ -2,9 +2,10 @@
  * What all connections of a door share: who is here through it, and what IRC clients ask for and the chat does not keep, such as real
  * names. It is gone when the door stops; then a nick stands for what is missing.
  */
+
+import { sha256 } from '#crypto';
 import { fold } from '../../chat/names';
 import type { PresenceEvent } from '../../client/session/events';
-import { sha256 } from '../../lib/crypto';
 import { flag, type Of, record, text } from '../../lib/schema';
 import type { QueryRow } from '../../wire/client';
 import { remember } from '../remember';

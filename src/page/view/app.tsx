@@ -1,9 +1,10 @@
 /** The frame of the page: rooms, the heading, people, search, and the state of the connection. */
+
 import { Component } from 'preact';
 import { linkTo } from '../../client/commands/place';
-import { currentRoom, NO_ROOM, showNeighbour, type WindowModel } from '../../client/model/model';
+import type { ChatModel } from '../../client/model/model';
+import { NO_ROOM, roomsOf, showNeighbour } from '../../client/model/rooms';
 import { searchAll } from '../../client/model/search-all';
-import { textOf } from '../../client/terminal/input/draft';
 import { dateOf } from '../../client/text/dates';
 import { roomLabel } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
@@ -58,14 +59,14 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
       return (
         <Ending
           text={ending}
-          unsent={model.rooms
-            .flatMap(({ failed, editor }) => [...failed.map(({ text }) => text), textOf(editor)])
+          unsent={roomsOf(model)
+            .flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft])
             .filter(Boolean)
             .join('\n')}
         />
       );
-    const { name, topic } = currentRoom(model);
-    const unread = model.rooms.reduce((sum, room) => sum + room.unread, 0);
+    const { name, topic } = model.current;
+    const unread = roomsOf(model).reduce((sum, room) => sum + room.unread, 0);
     const count = unread > 0 ? ` (${unread})` : '';
     const title = `${roomLabel(name) || 'No room'}${count} – Synod`;
     if (document.title !== title) document.title = title;
@@ -109,7 +110,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
   }
 }
 
-function statusOf({ link, troubleSince = 0, time }: WindowModel): string {
+function statusOf({ link, troubleSince = 0, time }: ChatModel): string {
   if (link.state === 'online') return '';
   if (time - troubleSince < MOMENT_MS) return '…';
   return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;
@@ -126,17 +127,17 @@ function RoomName({ name }: { name: string }) {
 }
 
 function Rooms({ chat, open }: { chat: Chat; open: (room: string) => void }) {
-  const { rooms, current, nick, preferences } = chat.model;
+  const { current, nick, preferences } = chat.model;
   const notifies = preferences.notify !== 'off';
   return (
     <>
       <h2>Rooms</h2>
       <ul>
-        {rooms
+        {roomsOf(chat.model)
           .filter(({ name }) => name !== NO_ROOM)
           .map(({ name, unread, mentions }) => (
             <li key={name}>
-              <button type="button" aria-current={name === current} onClick={() => open(name)}>
+              <button type="button" aria-current={name === current.name} onClick={() => open(name)}>
                 <RoomName name={name} />
                 {unread > 0 && (
                   <b class={mentions > 0 ? 'count mention' : 'count'}>
@@ -162,13 +163,13 @@ function Rooms({ chat, open }: { chat: Chat; open: (room: string) => void }) {
 }
 
 /** A room may have thousands, so they are drawn only when they change. */
-class People extends Component<{ model: WindowModel; open: (room: string) => void }> {
+class People extends Component<{ model: ChatModel; open: (room: string) => void }> {
   override shouldComponentUpdate({ model }: this['props']): boolean {
-    return currentRoom(model).people !== currentRoom(this.props.model).people;
+    return model.current.people !== this.props.model.current.people;
   }
 
   render({ model, open }: this['props']) {
-    const { people } = currentRoom(model);
+    const { people } = model.current;
     return (
       people.length > 0 && (
         <>

@@ -1,9 +1,11 @@
-/** The input. The browser edits the text; the window's logic completes it, keeps it as a draft, and runs it. */
+/** The input. The browser edits the text; the model completes it, keeps it as a draft, and runs it. */
+
 import { Component, createRef } from 'preact';
-import { choose, menuFor, onCompletionKey } from '../../client/model/completion';
-import { editorOf, type Updated, type WindowModel, withEditor } from '../../client/model/model';
-import { enterCommand } from '../../client/model/run-command';
-import { textOf } from '../../client/terminal/input/draft';
+import { accept, cancelCompletion, complete, menuFor } from '../../client/model/completion';
+import { setDraft } from '../../client/model/drafts';
+import type { Updated } from '../../client/model/effects';
+import type { ChatModel } from '../../client/model/model';
+import { enter } from '../../client/model/run-command';
 import { roomLabel } from '../../client/text/events';
 import type { Chat } from '../chat';
 
@@ -25,20 +27,16 @@ export class Composer extends Component<{ chat: Chat }> {
   }
 
   private showDraft(): void {
-    const editor = editorOf(this.props.chat.model);
+    const { draft, cursor } = this.props.chat.model.current;
     const { input } = this;
-    if (!input || input.value === textOf(editor)) return;
-    input.value = textOf(editor);
-    input.selectionEnd = editor.before.join('').length;
+    if (!input || input.value === draft) return;
+    input.value = draft;
+    input.selectionEnd = cursor;
   }
 
   private readonly onInput = () => {
     const { value, selectionEnd } = this.input;
-    const draft = { before: [value.slice(0, selectionEnd)].filter(Boolean), after: [...value.slice(selectionEnd)] };
-    this.props.chat.act((model) => ({
-      ...withEditor(model, { ...editorOf(model), ...draft }),
-      menu: undefined,
-    }));
+    this.props.chat.act((model) => setDraft(model, value, selectionEnd));
   };
 
   private readonly onKeyDown = (event: KeyboardEvent) => {
@@ -46,9 +44,9 @@ export class Composer extends Component<{ chat: Chat }> {
     const { chat } = this.props;
     if (isComposing) return;
     if (key === 'Enter' && !shift && !matchMedia('(pointer: coarse)').matches) this.onSubmit(event);
-    if (key === 'y' && ctrlKey && this.input.value === '' && chat.model.kills.texts.length > 0) {
+    if (key === 'y' && ctrlKey && this.input.value === '' && chat.model.orphanedDraft) {
       event.preventDefault();
-      this.input.value = chat.model.kills.texts.at(-1) as string;
+      this.input.value = chat.model.orphanedDraft.text;
       this.onInput();
     }
     if (key === 'PageUp' || key === 'PageDown') {
@@ -62,26 +60,26 @@ export class Composer extends Component<{ chat: Chat }> {
     if ((key !== 'Tab' || shift) && key !== 'Escape') return;
     if (!chat.model.menu) this.onInput();
     const before = this.input.value;
-    chat.act((model) => onCompletionKey(model, { name: key.toLowerCase() }) ?? model);
+    chat.act(key === 'Tab' ? complete : cancelCompletion);
     if (this.input.value !== before) event.preventDefault();
   };
 
   private readonly onSubmit = (event: Event) => {
     event.preventDefault();
     const { value } = this.input;
-    if (value.trim() !== '') this.finish((model) => enterCommand({ ...model, menu: undefined }, value));
+    if (value.trim() !== '') this.finish((model) => enter(setDraft(model, value, value.length)));
   };
 
-  private finish(change: (model: WindowModel) => Updated | WindowModel): void {
+  private finish(change: (model: ChatModel) => Updated | ChatModel): void {
     this.props.chat.act(change);
     this.input.focus();
   }
 
   render({ chat: { model } }: this['props']) {
-    const editor = editorOf(model);
-    const menu = model.menu ?? (INVITING.test(editor.before.join('')) ? menuFor(model) : undefined);
+    const { name, draft, cursor } = model.current;
+    const menu = model.menu ?? (INVITING.test(draft.slice(0, cursor)) ? menuFor(model) : undefined);
     const first = Math.max(0, (menu?.at ?? 0) + 1 - MAX_SHOWN);
-    const label = model.current ? `Message to ${roomLabel(model.current)}` : '/join ROOM';
+    const label = name ? `Message to ${roomLabel(name)}` : '/join ROOM';
     return (
       <form class="composer" onSubmit={this.onSubmit}>
         {menu && (
@@ -91,9 +89,7 @@ export class Composer extends Component<{ chat: Chat }> {
                 <button
                   type="button"
                   aria-current={first + at === model.menu?.at}
-                  onClick={() =>
-                    this.finish((now) => ({ ...choose(now, { ...menu, at: first + at }), menu: undefined }))
-                  }
+                  onClick={() => this.finish((now) => accept(now, { ...menu, at: first + at }))}
                 >
                   <bdi>{text}</bdi> <small>{note}</small>
                 </button>
@@ -104,7 +100,7 @@ export class Composer extends Component<{ chat: Chat }> {
         <textarea
           ref={this.ref}
           dir="auto"
-          rows={textOf(editor).split('\n', MAX_SHOWN).length}
+          rows={draft.split('\n', MAX_SHOWN).length}
           aria-label={label}
           placeholder={label}
           onInput={this.onInput}

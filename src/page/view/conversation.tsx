@@ -2,24 +2,17 @@
  * The lines of a room. Only those near the visible ones are in the document. When lines above come or go, the last visible one stays where
  * it is on the screen.
  */
+
 import { Component, createRef } from 'preact';
+import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-lines';
-import { gapBefore, isLogLine, type Line, linesBefore } from '../../client/model/lines';
-import {
-  andThen,
-  changeRoom,
-  currentRoom,
-  NO_ROOM,
-  noEffects,
-  readerOf,
-  type Updated,
-  type WindowModel,
-} from '../../client/model/model';
+import { gapBefore, isHidden, isLogLine, type Line, linesBefore } from '../../client/model/lines';
+import type { ChatModel } from '../../client/model/model';
 import { earlierLines, type RoomModel } from '../../client/model/room';
+import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';
 import { isFirstUnread } from '../../client/model/unread';
-import { isHidden, isMention } from '../../client/terminal/view/room-view';
 import { dayInWords, isSameDay } from '../../client/text/dates';
-import { isOwn } from '../../client/text/relevance';
+import { isMention, isOwn } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import { EchoView, LineView } from './line';
 
@@ -29,10 +22,12 @@ const LINE_PX = 24;
 const END_PX = 8;
 
 const keys = new WeakMap<Line, number>();
-let lastKey = 0;
+let keysGiven = 0;
 
-function keyOf(line: Line): number {
-  if (!keys.has(line)) keys.set(line, ++lastKey);
+/** A line of the log keeps its key when it is replaced, and with it its row in the document. */
+function keyOf(line: Line): number | string {
+  if (isLogLine(line)) return `${line.position} ${line.session}`;
+  if (!keys.has(line)) keys.set(line, ++keysGiven);
   return keys.get(line) as number;
 }
 
@@ -65,7 +60,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     // The event of a scroll may not have come yet.
     this.onScroll();
     if (this.inputs.every((input, at) => input === this.shown[at])) return false;
-    const row = currentRoom(this.props.chat.model).scrolled && this.visibleRows().at(-1);
+    const row = this.props.chat.model.current.scrolled && this.visibleRows().at(-1);
     this.anchor = row && [row, row.offsetTop - this.element.scrollTop];
     return true;
   }
@@ -77,7 +72,7 @@ export class Conversation extends Component<{ chat: Chat }> {
   /** All that the lines are drawn from. Typing changes none of it. */
   private get inputs(): readonly unknown[] {
     const { model } = this.props.chat;
-    const { editor, people, ...room } = currentRoom(model);
+    const { draft, cursor, people, ...room } = model.current;
     return [...Object.values(room), model.nick, model.preferences, model.destination, innerHeight];
   }
 
@@ -136,23 +131,24 @@ export class Conversation extends Component<{ chat: Chat }> {
     const visible = this.visibleRows();
     const lastAt = this.drawn[this.rows.indexOf(visible.at(-1) as HTMLElement)] ?? -1;
     const last = this.room.lines.at(lastAt);
+    const lastKey = last && keyOf(last);
     const isEnd = scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
+    this.props.chat.visibleLines = visible.length;
     this.props.chat.act((model) => {
-      const { name, lines, highlighted } = currentRoom(model);
+      const { name, lines, highlighted } = model.current;
       if (name !== this.room.name) return model;
       let below = 0;
-      while (below < lines.length - 1 && lines.at(-1 - below) !== last) below += 1;
-      const sized = { ...model, size: { ...model.size, rows: visible.length } };
-      const moved = scrollTo(sized, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenLines());
-      return andThen(moved, (next) => fetchNearGap(changeRoom(next, name, (room) => ({ ...room, highlighted }))));
+      while (below < lines.length - 1 && keyOf(lines.at(-1 - below) as Line) !== lastKey) below += 1;
+      const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenLines());
+      return andThen(moved, (next) => fetchNearGap(changeCurrent(next, (room) => ({ ...room, highlighted }))));
     });
   }
 
   render({ chat }: this['props']) {
     const { model } = chat;
-    const room = currentRoom(model);
+    const room = model.current;
     const { lines, scrolled, echoes, unread } = room;
-    const viewer = { ...readerOf(model), ...model.preferences };
+    const viewer = { ...viewerOf(model), ...model.preferences };
     const { start, end, drawn } = linesToDraw(room, (line) => !isHidden(line, viewer));
     this.room = room;
     this.drawn = drawn;
@@ -183,7 +179,7 @@ export class Conversation extends Component<{ chat: Chat }> {
                 type="button"
                 onClick={() =>
                   chat.act((now) =>
-                    start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, room, start),
+                    start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, now.current, start),
                   )
                 }
               >
@@ -228,8 +224,8 @@ function isGapBefore(room: RoomModel, at: number): boolean {
   return isLogLine(line) && gapBefore(room, at) > 0 && linesBefore(line) > room.deletedThrough;
 }
 
-function fetchNearGap(model: WindowModel): Updated {
-  const room = currentRoom(model);
+function fetchNearGap(model: ChatModel): Updated {
+  const room = model.current;
   const { start, end } = linesToDraw(room, (line) => !isHidden(line, model.preferences));
   if (isGapBefore(room, end)) return fetchGap(model, room, end, 'first');
   return isGapBefore(room, start) ? fetchGap(model, room, start) : noEffects(model);

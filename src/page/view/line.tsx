@@ -1,13 +1,13 @@
 /** One line of a room. Text of others only ever becomes text nodes, and links with a harmless scheme. */
+
 import { Component } from 'preact';
 import { linkTo } from '../../client/commands/place';
 import type { Echo } from '../../client/model/echoes';
 import type { Line, Said } from '../../client/model/lines';
-import { splitAtLinks } from '../../client/terminal/view/links';
-import { hashOfNick } from '../../client/terminal/view/style';
 import { clockOf } from '../../client/text/dates';
-import { outageText, presenceText } from '../../client/text/events';
+import { hashOfNick, outageText, presenceText } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
+import { splitAtLinks } from '../../client/text/links';
 
 const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */
@@ -40,8 +40,8 @@ function contentOf(line: Line) {
   switch (line.type) {
     case 'notice':
       return withLinks(line.text);
-    case 'seam':
-      return outageText(line.seam);
+    case 'outage':
+      return outageText(line.outage);
     case 'presence': {
       const text = presenceText(line);
       return text.startsWith(line.nick)

@@ -2,8 +2,9 @@ import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import fc from 'fast-check';
 import type { LineKind } from '../../../src/chat/commands';
-import { COMMANDS, type Mode } from '../../../src/client/commands/commands';
+import type { Mode } from '../../../src/client/commands/entry';
 import { helpLines, MAX_ID_UNITS, parseInput, parseJsonInput } from '../../../src/client/commands/input';
+import { COMMANDS } from '../../../src/client/commands/table';
 import { MAX_LINE_BYTES, readLines } from '../../../src/client/lines/streams';
 
 function command(fields: object) {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { List } from '../../../src/client/model/lines';
+import { List } from '../../../src/client/model/list';
 
 test('a list never changes, and behaves like an array', () => {
   const step = fc.record({

@@ -2,10 +2,10 @@
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { type Drafts, draftsOf, MAX_DRAFTS } from '../../../src/client/model/drafts';
-import { currentRoom, type Size } from '../../../src/client/model/model';
-import { opening } from '../../../src/client/model/update';
-import { DraftSaver } from '../../../src/client/terminal/draft-saver';
+import { type Drafts, MAX_DRAFTS } from '../../../src/client/model/drafts';
+import { DraftSaver, draftsToSave } from '../../../src/client/terminal/draft-saver';
+import { editorOf, type Size } from '../../../src/client/terminal/state';
+import { openWindow } from '../../../src/client/terminal/update';
 import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
 import { GONE, leftBehind } from '../session/left-behind';
 import { OWN, presence, Story } from '../window/window-model';
@@ -29,7 +29,7 @@ const left = (start: number, content: Drafts) =>
 /** A window that was opened after one with these. */
 function openedWith(drafts: Drafts, size: Size = { columns: 80, rows: 24 }): Story {
   const story = new Story(size);
-  story.model = opening({ nick: 'alice', room: 'lobby', greeting: [], drafts }, size, 0).model;
+  story.state = openWindow({ nick: 'alice', room: 'lobby', greeting: [], drafts }, size, 0).model;
   return story;
 }
 
@@ -91,34 +91,34 @@ describe('the file', () => {
 describe('a window', () => {
   test('restores unfinished text and open conversations', () => {
     const story = openedWith([...DRAFTS, { name: 'dev', text: 'later' }]);
-    expect(story.model.rooms.map(({ name }) => name)).toEqual(['lobby', '@bob']);
-    expect(story.model.current).toBe('lobby');
-    expect(currentRoom(story.model).editor.before.join('')).toBe('half a\nthought 👍');
-    expect(draftsOf(story.model)).toEqual([...DRAFTS, { name: 'dev', text: 'later' }]);
+    expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@bob']);
+    expect(story.current).toBe('lobby');
+    expect(editorOf(story.state).before.join('')).toBe('half a\nthought 👍');
+    expect(draftsToSave(story.state)).toEqual([...DRAFTS, { name: 'dev', text: 'later' }]);
     story.hear(presence({ room: 'Dev', nick: 'alice', session: OWN })).press('M-3');
-    expect(currentRoom(story.model).editor.before.join('')).toBe('later');
-    expect(draftsOf(story.model).at(-1)).toEqual({ name: 'Dev', text: 'later' });
+    expect(editorOf(story.state).before.join('')).toBe('later');
+    expect(draftsToSave(story.state).at(-1)).toEqual({ name: 'Dev', text: 'later' });
   });
 
   test('saves unfinished text, not the earlier line that is shown instead', () => {
     const story = Story.online().enter('said').type('unsaid').press('up');
-    expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
+    expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
     story.press('down', 'C-u').enter('/query bob');
-    expect(draftsOf(story.model)).toEqual([{ name: '@bob', text: '' }]);
+    expect(draftsToSave(story.state)).toEqual([{ name: '@bob', text: '' }]);
     story.enter('/leave');
-    expect(draftsOf(story.model)).toEqual([]);
+    expect(draftsToSave(story.state)).toEqual([]);
   });
 
   test('takes nothing from the file that could control a terminal', () => {
     const story = openedWith([{ name: 'lobby', text: 'a\u001b[31mb\u202ec' }]);
-    expect(currentRoom(story.model).editor.before.join('')).toBe('abc');
+    expect(editorOf(story.state).before.join('')).toBe('abc');
   });
 
   test('skips names that are too long, and saves the others', () => {
     const story = Story.online();
     for (const nick of ['bob', 'x'.repeat(255), 'y'.repeat(256)]) story.press('M-1').enter(`/query ${nick}`).type('hi');
-    const saved = draftsOf(story.press('M-1').type('half').model);
-    expect(story.model.rooms).toHaveLength(4);
+    const saved = draftsToSave(story.press('M-1').type('half').state);
+    expect(story.rooms).toHaveLength(4);
     expect(saved.map(({ name }) => name.length)).toEqual(['lobby'.length, '@bob'.length, 256]);
     open().save(saved);
     expect(open()).toMatchObject({ found: saved, warnings: [] });
@@ -129,10 +129,10 @@ describe('a window', () => {
       name: `r${at}`,
       text: 'x'.repeat(8000),
     }));
-    const saved = draftsOf(openedWith(all).model);
+    const saved = draftsToSave(openedWith(all).state);
     expect(saved.length).toBeLessThan(MAX_DRAFTS);
     const withBob = [...all, { name: '@bob', text: '' }];
-    expect(draftsOf({ ...openedWith([]).model, drafts: withBob }).at(-1)).toEqual({
+    expect(draftsToSave(openedWith([]).change({ drafts: withBob }).state).at(-1)).toEqual({
       name: '@bob',
       text: '',
     });
@@ -155,14 +155,14 @@ test('drafts are written soon, and at once at the end, and an error is reported 
     (text) => told.push(text),
   );
   const story = Story.online();
-  for (const character of 'abc') keeper.onChange(story.type(character).model);
+  for (const character of 'abc') keeper.onChange(story.type(character).state);
   expect(written).toEqual([]);
   jest.runAllTimers();
   expect(written).toEqual([[{ name: 'lobby', text: 'abc' }]]);
   trouble = 'full';
-  keeper.onChange(story.type('d').model);
+  keeper.onChange(story.type('d').state);
   keeper.saveNow();
-  keeper.onChange(story.type('e').model);
+  keeper.onChange(story.type('e').state);
   keeper.saveNow();
   keeper.saveNow();
   // What could not be written is tried again.

@@ -1,5 +1,5 @@
 /** Text of others changes no cell but its own, and nothing else of the terminal, wherever the window shows it. */
-import type { Size } from '../../../src/client/model/model';
+import type { Size } from '../../../src/client/terminal/state';
 import { message, presence, Story, TIME } from '../window/window-model';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';
@@ -56,7 +56,7 @@ const PLACES: Readonly<Record<string, Place>> = {
     // What is in it is said in the room of that name from here on.
     tell: (story, text) => {
       story.hear(message({ room: `x${text}`, index: 1, position: 3 }));
-      story.model = { ...story.model, current: story.model.rooms.at(-1)?.name ?? '' };
+      story.change({ current: story.rooms.at(-1) ?? story.chat.current });
     },
   },
   'a reason': {
@@ -81,7 +81,7 @@ const PLACES: Readonly<Record<string, Place>> = {
 function around(place: Place, text: string, size: Size): Story {
   const story = Story.online(size).hear(message({ nick: 'carol', text: BEFORE, index: 2 }));
   place.tell(story, text);
-  const { current } = story.model;
+  const { current } = story;
   AFTER.forEach((next, at) => {
     story.hear(message({ nick: 'carol', text: next, room: current, index: 4 + at, position: 4 + at }));
   });

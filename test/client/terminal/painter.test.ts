@@ -1,7 +1,7 @@
 /** What a person sees: the view painted by neo-blessed on a terminal in memory. */
 
-import type { Size } from '../../../src/client/model/model';
 import { notificationSequence, Painter, takesLinks } from '../../../src/client/terminal/painter';
+import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story } from '../window/window-model';
@@ -196,7 +196,7 @@ test('without colours an alarm is in reverse', async () => {
   story.hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
   const coloured = new Shown(story);
   await coloured.lines();
-  const plain = new Shown(story, story.model.size, false);
+  const plain = new Shown(story, story.state.size, false);
   expect(await plain.lines()).toEqual(await coloured.lines());
   const cells = (shown: Shown) => Promise.all(Array.from({ length: 24 }, (_, row) => shown.screen.cells(row)));
   const colourless = /. -1 -1 \d+ \d+ \d+$/;
@@ -210,7 +210,7 @@ test('without colours an alarm is in reverse', async () => {
 test('notices and unconfirmed posts are dim, with colours and without', async () => {
   const story = evening({ columns: 80, rows: 24 });
   for (const colours of [true, false]) {
-    const shown = new Shown(story, story.model.size, colours);
+    const shown = new Shown(story, story.state.size, colours);
     const lines = await shown.lines();
     const isDim = async (text: string) => {
       const row = lines.findIndex((line) => line.includes(text));
@@ -256,7 +256,7 @@ test('a wide character that does not fit at the edge is left out, and nothing be
   const story = Story.online({ columns: 20, rows: 8 }).type('x');
   const shown = new Shown(story);
   const below = (await shown.lines()).slice(1);
-  const rows = view(story.model, UNICODE_GLYPHS);
+  const rows = view(story.state, UNICODE_GLYPHS);
   shown.painter.paint({ ...rows, title: `${'x'.repeat(19)}漢y` });
   expect(await shown.screen.lines()).toEqual(['x'.repeat(19), ...below]);
 });
@@ -267,7 +267,7 @@ test('text that is gone leaves no cells behind', async () => {
   shown.story.press('C-u').press('M-2');
   const lines = await shown.lines();
   const fresh = new Story({ columns: 80, rows: 24 });
-  fresh.model = shown.story.model;
+  fresh.state = shown.story.state;
   expect(lines).toEqual(await new Shown(fresh).lines());
   expect(lines.slice(0, 4)).toEqual([
     ' @bob',

@@ -3,7 +3,7 @@
  * pane or state is one more story in stories.ts.
  */
 import fc from 'fast-check';
-import type { Size } from '../../../src/client/model/model';
+import type { Size } from '../../../src/client/terminal/state';
 import { message, Story } from '../window/window-model';
 import { disposeShown, Shown } from './shown';
 import { STORIES, seam } from './stories';

@@ -1,7 +1,7 @@
 /** A window's view on a terminal in memory: painted by neo-blessed, read cell by cell. */
 
-import type { Size } from '../../../src/client/model/model';
 import { Painter } from '../../../src/client/terminal/painter';
+import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import type { Story } from '../window/window-model';
@@ -20,7 +20,7 @@ export class Shown {
 
   constructor(
     public story: Story,
-    size: Size = story.model.size,
+    size: Size = story.state.size,
     private readonly colours = true,
   ) {
     this.screen = new Screen(size);
@@ -29,7 +29,7 @@ export class Shown {
   }
 
   paint(): void {
-    const shown = view(this.story.model, UNICODE_GLYPHS);
+    const shown = view(this.story.state, UNICODE_GLYPHS);
     this.painter.paint({ ...shown, coloured: this.colours && shown.coloured });
   }
 

@@ -137,7 +137,7 @@ describe('the answer', () => {
 
   test('is a notice in the window', () => {
     const story = Story.online().hear(WHY, CLUSTER);
-    const shown = JSON.stringify(story.model.rooms[0]);
+    const shown = JSON.stringify(story.rooms[0]);
     expect(shown).toContain('position 1042 was agreed on in round 31');
     expect(shown).toContain('all 3 servers are up; one may fail');
   });

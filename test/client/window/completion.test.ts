@@ -1,6 +1,6 @@
 /** Tab: what a word can become, and how one of several candidates is chosen. */
 
-import { editorOf } from '../../../src/client/model/model';
+import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { emojiNamed, withEmoji } from '../../../src/client/text/emoji';
@@ -10,12 +10,12 @@ import { message, OWN, presence, Story } from './window-model';
 const SGR = /\u001b\[[\d;]*m/g;
 
 function typed(story: Story): string {
-  const { before, after } = editorOf(story.model);
+  const { before, after } = editorOf(story.state);
   return `${before.join('')}|${after.join('')}`;
 }
 
 function candidates(story: Story): readonly string[] {
-  return (story.model.menu?.candidates ?? []).map(({ text }) => text);
+  return (story.chat.menu?.candidates ?? []).map(({ text }) => text);
 }
 
 /** In the lobby with three others, and in another room. */
@@ -99,10 +99,10 @@ test('Tab and Shift-Tab go through the candidates in a circle', () => {
 test('Esc restores the draft, any other key accepts the candidate', () => {
   const story = tab('b').press('tab', 'escape');
   expect(typed(story)).toBe('b|');
-  expect(story.model.menu).toBeUndefined();
+  expect(story.chat.menu).toBeUndefined();
   story.press('tab').type('hi');
   expect(typed(story)).toBe('bob: hi|');
-  expect(story.model.menu).toBeUndefined();
+  expect(story.chat.menu).toBeUndefined();
   expect(tab('b').press('return').effects().at(-1)).toMatchObject({ command: { text: 'bob: ' } });
 });
 
@@ -132,7 +132,7 @@ describe('rooms that are not open', () => {
     const story = among().type('/join o').press('tab').type('ther');
     story.hear(answer);
     expect(typed(story)).toBe('/join other|');
-    expect([...(story.model.rooms[0]?.lines ?? [])].filter(({ type }) => type === 'notice')).toEqual([]);
+    expect([...(story.rooms[0]?.lines ?? [])].filter(({ type }) => type === 'notice')).toEqual([]);
   });
 });
 
@@ -142,7 +142,7 @@ test('names among the candidates cannot control the terminal', () => {
     presence({ nick: 'bod', index: 3 }),
   );
   story.type('bo').press('tab');
-  const rows = view(story.model, UNICODE_GLYPHS)
+  const rows = view(story.state, UNICODE_GLYPHS)
     .conversation.slice(-2)
     .map((row) => row.replace(SGR, ''));
   expect(rows.map((row) => row.trimEnd())).toEqual([' bob', ' bod']);
@@ -155,15 +155,15 @@ test('text behind the cursor stays', () => {
 
 describe('the candidates', () => {
   const conversation = (story: Story) =>
-    view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
+    view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 
   test('are above the input with their usage, and the chosen one stands out', () => {
     const story = tab('/re');
-    expect(conversation(story)).toHaveLength(view(story.model, UNICODE_GLYPHS).layout.height);
+    expect(conversation(story)).toHaveLength(view(story.state, UNICODE_GLYPHS).layout.height);
     const [first, second] = conversation(story).slice(-candidates(story).length);
     expect(first).toMatch(/^ \/retain {2}30d\|1000 lines/);
     expect(second).toMatch(/^ \/re\w+ {2}\S/);
-    const reversed = view(story.press('tab').model, UNICODE_GLYPHS).conversation.filter((row) =>
+    const reversed = view(story.press('tab').state, UNICODE_GLYPHS).conversation.filter((row) =>
       row.includes('\u001b[7m'),
     );
     expect(reversed).toEqual([expect.stringContaining(second?.trimEnd() ?? '')]);
@@ -176,10 +176,10 @@ describe('the candidates', () => {
       [20, 5],
     ] as const) {
       const story = Story.online({ columns, rows }).type(':he').press('tab');
-      const all = story.model.menu?.candidates ?? [];
+      const all = story.chat.menu?.candidates ?? [];
       expect(all.length).toBeGreaterThan(20);
       for (const { note } of all) {
-        const { conversation: shown, layout } = view(story.model, UNICODE_GLYPHS);
+        const { conversation: shown, layout } = view(story.state, UNICODE_GLYPHS);
         expect(shown.length).toBeLessThanOrEqual(layout.height);
         expect(shown.find((row) => row.includes('\u001b[7m'))).toContain(note.slice(0, 10));
         story.press('tab');
@@ -192,7 +192,7 @@ test('fill the menu on the last page, too', () => {
   const story = Story.online().type(':he').press('tab');
   const all = candidates(story).length;
   const shown = () =>
-    view(story.model, UNICODE_GLYPHS)
+    view(story.state, UNICODE_GLYPHS)
       .conversation.map((row) => row.replace(SGR, ''))
       .filter((row) => /:[\w-]+:$/.test(row.trimEnd()));
   expect(shown()).toHaveLength(8);
@@ -214,7 +214,7 @@ test('fill the menu on the last page, too', () => {
       .map((row) => row[0])
       .join(''),
   ).toBe('↑       ');
-  expect(shown().at(-1)).toContain(story.model.menu?.candidates.at(-1)?.note);
+  expect(shown().at(-1)).toContain(story.chat.menu?.candidates.at(-1)?.note);
 });
 
 describe('emoji by name', () => {

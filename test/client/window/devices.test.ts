@@ -1,18 +1,17 @@
 /** One person at several windows: what they do on one device shows in all, and nothing is lost between two windows. */
 
 import type { RoomModel } from '../../../src/client/model/room';
-import { opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
-import { textOf } from '../../../src/client/terminal/input/draft';
+import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, presence, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
-const rows = (story: Story) => view(story.model, UNICODE_GLYPHS).conversation.map(bare);
-const names = (story: Story) => story.model.rooms.map(({ name }) => name);
-const roomOf = (story: Story, name: string) => story.model.rooms.find((room) => room.name === name) as RoomModel;
+const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
+const names = (story: Story) => story.rooms.map(({ name }) => name);
+const roomOf = (story: Story, name: string) => story.rooms.find((room) => room.name === name) as RoomModel;
 const lines = (room: string, from: number, to: number, fields: Partial<MessageEvent> = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) =>
     message({ room, index: from + at, text: `${from + at}`, ...fields }),
@@ -42,7 +41,7 @@ describe('a new window', () => {
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, ...events);
     const again = presence({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
     story.hear(...lines('lobby', 4, 5, { earlier: true }), again);
-    expect(story.model.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
+    expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
     expect(rows(story).slice(-4)).toEqual(['09:10 ✓ bob: 3', ' -- new --', '09:10 ✓ bob: 4', '09:10 ✓ bob: 5']);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 5 });
     expect(rows(story.press('M-3')).slice(-6, -4)).toEqual([' -- new --', '09:10 ✓ bob: 1']);
@@ -53,7 +52,7 @@ describe('a new window', () => {
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['lobby', 'dev'] });
     const again = { nick: 'alice', session: OWN, again: true } as const;
     story.hear(presence(again), presence({ ...again, room: 'dev' }));
-    expect(story.model.current).toBe('dev');
+    expect(story.current).toBe('dev');
   });
 
   test('has the rooms in the order in which they were joined, then the conversations', () => {
@@ -67,24 +66,24 @@ describe('a new window', () => {
       rooms: ['dev', 'lobby', '@bob'],
     });
     expect(names(story)).toEqual(['dev', 'lobby', '@bob', '@carol']);
-    expect(story.model.current).toBe('@carol');
+    expect(story.current).toBe('@carol');
   });
 
   test('joins several rooms in the given order, so that all windows number them alike, and shows the first', () => {
     const story = new Story();
     const how = { nick: 'alice', room: 'lobby', otherRooms: ['dev'], greeting: [] };
-    const { model, effects } = opening(how, story.model.size, 0);
+    const { model, effects } = openWindow(how, story.state.size, 0);
     expect(effects).toMatchObject([{ command: { room: 'lobby' } }, { command: { room: 'dev' } }]);
-    story.model = model;
+    story.state = model;
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
     story.hear(...['lobby', 'dev'].map((room) => presence({ room, nick: 'alice', session: OWN })));
-    expect([story.model.current, names(story)]).toEqual(['lobby', ['lobby', 'dev']]);
+    expect([story.current, names(story)]).toEqual(['lobby', ['lobby', 'dev']]);
   });
 
   test('does not open conversations with ignored people', () => {
     const story = new Story();
-    const preferences = { ...story.model.preferences, ignored: ['Troll'] };
-    story.model = { ...story.model, preferences };
+    const preferences = { ...story.chat.preferences, ignored: ['Troll'] };
+    story.change({ preferences });
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['@troll', '@bob'] });
     expect(names(story)).toEqual(['lobby', '@bob']);
   });
@@ -101,7 +100,7 @@ describe('what the person does on another device', () => {
   test('opens and closes rooms, but does not bring them to the front', () => {
     const story = Story.online().hear(presence({ room: 'dev', ...elsewhere }));
     expect(names(story)).toEqual(['lobby', 'dev']);
-    expect(story.model.current).toBe('lobby');
+    expect(story.current).toBe('lobby');
     expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /room dev shows it');
     story.hear(presence({ room: 'dev', event: 'leave', index: 1, position: 2, ...elsewhere }));
     expect(names(story)).toEqual(['lobby']);
@@ -109,9 +108,9 @@ describe('what the person does on another device', () => {
 
   test('changes their nick here, too, also if only a conversation tells of it', () => {
     const nick = { event: 'nick', text: 'alicia', ...elsewhere } as const;
-    expect(Story.online().hear(presence(nick)).model.nick).toBe('alicia');
+    expect(Story.online().hear(presence(nick)).chat.nick).toBe('alicia');
     const story = Story.online().hear(presence({ room: '@bob', ...nick }));
-    expect(story.model.nick).toBe('alicia');
+    expect(story.chat.nick).toBe('alicia');
     expect(names(story)).toEqual(['lobby']);
   });
 });
@@ -126,7 +125,7 @@ describe('a conversation', () => {
       .type('a draft')
       .hear(renamed, message({ room: '@rob', nick: 'rob', index: 3, position: 4 }));
     expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
-    expect(story.model.current).toBe('@rob');
+    expect(story.current).toBe('@rob');
     const said = ['09:10 ✓ bob: 1', '09:10 ✓ bob: 2', '09:10 -- bob is now called rob', '09:10 ✓ rob: hello'];
     expect(rows(story).slice(-4)).toEqual(said);
     expect(story.press('return').effects()).toContainEqual(
@@ -138,7 +137,7 @@ describe('a conversation', () => {
     const story = Story.online()
       .hear(presence({ index: 1 }), message({ room: '@bob' }))
       .press('M-2');
-    const title = () => bare(view(story.model, UNICODE_GLYPHS).title);
+    const title = () => bare(view(story.state, UNICODE_GLYPHS).title);
     expect(title()).toBe(' @bob');
     for (const event of ['away', 'offline'] as const) {
       story.hear(presence({ event, room: '', text: event }));
@@ -159,15 +158,15 @@ describe('a conversation', () => {
     const story = Story.online().hear(...lines('@rob', 1, 2));
     story.press('M-2').type('one').press('M-1').enter('/query bob').type('two');
     story.hear({ type: 'history', room: '@bob', lines: lines('@rob', 1, 2), more: false, id: 'earlier @bob' });
-    expect([story.model.current, names(story)]).toEqual(['@rob', ['lobby', '@rob']]);
+    expect([story.current, names(story)]).toEqual(['@rob', ['lobby', '@rob']]);
     expect(roomOf(story, '@rob').lines).toHaveLength(2);
-    expect(textOf(roomOf(story, '@rob').editor)).toBe('one\ntwo');
+    expect(roomOf(story, '@rob').draft).toBe('one\ntwo');
   });
 
   test('of the last window is looked up at once, because the nick may have changed since', () => {
     const story = new Story();
     const drafts = [{ name: '@bob', text: '' }];
-    story.model = opening({ nick: 'alice', room: 'lobby', greeting: [], drafts }, story.model.size, 0).model;
+    story.state = openWindow({ nick: 'alice', room: 'lobby', greeting: [], drafts }, story.state.size, 0).model;
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['lobby', '@rob'] });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
     expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'earlier @bob' }));
@@ -235,13 +234,13 @@ describe('a window that was not told which room to open', () => {
   const opened = () => {
     const story = new Story();
     story.effects();
-    const { model, effects } = opening(
+    const { model, effects } = openWindow(
       { nick: 'alice', room: 'lobby', isDefaultRoom: true, greeting: [] },
-      story.model.size,
+      story.state.size,
       0,
     );
     expect(effects).toEqual([]);
-    story.model = model;
+    story.state = model;
     return story;
   };
   const welcome = (rooms: readonly string[]) =>
@@ -253,23 +252,19 @@ describe('a window that was not told which room to open', () => {
 
   test('shows the first room that the person is in, and joins none', () => {
     const story = opened().hear(welcome(['dev', 'ops']));
-    expect([story.model.current, story.model.rooms.map(({ name }) => name), joins(story)]).toEqual([
-      'dev',
-      ['dev', 'ops'],
-      [],
-    ]);
+    expect([story.current, story.rooms.map(({ name }) => name), joins(story)]).toEqual(['dev', ['dev', 'ops'], []]);
   });
 
   test('joins the usual one if the person is in none, once', () => {
     const story = opened().hear(welcome([]), welcome([]));
-    expect([story.model.current, joins(story)]).toEqual(['lobby', ['lobby']]);
+    expect([story.current, joins(story)]).toEqual(['lobby', ['lobby']]);
   });
 
   test('joins the usual one if the person says something there before it is connected', () => {
     const story = opened();
     story.enter('hello');
     story.hear(welcome(['dev']));
-    expect([story.model.current, joins(story)]).toEqual(['lobby', ['lobby']]);
+    expect([story.current, joins(story)]).toEqual(['lobby', ['lobby']]);
   });
 });
 

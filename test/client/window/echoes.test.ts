@@ -4,7 +4,7 @@ import { MAX_LINES } from '../../../src/client/model/lines';
 import type { RoomModel } from '../../../src/client/model/room';
 import { message, OWN, Story, TIME } from './window-model';
 
-const lobby = (story: Story) => story.model.rooms[0] as RoomModel;
+const lobby = (story: Story) => story.rooms[0] as RoomModel;
 const echoes = (story: Story) => lobby(story).echoes.map(({ text, state }) => `${text} ${state}`);
 const lines = (story: Story) => [...lobby(story).lines];
 const failed = (story: Story) => lines(story).flatMap((line) => (line.type === 'failed' ? [line.text] : []));
@@ -112,7 +112,7 @@ describe('a window that continues an earlier one', () => {
     story.effects();
     const rooms = ['Lobby', 'dev', '@bob'];
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 9, rooms });
-    expect(story.model.rooms.map(({ name }) => name)).toEqual(rooms);
+    expect(story.rooms.map(({ name }) => name)).toEqual(rooms);
     story.hear(message({ room: 'Lobby', index: 7 }));
     expect(story.effects()).toEqual([]);
     const online = { type: 'status', state: 'online', server: 1, reason: '' } as const;
@@ -134,7 +134,7 @@ describe('a window that continues an earlier one', () => {
     story.hear(online).press('M-2', 'M-1');
     expect(asked()).toEqual([]);
     // Nobody says who came and went meanwhile.
-    story.hear({ type: 'markers', markers: [] }, { ...online, state: 'waiting' }, online);
+    story.hear({ type: 'markers', markers: [{ room: 'Lobby', index: 7 }] }, { ...online, state: 'waiting' }, online);
     expect(asked()).toMatchObject([{ what: 'markers' }, ...people]);
   });
 

@@ -3,10 +3,9 @@
 import fc from 'fast-check';
 import { linkTo } from '../../../src/client/commands/place';
 import { appendLine, insertLines } from '../../../src/client/model/lines';
-import { currentRoom } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
-import { opening } from '../../../src/client/model/update';
 import type { MessageEvent } from '../../../src/client/session/events';
+import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, presence, Story, TIME } from './window-model';
@@ -15,7 +14,7 @@ import { message, OWN, presence, Story, TIME } from './window-model';
 const SGR = /\u001b\[[\d;]*m/g;
 
 function rows(story: Story): readonly string[] {
-  return view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
+  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 }
 
 function lines(from: number, to: number, fields: Partial<MessageEvent> = {}): readonly MessageEvent[] {
@@ -24,7 +23,7 @@ function lines(from: number, to: number, fields: Partial<MessageEvent> = {}): re
   });
 }
 
-function indexes(story: Story, { lines: all }: RoomModel = currentRoom(story.model)): readonly number[] {
+function indexes(story: Story, { lines: all }: RoomModel = story.chat.current): readonly number[] {
   return [...all].flatMap((line) => (line.type === 'message' ? [line.index] : []));
 }
 
@@ -89,7 +88,7 @@ describe('Alt-A', () => {
   test('goes to rooms with mentions, then to rooms with unread lines', () => {
     const story = two();
     story.hear(message({ room: 'dev', index: 1 }), message({ room: '@bob', index: 1 }));
-    const visited = [1, 2, 3].map(() => story.press('M-a').model.current);
+    const visited = [1, 2, 3].map(() => story.press('M-a').current);
     expect(visited).toEqual(['@bob', 'dev', 'dev']);
   });
 });
@@ -196,7 +195,7 @@ describe('the row above the first line', () => {
 
 test('a window that is opened with a link goes to its place', () => {
   const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
-  expect(opening(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
+  expect(openWindow(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
     { type: 'post', command: { type: 'join', room: 'lobby' } },
     { type: 'ask', question: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
   ]);
@@ -207,7 +206,7 @@ test('fetched lines are inserted in order, whatever is loaded already', () => {
   const pages = fc.array(fc.tuple(places, fc.boolean()), { maxLength: 6 });
   fc.assert(
     fc.property(pages, fc.nat(30), (pages, below) => {
-      let room: RoomModel = currentRoom(Story.online().model);
+      let room: RoomModel = Story.online().chat.current;
       const all = new Set<number>();
       for (const [indexes, noticed] of pages) {
         const page = [...indexes].sort((a, b) => a - b).map((index) => message({ index, position: index }));
@@ -226,7 +225,7 @@ test('fetched lines are inserted in order, whatever is loaded already', () => {
 
 describe('/goto', () => {
   const place = (story: Story, index: number) =>
-    story.hear({ type: 'place', room: 'lobby', time: TIME, index, id: story.model.destination?.id ?? '' });
+    story.hear({ type: 'place', room: 'lobby', time: TIME, index, id: story.chat.destination?.id ?? '' });
 
   test('shows a line that is loaded', () => {
     const story = Story.online()
@@ -301,7 +300,7 @@ describe('/goto', () => {
     const story = Story.online();
     story.effects();
     story.enter(`/goto ${typed}`);
-    const last = currentRoom(story.model).lines.at(-1);
+    const last = story.chat.current.lines.at(-1);
     expect(last?.type === 'notice' && last.text).toMatch(expected);
     expect(story.effects()).toEqual([]);
   });
@@ -309,7 +308,7 @@ describe('/goto', () => {
   const found = (asked: number, index: number, position = index) =>
     ({ type: 'place', room: 'lobby', time: 0, index, position, id: `goto ${asked} lobby` }) as const;
   const told = (story: Story) => {
-    const last = currentRoom(story.model).lines.at(-1);
+    const last = story.chat.current.lines.at(-1);
     return last?.type === 'notice' ? last.text : '';
   };
 
@@ -400,7 +399,7 @@ describe('/goto', () => {
     ]);
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...lines(4, 60, { room: 'dev' }));
     story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
-    expect(story.model.current).toBe('dev');
+    expect(story.current).toBe('dev');
     expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5');
   });
 
@@ -409,7 +408,7 @@ describe('/goto', () => {
     story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     story.hear(...lines(4, 60, { room: 'dev', earlier: true }));
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));
-    expect(currentRoom(story.model)).toMatchObject({ name: 'dev', highlighted: 5 });
+    expect(story.chat.current).toMatchObject({ name: 'dev', highlighted: 5 });
   });
 
   test('a link to a direct message works for both people, and for nobody else', () => {
@@ -417,7 +416,7 @@ describe('/goto', () => {
       const story = Story.online()
         .hear(message({ index: 2, text: `see ${link}` }))
         .enter('/open');
-      expect(story.model.current).toBe('@bob');
+      expect(story.current).toBe('@bob');
       expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'goto 7 @bob' }));
     }
     expect(told(Story.online().enter('/goto synod://bob+eve/7'))).toMatch(/of other people/);
@@ -426,7 +425,7 @@ describe('/goto', () => {
   test('closes a first room that cannot be joined', () => {
     const story = new Story();
     story.hear({ type: 'error', code: 'invite-only', message: 'it is private', id: 'join lobby' });
-    expect([story.model.rooms.map(({ name }) => name), told(story)]).toEqual([[''], 'error: it is private']);
+    expect([story.rooms.map(({ name }) => name), told(story)]).toEqual([[''], 'error: it is private']);
   });
 
   test('/since does the same as Alt-N', () => {
@@ -446,7 +445,7 @@ test('somebody who switched to another room meanwhile stays there', () => {
     .press('M-2')
     .type('secr');
   story.hear({ type: 'history', room: 'lobby', lines: lines(260, 359), more: true, id: 'goto #300 lobby' });
-  expect(story.model.current).toBe('dev');
+  expect(story.current).toBe('dev');
   expect(rows(story).slice(-2).join('')).toMatch(/#lobby now shows the place that you[ ┊]+asked for$/);
   expect(rows(story.press('M-1'))[0]).toBe('09:10 ▸ bob: line 300');
 });
@@ -468,7 +467,7 @@ test('lines that were fetched last are not dropped when there are too many', () 
 describe('conversations', () => {
   test('with somebody who is ignored do not begin', () => {
     const story = Story.online();
-    const { preferences } = story.model;
+    const { preferences } = story.chat;
     story.happen({
       type: 'preference-set',
       key: 'ignored',
@@ -476,8 +475,8 @@ describe('conversations', () => {
       time: TIME,
     });
     story.hear(message({ room: '@troll', nick: 'troll', index: 1, position: 99 }));
-    expect(story.model.rooms.map(({ name }) => name)).toEqual(['lobby']);
-    expect(story.model.position).toBe(99);
+    expect(story.rooms.map(({ name }) => name)).toEqual(['lobby']);
+    expect(story.chat.position).toBe(99);
   });
 
   test('are no more than a hundred: the first one goes in which nothing is being said', () => {
@@ -485,7 +484,7 @@ describe('conversations', () => {
     for (let at = 0; at < 100; at += 1) story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1 }));
     story.press('M-2').type('a draft').press('M-1');
     story.hear(message({ room: '@more', nick: 'more', index: 1 }));
-    const names = story.model.rooms.map(({ name }) => name);
+    const names = story.rooms.map(({ name }) => name);
     expect(names).toHaveLength(101);
     expect(names).toContain('@n0');
     expect(names).not.toContain('@n1');
@@ -531,6 +530,6 @@ test('/why without a place is about the line that somebody went to, as long as i
   story.enter('/goto #50').effects();
   expect(why()).toEqual(asked(50));
   expect(story.enter('/why #7').effects()).toEqual(asked(7));
-  while (story.model.rooms[0]?.scrolled) story.press('pagedown');
+  while (story.rooms[0]?.scrolled) story.press('pagedown');
   expect(why().slice(-1)).toEqual(asked(0));
 });

@@ -1,6 +1,6 @@
-import { linksIn } from '../../../src/client/terminal/view/links';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { linksIn } from '../../../src/client/text/links';
 import { message, presence, Story } from './window-model';
 
 test.each([
@@ -22,7 +22,7 @@ test.each([
 test.each([20, 40, 80])('in %i columns no mark stands inside a link', (columns) => {
   const link = `https://example.org/${'x'.repeat(90)}`;
   const story = Story.online({ columns, rows: 24 }).hear(message({ index: 2, text: `see ${link}\nand more` }));
-  const rows = view(story.model, UNICODE_GLYPHS).conversation.slice(-20).join('\n');
+  const rows = view(story.state, UNICODE_GLYPHS).conversation.slice(-20).join('\n');
   // biome-ignore lint/suspicious/noControlCharactersInRegex: sequences of colours and links
   const text = rows.replace(/\u001b(?:\[[\d;]*m|\][^\u001b]*\u001b\\)/g, '');
   expect(text.replace(/\n */g, '')).toContain(`${link}┊ and more`);
@@ -47,7 +47,7 @@ describe('/open', () => {
   test('says how many links there are', () => {
     const done = story().enter('/open 4');
     expect(done.effects().some(({ type }) => type === 'open-link')).toBe(false);
-    expect(done.model.rooms[0]?.lines.at(-1)).toMatchObject({ text: 'links here: 3' });
+    expect(done.rooms[0]?.lines.at(-1)).toMatchObject({ text: 'links here: 3' });
   });
 
   test('a link to a line goes there', () => {

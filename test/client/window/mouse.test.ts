@@ -29,9 +29,9 @@ test.each([
 
 test('a click on a room shows it', () => {
   const story = linked().hear(message({ room: '@bob', index: 1 }));
-  expect(point(story, 'click', 2, 3).model.current).toBe('@bob');
-  expect(point(story, 'click', 3, 3).model.current).toBe('@bob');
-  expect(point(story, 'click', 1, 15).model.current).toBe('lobby');
+  expect(point(story, 'click', 2, 3).current).toBe('@bob');
+  expect(point(story, 'click', 3, 3).current).toBe('@bob');
+  expect(point(story, 'click', 1, 15).current).toBe('lobby');
 });
 
 test('the wheel scrolls what is on the screen', () => {
@@ -39,14 +39,14 @@ test('the wheel scrolls what is on the screen', () => {
     ...Array.from({ length: 40 }, (_, at) => message({ index: 3 + at })),
     presence({ index: 42, position: 43 }),
   );
-  expect(point(story, 'wheel-up').model.rooms[0]?.scrolled).toMatchObject({ below: 3 });
-  expect(point(story, 'wheel-down').model.rooms[0]?.scrolled).toBeUndefined();
-  expect(point(story.press('f1'), 'wheel-down').model.overlay).toMatchObject({ top: 3 });
-  expect(point(story, 'wheel-up').model.overlay).toMatchObject({ top: 0 });
+  expect(point(story, 'wheel-up').rooms[0]?.scrolled).toMatchObject({ below: 3 });
+  expect(point(story, 'wheel-down').rooms[0]?.scrolled).toBeUndefined();
+  expect(point(story.press('f1'), 'wheel-down').state.overlay).toMatchObject({ top: 3 });
+  expect(point(story, 'wheel-up').state.overlay).toMatchObject({ top: 0 });
 });
 
 test('who drags hears how to select text', () => {
-  expect(point(linked(), 'drag').model.rooms[0]?.lines.at(-1)).toMatchObject({
+  expect(point(linked(), 'drag').rooms[0]?.lines.at(-1)).toMatchObject({
     text: expect.stringContaining('Shift'),
   });
 });

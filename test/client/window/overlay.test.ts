@@ -1,5 +1,5 @@
 /** The help that covers the conversation. */
-import { COMMANDS } from '../../../src/client/commands/commands';
+import { COMMANDS } from '../../../src/client/commands/table';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { Story } from './window-model';
@@ -8,7 +8,7 @@ import { Story } from './window-model';
 const SGR = /\u001b\[[\d;]*m/g;
 
 function conversation(story: Story): readonly string[] {
-  return view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
+  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 }
 
 /** All rows of what lies over the conversation, by scrolling through it. */
@@ -41,20 +41,20 @@ test.each(['f1', 'help'])('%s shows all commands and keys, in windows of any siz
 
 test.each(['escape', 'f1'])('%s closes the help, and types nothing', (key) => {
   const story = Story.online().type('draft').press('f1', 'down', key);
-  expect(story.model.overlay).toBeUndefined();
-  expect(view(story.model, UNICODE_GLYPHS).input).toEqual(['> draft']);
+  expect(story.state.overlay).toBeUndefined();
+  expect(view(story.state, UNICODE_GLYPHS).input).toEqual(['> draft']);
   expect(conversation(story)[1]).toMatch(/alice has joined/);
 });
 
 test('typing continues below the help; a post, or a key that shows something else, closes it', () => {
   const story = Story.online().press('f1').type('quick j').press('C-w');
-  expect(story.model.overlay).toBeDefined();
-  expect(view(story.model, UNICODE_GLYPHS).input).toEqual(['> quick ']);
+  expect(story.state.overlay).toBeDefined();
+  expect(view(story.state, UNICODE_GLYPHS).input).toEqual(['> quick ']);
   story.effects();
   expect(story.press('return').effects()).toMatchObject([{ command: { text: 'quick ' } }]);
-  expect(story.model.overlay).toBeUndefined();
-  expect(story.press('f1', 'M-1').model.overlay).toBeUndefined();
-  expect(story.press('f1', 'C-l').model.overlay).toBeDefined();
+  expect(story.state.overlay).toBeUndefined();
+  expect(story.press('f1', 'M-1').state.overlay).toBeUndefined();
+  expect(story.press('f1', 'C-l').state.overlay).toBeDefined();
 });
 
 test('candidates of a completion are shown over the help', () => {
@@ -101,6 +101,6 @@ test('/help operators lists the commands for operators', () => {
 
 test('help on one command is printed in the room', () => {
   const story = Story.online().enter('/help msg');
-  expect(story.model.overlay).toBeUndefined();
+  expect(story.state.overlay).toBeUndefined();
   expect(conversation(story).join('\n')).toMatch(/\/msg NICK TEXT\n +send a message to one person/);
 });

@@ -6,7 +6,7 @@ import { message, OWN, presence, Story, TIME } from './window-model';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
 const rows = (story: Story) =>
-  view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
+  view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 const QUESTION = { type: 'ask', question: { type: 'query', what: 'markers', name: '' }, id: 'markers' };
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
@@ -62,7 +62,7 @@ test('a room that is joined later has it, too', () => {
   markers(story, 2, 'Dev');
   story.hear(...[2, 3].map((index) => message({ room: 'dev', index, text: `line ${index}`, earlier: true })));
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 3 }));
-  expect(story.model.current).toBe('dev');
+  expect(story.current).toBe('dev');
   expect(rows(story)).toContain(' -- new --');
 });
 
@@ -88,13 +88,13 @@ test('what was read on another machine is not unread here', () => {
   const story = coming().hear(join);
   markers(story, 9);
   story.hear(...[1, 2, 3].map((index) => message({ room: '@bob', index })));
-  expect(story.model.rooms[1]).toMatchObject({ unread: 3, mentions: 3 });
+  expect(story.rooms[1]).toMatchObject({ unread: 3, mentions: 3 });
   markers(story, 2, '@bob');
-  expect(story.model.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
+  expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
   markers(story, 1, '@bob');
-  expect(story.model.rooms[1]).toMatchObject({ unread: 1 });
+  expect(story.rooms[1]).toMatchObject({ unread: 1 });
   markers(story, 3, '@bob');
-  expect(story.model.rooms[1]).toMatchObject({ unread: 0, mentions: 0 });
+  expect(story.rooms[1]).toMatchObject({ unread: 0, mentions: 0 });
 });
 
 test('while something is unread, markers are fetched once a minute', () => {
@@ -135,4 +135,10 @@ describe('going from one window to another', () => {
       .happen({ type: 'focus', focused: true });
     expect([1, 2, 3, 4].map((second) => asksAt(answer(story), second))).toEqual([false, false, true, false]);
   });
+});
+
+test('what was read before the servers answered is told, also if they have no marker at all', () => {
+  const story = Story.online().hear(message({ index: 2 }));
+  story.effects();
+  expect(story.hear({ type: 'markers', markers: [] }).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
 });

@@ -6,11 +6,11 @@ import { message, OWN, presence, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
-const rows = (story: Story) => view(story.model, UNICODE_GLYPHS).conversation.map(bare);
-const status = (story: Story) => bare(view(story.model, UNICODE_GLYPHS).status);
+const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
+const status = (story: Story) => bare(view(story.state, UNICODE_GLYPHS).status);
 const lines = (from: number, to: number, fields = {}) =>
   Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}`, ...fields }));
-const lobby = (story: Story) => story.model.rooms[0] as RoomModel;
+const lobby = (story: Story) => story.rooms[0] as RoomModel;
 
 /** In #dev, while the log in which #lobby had 500 lines is gone. */
 function renewed(code = 'other-birth'): Story {
@@ -32,7 +32,7 @@ test.each(['other-birth', 'log-put-back'])(
     const story = renewed(code).hear(message({ index: 3, position: 7, text: 'alice: look' }));
     expect(status(story)).toContain('| up to date');
     expect(lobby(story)).toMatchObject({ unread: 1, mentions: 1 });
-    expect(story.model.alarm).toBeUndefined();
+    expect(story.chat.alarm).toBeUndefined();
   },
 );
 

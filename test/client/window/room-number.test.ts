@@ -1,5 +1,4 @@
 /** Alt-J: going to a room by its number. */
-import { currentRoom } from '../../../src/client/model/model';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { OWN, presence, Story } from './window-model';
@@ -14,7 +13,7 @@ function many(): Story {
   return story.press('M-1');
 }
 
-const inputOf = ({ model }: Story) => view(model, UNICODE_GLYPHS).input.join('\n');
+const inputOf = ({ state }: Story) => view(state, UNICODE_GLYPHS).input.join('\n');
 
 test('Alt-J and two digits show that room, and type nothing', () => {
   const story = many().press('M-j');
@@ -22,20 +21,20 @@ test('Alt-J and two digits show that room, and type nothing', () => {
   story.press('1');
   expect(inputOf(story)).toContain('room number: 1_ |');
   story.press('2');
-  expect(story.model.current).toBe('r12');
+  expect(story.current).toBe('r12');
   expect(inputOf(story)).toBe('> ');
 });
 
 test('Alt-J, one digit and Enter show that room', () => {
   const story = many().press('M-j', '3', 'enter');
-  expect(story.model.current).toBe('r3');
+  expect(story.current).toBe('r3');
   expect(story.effects().filter(({ type }) => type === 'post')).toEqual([]);
 });
 
 test('a number without a room is reported', () => {
   const story = many().press('M-j', '9', '9');
-  expect(story.model.current).toBe('lobby');
-  expect(currentRoom(story.model).lines.at(-1)).toMatchObject({ type: 'notice', text: 'there is no room 99' });
+  expect(story.current).toBe('lobby');
+  expect(story.chat.current.lines.at(-1)).toMatchObject({ type: 'notice', text: 'there is no room 99' });
 });
 
 test('Esc cancels, and any other key does what it always does', () => {
@@ -43,5 +42,5 @@ test('Esc cancels, and any other key does what it always does', () => {
   expect(inputOf(story)).toBe('> half');
   story.press('M-j', '1').type('x');
   expect(inputOf(story)).toBe('> halfx');
-  expect(story.press('M-j', 'M-2').model.current).toBe('r2');
+  expect(story.press('M-j', 'M-2').current).toBe('r2');
 });

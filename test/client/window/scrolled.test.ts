@@ -22,13 +22,13 @@ function scrolledUp(): Story {
 }
 
 function room(story: Story): RoomModel {
-  const [only] = story.model.rooms;
+  const [only] = story.rooms;
   if (!only) throw new Error('there is a room');
   return only;
 }
 
 function rows(story: Story): readonly string[] {
-  return view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
+  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 }
 
 describe('a line that comes while the pane is scrolled up', () => {
@@ -36,7 +36,7 @@ describe('a line that comes while the pane is scrolled up', () => {
     const story = scrolledUp().hear(message({ index: 61 }), message({ index: 62, text: 'alice: look' }));
     expect(room(story)).toMatchObject({ unread: 2, mentions: 1, readThrough: 60 });
     expect(rows(story).at(-1)).toMatch(/^ \d+ lines below, 2 new: PgDn, Alt-End$/);
-    expect(view(story.model, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
+    expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
     expect(rows(story).slice(-3)).toEqual([' -- new --', '09:10 ✓ bob: hello', '09:10 ✓ bob: alice: look']);
@@ -181,7 +181,7 @@ test('a line is read exactly when it was visible', () => {
         expect(readThrough).toBeGreaterThanOrEqual(was.readThrough ?? 0);
         expect(now.unread).toBe(after.length);
         if (now.unread > 0) expect(now.divider).toBeLessThanOrEqual(readThrough);
-        const isAtEnd = story.model.focused && story.model.current === 'lobby' && !now.scrolled;
+        const isAtEnd = story.chat.focused && story.current === 'lobby' && !now.scrolled;
         if (isAtEnd) expect(now.unread).toBe(0);
         expect(now.lines.length).toBeLessThan(MAX_LINES);
       }
@@ -195,15 +195,15 @@ describe('a room whose join is confirmed late', () => {
   test('is not shown to somebody who went elsewhere or is typing', () => {
     const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
     story.hear(joinOf('dev'));
-    expect(story.model.current).toBe('@bob');
+    expect(story.current).toBe('@bob');
     expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /room dev shows it');
     const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
-    expect(typing.model.current).toBe('lobby');
+    expect(typing.current).toBe('lobby');
   });
 
   test('is shown if it was the last of two', () => {
     const story = Story.online().enter('/join dev').enter('/join ops').hear(joinOf('dev'), joinOf('ops'));
-    expect(story.model.current).toBe('ops');
+    expect(story.current).toBe('ops');
   });
 });
 

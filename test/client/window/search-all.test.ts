@@ -13,7 +13,7 @@ function searching(): Story {
 }
 
 function lastText(story: Story): string {
-  const line = story.model.rooms[0]?.lines.at(-1);
+  const line = story.rooms[0]?.lines.at(-1);
   return line?.type === 'notice' ? line.text : '';
 }
 

@@ -7,7 +7,7 @@ import { message, Story, TIME } from './window-model';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
 const bare = (rows: readonly string[]) => rows.map((row) => row.replace(SGR, '').trimEnd());
-const shown = (story: Story) => view(story.model, UNICODE_GLYPHS);
+const shown = (story: Story) => view(story.state, UNICODE_GLYPHS);
 const QUESTION = { type: 'ask', question: { type: 'cluster' }, id: 'cluster pane' };
 
 const CLUSTER: ClusterEvent = {

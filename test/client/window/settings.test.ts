@@ -12,17 +12,16 @@ const SGR = /\u001b\[[\d;]*m/g;
 /** A window of somebody who prefers something. */
 function preferring(preferences: Partial<Preferences>): Story {
   const story = Story.online();
-  story.model = { ...story.model, preferences: { ...DEFAULT_PREFERENCES, ...preferences } };
+  story.change({ preferences: { ...DEFAULT_PREFERENCES, ...preferences } });
   return story;
 }
 
 function conversation(story: Story): readonly string[] {
-  return view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
+  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 }
 
 function lastNotice(story: Story): string | undefined {
-  const { rooms, current } = story.model;
-  const lines = rooms.find(({ name }) => name === current)?.lines ?? [];
+  const { lines } = story.chat.current;
   return [...lines].flatMap((line) => (line.type === 'notice' ? [line.text] : [])).at(-1);
 }
 
@@ -59,7 +58,7 @@ describe('/set', () => {
     expect(conversation(story)).toContain('-- alice has joined');
     story.happen({ type: 'preference-set', key: 'theme', result: { problem: 'theme: found "x"' }, time: TIME });
     expect(lastNotice(story)).toBe('error: theme: found "x"');
-    expect(story.model.preferences).toBe(result);
+    expect(story.chat.preferences).toBe(result);
   });
 });
 
@@ -86,9 +85,9 @@ test('a highlight calls and counts as the nick does', () => {
   const story = preferring({ highlights: ['deploy'] }).happen({ type: 'focus', focused: false });
   story.hear(message({ index: 2, text: 'the deploy failed' }));
   expect(calls(story)).toEqual(['bell synod #lobby: bob: the deploy failed']);
-  expect(story.model.rooms[0]).toMatchObject({ unread: 1, mentions: 1 });
+  expect(story.rooms[0]).toMatchObject({ unread: 1, mentions: 1 });
   story.happen({ type: 'preference-set', key: 'highlights', result: DEFAULT_PREFERENCES, time: TIME });
-  expect(story.model.rooms[0]).toMatchObject({ unread: 1, mentions: 0 });
+  expect(story.rooms[0]).toMatchObject({ unread: 1, mentions: 0 });
   expect(lastNotice(story)).toBe('highlights: not set');
 });
 
@@ -106,7 +105,7 @@ test('Alt-T changes the timestamps, and wrapped rows stay aligned with their tex
   const positions = ['   2 ✓ bob: one two three four five six', '     ◦ alice: said'];
   expect(conversation(story.press('M-t')).slice(2)).toEqual(positions);
   expect(conversation(story.press('M-t')).slice(2)).toEqual(['✓ bob: one two three four five six', '◦ alice: said']);
-  expect(story.press('M-t').model.preferences.timestamps).toBe('time');
+  expect(story.press('M-t').chat.preferences.timestamps).toBe('time');
 });
 
 test('positions before lines are aligned, and notices have none', () => {
@@ -130,7 +129,7 @@ describe('themes', () => {
       const story = preferring({ theme })
         .resize(100, 24)
         .hear(message({ index: 2 }), presence({ nick: 'Bob', index: 3 }));
-      const { conversation: rows, people, coloured } = view(story.model, UNICODE_GLYPHS);
+      const { conversation: rows, people, coloured } = view(story.state, UNICODE_GLYPHS);
       const colour = colourOf('bob', theme);
       expect(rows.some((row) => row.includes(`${colour}bob`))).toBe(true);
       expect(people.some((row) => row.startsWith(`${colour}Bob`))).toBe(true);
@@ -178,7 +177,7 @@ describe('/ignore', () => {
       message({ room: '@bob', text: 'psst', index: 1 }),
     );
     expect(conversation(story).slice(1)).toEqual(['09:10 -- alice has joined', '09:10 ✓ carla: hello']);
-    expect(story.model.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
+    expect(story.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
     expect(calls(story)).toEqual([]);
     story.happen({ type: 'preference-set', key: 'ignored', result: DEFAULT_PREFERENCES, time: TIME });
     expect(conversation(story).join('\n')).toMatch(/bob: alice: spam/);
@@ -188,8 +187,8 @@ describe('/ignore', () => {
     const story = Story.online().hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
     story.press('M-2').hear(message({ index: 2, position: 5, text: 'alice!' }), message({ index: 3, nick: 'zoe' }));
     const prefer = (ignored: readonly string[]) => {
-      const result = { ...story.model.preferences, ignored };
-      return story.happen({ type: 'preference-set', key: 'ignored', result, time: TIME }).model.rooms[0];
+      const result = { ...story.chat.preferences, ignored };
+      return story.happen({ type: 'preference-set', key: 'ignored', result, time: TIME }).rooms[0];
     };
     expect(prefer(['bob'])).toMatchObject({ unread: 1, mentions: 0 });
     expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });
@@ -211,7 +210,7 @@ test('/clear shows the end of the room, without a divider before the next line',
     .hear(...lines.slice(0, 50))
     .press('pageup');
   story.hear(...lines.slice(50)).enter('/clear');
-  expect(story.model.rooms[0]).toMatchObject({ scrolled: undefined, unread: 0, divider: undefined });
+  expect(story.rooms[0]).toMatchObject({ scrolled: undefined, unread: 0, divider: undefined });
   expect(conversation(story.hear(message({ text: 'next', index: 62 }))).join('\n')).not.toMatch(/new --/);
 });
 
@@ -272,7 +271,7 @@ describe('a notification', () => {
 });
 
 describe("the title of the terminal's window", () => {
-  const title = (story: Story) => view(story.model, UNICODE_GLYPHS).windowTitle;
+  const title = (story: Story) => view(story.state, UNICODE_GLYPHS).windowTitle;
 
   test('shows the room, and in how many rooms there are mentions', () => {
     const story = Story.online();

@@ -1,7 +1,6 @@
 /** Typing, pasting, searching, and editing elsewhere, as a person sees it in the window. */
 
-import { draftsOf } from '../../../src/client/model/drafts';
-import { currentRoom } from '../../../src/client/model/model';
+import { draftsToSave } from '../../../src/client/terminal/draft-saver';
 import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
 import { draftInFile } from '../../../src/client/terminal/input/editor';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -13,12 +12,12 @@ const SIX = 'one\ntwo\n\n/quit\nfive\nsix\n';
 /** The rows at the bottom of the window, without colours. */
 function input(story: Story): readonly string[] {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-  return view(story.model, UNICODE_GLYPHS).input.map((row) => row.replace(/\u001b\[[\d;]*m/g, ''));
+  return view(story.state, UNICODE_GLYPHS).input.map((row) => row.replace(/\u001b\[[\d;]*m/g, ''));
 }
 
 function rooms(story: Story): readonly string[] {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
-  return view(story.model, UNICODE_GLYPHS).rooms.map((row) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd());
+  return view(story.state, UNICODE_GLYPHS).rooms.map((row) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd());
 }
 
 function paste(story: Story, text: string): Story {
@@ -26,7 +25,7 @@ function paste(story: Story, text: string): Story {
 }
 
 function lastNotice(story: Story): string {
-  const texts = [...(story.model.rooms.find(({ name }) => name === story.model.current)?.lines ?? [])];
+  const texts = [...(story.rooms.find(({ name }) => name === story.current)?.lines ?? [])];
   return texts.flatMap((line) => (line.type === 'notice' ? [line.text] : [])).at(-1) ?? '';
 }
 
@@ -41,7 +40,7 @@ function two(): Story {
 
 test('a text that is too long stays in the draft, and the window says how much too long it is', () => {
   const story = Story.online();
-  story.model = { ...story.model, maxTextBytes: 10 };
+  story.change({ maxTextBytes: 10 });
   story.effects();
   story.enter('ümlaute 👍');
   expect(story.effects()).toEqual([]);
@@ -61,7 +60,7 @@ test('a command that needs a connection says that it waits; posts and commands o
   expect(lastNotice(story.enter('/topic new'))).toBe('/topic waits until a majority of the servers is up');
   expect(lastNotice(story.enter('/status').enter('/whois bob'))).toMatch(/^\/topic waits/);
   story.hear({ type: 'status', state: 'slowed', server: 2, reason: '' });
-  const notices = () => [...currentRoom(story.model).lines].filter(({ type }) => type === 'notice').length;
+  const notices = () => [...story.chat.current.lines].filter(({ type }) => type === 'notice').length;
   const before = notices();
   story.enter('/whois bob').enter('hello').enter('/clear').enter('/ignore bob');
   expect(notices()).toBeLessThanOrEqual(before);
@@ -105,7 +104,7 @@ describe('a paste', () => {
     story.type('xyzs').press('tab', 'C-d', 'backspace', 'C-u', 'C-y', 'up', 'C-r', 'pageup', 'pagedown', 'C-c', 'C-l');
     story.hear(message({ text: 'meanwhile', index: 2 }));
     expect(input(story)).toEqual(asked);
-    expect(view(story.model, UNICODE_GLYPHS).conversation.at(-1)).toContain('meanwhile');
+    expect(view(story.state, UNICODE_GLYPHS).conversation.at(-1)).toContain('meanwhile');
     expect(story.effects()).toEqual([expect.objectContaining({ type: 'ask' }), { type: 'repaint' }]);
     expect(input(story.press('M-2').type('here'))).toEqual(['> here']);
     expect(input(story.press('M-1'))).toEqual(asked);
@@ -164,7 +163,7 @@ describe('searching the history', () => {
     expect(input(story)).toEqual([' search:  | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels', '> draft']);
     expect(input(story.type('tea'))[1]).toBe('> Tea is ready');
     expect(input(story.press('C-r'))[1]).toBe('> make tea');
-    expect(view(story.model, UNICODE_GLYPHS).cursor).toEqual({ row: 1, column: 7 });
+    expect(view(story.state, UNICODE_GLYPHS).cursor).toEqual({ row: 1, column: 7 });
     const missing = ' no more matches: tea | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels';
     expect(input(story.press('C-r'))).toEqual([missing, '> make tea']);
     expect(input(story.press('C-s'))[1]).toBe('> Tea is ready');
@@ -276,7 +275,7 @@ describe("the person's own editor", () => {
 
 test('a joined room keeps the draft that an earlier window left in it', () => {
   const story = Story.online();
-  story.model = { ...story.model, drafts: [{ name: 'dev', text: 'precious' }] };
+  story.change({ drafts: [{ name: 'dev', text: 'precious' }] });
   story.enter('/leave').hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 1, position: 3 }));
   story.enter('/join dev').type('nowhere');
   story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 4, position: 5 }));
@@ -286,8 +285,8 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
 
 test('saved drafts include one below a recalled line, and a paste that waits', () => {
   const story = Story.online().enter('earlier').type('my draft').press('up');
-  expect(draftsOf(story.model)).toEqual([{ name: 'lobby', text: 'my draft' }]);
-  expect(draftsOf(story.type('!').model)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!' }]);
+  expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'my draft' }]);
+  expect(draftsToSave(story.type('!').state)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!' }]);
   story.happen({ type: 'paste', text: SIX, time: TIME });
-  expect(draftsOf(story.model)[0]?.text).toBe(`my draft\nearlier!\n${SIX}`);
+  expect(draftsToSave(story.state)[0]?.text).toBe(`my draft\nearlier!\n${SIX}`);
 });

@@ -17,11 +17,11 @@ const BEFORE = 30;
 type RoomName = (typeof ROOMS)[number];
 
 function rows(story: Story): readonly string[] {
-  return view(story.model, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
+  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
 }
 
 function roomOf(story: Story, name: string): RoomModel {
-  const room = story.model.rooms.find((each) => each.name === name);
+  const room = story.rooms.find((each) => each.name === name);
   if (!room) throw new Error(`there is no ${name}`);
   return room;
 }
@@ -62,7 +62,7 @@ class Reader {
   }
 
   get isLooking(): boolean {
-    return this.story.model.focused && !this.story.model.overlay;
+    return this.story.chat.focused && !this.story.state.overlay;
   }
 
   say(room: RoomName, nick: string): void {
@@ -124,7 +124,7 @@ class Reader {
 
   /** Looks at the screen, and takes down what the window tells others. */
   look(): void {
-    const { current } = this.story.model;
+    const { current } = this.story;
     const inSight = rows(this.story)
       .map(indexIn)
       .filter((index) => index > 0);
@@ -229,28 +229,32 @@ test('unread is always exactly what the screen did not show, and the divider is 
       const reader = new Reader();
       const { story } = reader;
       for (const one of steps) {
-        const was = { model: story.model, rows: rows(story), unread: ROOMS.map((name) => reader.unreadIn(name)) };
+        const was = {
+          chat: story.chat,
+          current: story.current,
+          rows: rows(story),
+          unread: ROOMS.map((name) => reader.unreadIn(name)),
+        };
         const met = { ...reader.met };
         take(reader, one);
         const marked = { ...reader.met };
         reader.look();
-        const { model } = story;
         for (const [at, name] of ROOMS.entries()) {
           const unread = reader.unreadIn(name);
           expect(roomOf(story, name)).toMatchObject({ unread, mentions: 0 });
-          const isTurnedTo = model.focused && !was.model.focused && name === model.current;
-          const isLeft = name === was.model.current && name !== model.current;
+          const isTurnedTo = story.chat.focused && !was.chat.focused && name === story.current;
+          const isLeft = name === was.current && name !== story.current;
           if (isTurnedTo || isLeft) reader.mark[name] = was.unread[at] === 0 ? undefined : met[name];
           if (was.unread[at] === 0 && unread > 0) reader.mark[name] = met[name];
           if (one.what === 'marker' && one.room === name && marked[name] > met[name])
-            reader.mark[name] = unread > 0 ? marked[name] : name === model.current ? reader.mark[name] : undefined;
+            reader.mark[name] = unread > 0 ? marked[name] : name === story.current ? reader.mark[name] : undefined;
           expect(markIn(story, name)).toEqual(markedIn(reader, name));
         }
         // Whatever comes does not move what somebody reads further up.
         const isStill =
           one.what !== 'press' &&
           !(one.what === 'answer' && reader.isGoing) &&
-          story.model.rooms.some(({ name, scrolled }) => name === model.current && scrolled);
+          story.rooms.some(({ name, scrolled }) => name === story.current && scrolled);
         // Only the mark itself moves, once what was behind it is read and something else is new; and a gap is filled.
         const last = was.rows.at(-2) ?? '';
         if (isStill && last !== NEW && !GAP.test(last)) expect(rows(story).at(-2)).toBe(last);
@@ -261,10 +265,10 @@ test('unread is always exactly what the screen did not show, and the divider is 
 });
 
 /** The line before which the mark stands in a room, on a screen that shows all of it. */
-function markIn({ model }: Story, name: string): readonly number[] {
+function markIn(story: Story, name: string): readonly number[] {
   const tall = new Story();
-  const rooms = model.rooms.map((each) => ({ ...each, scrolled: undefined }));
-  tall.model = { ...model, rooms, current: name, overlay: undefined, size: { columns: 80, rows: 400 } };
+  tall.state = { ...story.state, overlay: undefined, size: { columns: 80, rows: 400 } };
+  tall.change({ current: { ...roomOf(story, name), scrolled: undefined } });
   const all = rows(tall);
   return all.flatMap((row, at) =>
     row === NEW
@@ -293,7 +297,7 @@ describe('the divider before new lines', () => {
       message({ index: from + at, text: `line ${from + at}`, ...fields }),
     );
   const joining = (index: number, position = index) => presence({ nick: 'alice', session: OWN, index, position });
-  const marked = (story: Story) => markIn(story, story.model.current);
+  const marked = (story: Story) => markIn(story, story.current);
 
   /** A window of somebody who had read up to a line; nothing is known of the room yet. */
   function coming(index: number): Story {

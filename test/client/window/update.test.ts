@@ -1,17 +1,17 @@
 import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/lines';
-import { editorOf } from '../../../src/client/model/model';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
 import type { PresenceEvent } from '../../../src/client/session/events';
+import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, presence, Story, TIME } from './window-model';
 
-function room(story: Story, name = story.model.current): RoomModel {
-  return story.model.rooms.find((each) => each.name === name) ?? newRoom('missing');
+function room(story: Story, name = story.current): RoomModel {
+  return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
 }
 
 function names(story: Story): readonly string[] {
-  return story.model.rooms.map(({ name }) => name);
+  return story.rooms.map(({ name }) => name);
 }
 
 function nicks(story: Story): readonly string[] {
@@ -24,7 +24,7 @@ function notices(story: Story): readonly string[] {
 }
 
 function typed(story: Story): string {
-  const { before, after } = editorOf(story.model);
+  const { before, after } = editorOf(story.state);
   return `${before.join('')}|${after.join('')}`;
 }
 
@@ -35,11 +35,11 @@ function ack(id: string, seq: number) {
 test('a room to which somebody switches before the servers answer is shown, if they are in it', () => {
   const welcome = { type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 5 } as const;
   const story = new Story().enter('/room dev').enter('hi');
-  expect(story.model.current).toBe('dev');
+  expect(story.current).toBe('dev');
   story.hear({ ...welcome, rooms: ['lobby', 'dev'] });
-  expect([story.model.current, names(story), notices(story)]).toEqual(['dev', ['lobby', 'dev'], []]);
+  expect([story.current, names(story), notices(story)]).toEqual(['dev', ['lobby', 'dev'], []]);
   const other = new Story().enter('/room dev').hear({ ...welcome, rooms: ['lobby'] });
-  expect([other.model.current, names(other), notices(other)]).toEqual([
+  expect([other.current, names(other), notices(other)]).toEqual([
     'lobby',
     ['lobby'],
     ['you are not in dev; /join dev'],
@@ -49,7 +49,7 @@ test('a room to which somebody switches before the servers answer is shown, if t
 test('the window first joins its room', () => {
   const story = new Story();
   expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: 'join lobby' }]);
-  expect(story.model).toMatchObject({ nick: 'alice', current: 'lobby', link: { state: 'connecting' } });
+  expect(story.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, link: { state: 'connecting' } });
 });
 
 test('after a join it asks for people and topic, and prints neither answer', () => {
@@ -181,7 +181,7 @@ describe('an own post', () => {
       .hear(message({ room: '@Bob', index: 1 }))
       .enter('/msg BOB psst');
     expect(names(story)).toEqual(['lobby', '@Bob']);
-    expect(story.model.current).toBe('lobby');
+    expect(story.current).toBe('lobby');
     expect(notices(story)).toEqual(['sent to BOB only: /query BOB opens the conversation']);
     story.hear(message({ room: '@Bob', session: OWN, text: 'psst', index: 2 }));
     expect(room(story, '@Bob').echoes).toEqual([]);
@@ -265,7 +265,7 @@ describe('people', () => {
     const story = Story.online({ columns: 120, rows: 24 });
     const rows = [{ name: 'bob', text: '', count: 1 }];
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
-    const shown = () => view(story.model, UNICODE_GLYPHS).people.join();
+    const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
     expect(shown()).toContain('@bob');
     expect(
       notices(story.enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows })).at(-1),
@@ -294,15 +294,15 @@ describe('people', () => {
       position: 0,
       rooms: [],
     });
-    expect(story.model.nick).toBe('alice-2');
+    expect(story.chat.nick).toBe('alice-2');
     expect(notices(story)).toEqual(['your nick here is alice-2']);
   });
 
   test('the own nick changes when the log says so', () => {
     const story = Story.online().enter('/nick alicia');
-    expect(story.model.nick).toBe('alice');
+    expect(story.chat.nick).toBe('alice');
     story.hear(presence({ nick: 'alice', session: OWN, event: 'nick', text: 'alicia', index: 2 }));
-    expect(story.model.nick).toBe('alicia');
+    expect(story.chat.nick).toBe('alicia');
   });
 
   test('/names lists people, also of a room that is not open, without opening it', () => {
@@ -326,19 +326,19 @@ describe('rooms', () => {
 
   test('a room is shown once the log confirms the join', () => {
     const story = Story.online().enter('/join dev');
-    expect(story.model.current).toBe('lobby');
-    expect(two().model.current).toBe('dev');
+    expect(story.current).toBe('lobby');
+    expect(two().current).toBe('dev');
   });
 
   test('a room that is open already is shown at once', () => {
-    expect(two().enter('/join LOBBY').model.current).toBe('lobby');
+    expect(two().enter('/join LOBBY').current).toBe('lobby');
   });
 
   test('a room that is joined again after a lost session is not brought to the front', () => {
     const story = two()
       .press('M-1')
       .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 9 }));
-    expect(story.model.current).toBe('lobby');
+    expect(story.current).toBe('lobby');
   });
 
   test('a room gets its name as the log spells it', () => {
@@ -346,26 +346,26 @@ describe('rooms', () => {
     story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
     story.hear(presence({ room: 'Lobby', nick: 'alice', session: OWN }));
     expect(names(story)).toEqual(['Lobby']);
-    expect(story.model.current).toBe('Lobby');
+    expect(story.current).toBe('Lobby');
   });
 
   test('leaving a room closes it and shows the one before it', () => {
     const story = two().hear(presence({ room: 'dev', nick: 'alice', session: OWN, event: 'leave', index: 2 }));
     expect(names(story)).toEqual(['lobby']);
-    expect(story.model.current).toBe('lobby');
+    expect(story.current).toBe('lobby');
   });
 
   test('without a room the window says what to do, and shows the next one that is joined', () => {
     const story = Story.online();
     story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
-    expect(story.model.current).toBe('');
+    expect(story.current).toBe('');
     story.effects();
     story.enter('hello');
     expect(story.effects()).toEqual([]);
     expect(notices(story)).toEqual(['join a room first: /join NAME']);
     story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
     expect(names(story)).toEqual(['dev']);
-    expect(story.model.current).toBe('dev');
+    expect(story.current).toBe('dev');
   });
 
   test('a conversation with an unconfirmed post cannot be closed', () => {
@@ -378,7 +378,7 @@ describe('rooms', () => {
 
   test('closing a conversation sends nothing', () => {
     const story = Story.online().enter('/room @bob');
-    expect(story.model.current).toBe('@bob');
+    expect(story.current).toBe('@bob');
     story.effects();
     story.enter('/leave');
     expect(story.effects()).toEqual([]);
@@ -412,21 +412,21 @@ describe('rooms', () => {
 
   test('keys switch between rooms', () => {
     const story = two();
-    expect(story.press('C-n').model.current).toBe('lobby');
-    expect(story.press('C-n').model.current).toBe('dev');
-    expect(story.press('C-p').model.current).toBe('lobby');
-    expect(story.press('M-2').model.current).toBe('dev');
-    expect(story.press('M-9').model.current).toBe('dev');
-    expect(story.press('M-up').model.current).toBe('lobby');
-    expect(story.press('M-down').model.current).toBe('dev');
+    expect(story.press('C-n').current).toBe('lobby');
+    expect(story.press('C-n').current).toBe('dev');
+    expect(story.press('C-p').current).toBe('lobby');
+    expect(story.press('M-2').current).toBe('dev');
+    expect(story.press('M-9').current).toBe('dev');
+    expect(story.press('M-up').current).toBe('lobby');
+    expect(story.press('M-down').current).toBe('dev');
   });
 
   test('Alt-/ returns to the room before, and back', () => {
     const story = two().enter('/query bob');
-    expect(story.press('M-/').model.current).toBe('dev');
-    expect(story.press('M-/').model.current).toBe('@bob');
+    expect(story.press('M-/').current).toBe('dev');
+    expect(story.press('M-/').current).toBe('@bob');
     story.press('M-/').enter('/room @bob').enter('/leave');
-    expect(story.press('M-/').model.current).toBe('dev');
+    expect(story.press('M-/').current).toBe('dev');
   });
 });
 
@@ -464,7 +464,7 @@ describe('earlier lines', () => {
       if (isFirst) scrolled.hear(said(2));
       for (let at = 0; at < 20; at += 1) scrolled.hear({ type: 'error', code: 'x', message: `word ${at}`, id: '' });
       if (!isFirst) scrolled.hear(presence({ nick: 'alice', session: OWN, index: 2, position: 3 }));
-      const rows = () => view(scrolled.model, UNICODE_GLYPHS).conversation.slice(0, -1);
+      const rows = () => view(scrolled.state, UNICODE_GLYPHS).conversation.slice(0, -1);
       const before = scrolled.press('pageup', 'pageup') && rows();
       scrolled.hear(said(4));
       expect(rows()).toEqual(before);
@@ -563,8 +563,8 @@ describe('leaving', () => {
     const story = Story.online().type('draft').press('C-c');
     expect(story.effects()).toEqual([]);
     expect(typed(story)).toBe('draft|');
-    expect(story.model.quitWarned).toBe(true);
-    expect(story.type('!').model.quitWarned).toBe(false);
+    expect(story.state.quitWarned).toBe(true);
+    expect(story.type('!').state.quitWarned).toBe(false);
     story.press('C-c', 'C-c');
     expect(story.effects()).toEqual([{ type: 'close' }]);
     expect(story.press('C-c').effects()).toEqual([{ type: 'quit' }]);

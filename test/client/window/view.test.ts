@@ -1,7 +1,8 @@
 import fc from 'fast-check';
-import type { WindowModel } from '../../../src/client/model/model';
-import { NO_ROOM } from '../../../src/client/model/model';
-import { opening, update } from '../../../src/client/model/update';
+import { newRoom } from '../../../src/client/model/room';
+import { NO_ROOM } from '../../../src/client/model/rooms';
+import type { WindowState } from '../../../src/client/terminal/state';
+import { openWindow, update } from '../../../src/client/terminal/update';
 import { cellsOf } from '../../../src/client/terminal/view/cells';
 import { layoutOf } from '../../../src/client/terminal/view/layout';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -18,7 +19,7 @@ function bare(text: string): string {
   return text.replace(SGR, '');
 }
 
-function shownOf(model: WindowModel): View {
+function shownOf(model: WindowState): View {
   return view(model, UNICODE_GLYPHS);
 }
 
@@ -30,7 +31,7 @@ test.each([
   [76, { rooms: 0, people: 0, conversation: 76 }],
   [20, { rooms: 0, people: 0, conversation: 20 }],
 ])('%i columns', (columns, widths) => {
-  expect(layoutOf(Story.online({ columns, rows: 24 }).model)).toEqual({ ...widths, banner: 0, height: 21 });
+  expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({ ...widths, banner: 0, height: 21 });
 });
 
 test.each([
@@ -38,15 +39,15 @@ test.each([
   ['rooms', { rooms: 16, people: 0, conversation: 83 }],
   ['off', { rooms: 0, people: 0, conversation: 100 }],
 ] as const)('panes %s', (panes, widths) => {
-  const { model } = Story.online({ columns: 100, rows: 24 });
-  expect(layoutOf({ ...model, preferences: { ...model.preferences, panes } })).toMatchObject(widths);
+  const story = Story.online({ columns: 100, rows: 24 });
+  expect(layoutOf(story.change({ preferences: { ...story.chat.preferences, panes } }).state)).toMatchObject(widths);
 });
 
 test('a conversation of two, and no room, have no list of people', () => {
   const story = Story.online({ columns: 100, rows: 24 });
-  expect(layoutOf(story.enter('/query bob').model)).toMatchObject({ people: 0, conversation: 83 });
-  expect(layoutOf(story.press('M-1').model)).toMatchObject({ people: 16, conversation: 66 });
-  expect(layoutOf({ ...story.model, current: NO_ROOM })).toMatchObject({ people: 0, conversation: 83 });
+  expect(layoutOf(story.enter('/query bob').state)).toMatchObject({ people: 0, conversation: 83 });
+  expect(layoutOf(story.press('M-1').state)).toMatchObject({ people: 16, conversation: 66 });
+  expect(layoutOf(story.change({ current: newRoom(NO_ROOM, 0) }).state)).toMatchObject({ people: 0, conversation: 83 });
 });
 
 test('nothing is ever wider or higher than its pane', () => {
@@ -76,8 +77,8 @@ test('nothing is ever wider or higher than its pane', () => {
         else if (what === 'status') story.hear({ type: 'status', state: 'waiting', server: 0, reason: said });
         else if (what === 'key') story.press(said);
         else story.resize(Number(said.split(' ')[0]), Number(said.split(' ')[1]));
-        const { columns } = story.model.size;
-        const shown = shownOf(story.model);
+        const { columns } = story.state.size;
+        const shown = shownOf(story.state);
         const { layout } = shown;
         const rows: [string, number][] = [
           [shown.title, columns],
@@ -95,7 +96,7 @@ test('nothing is ever wider or higher than its pane', () => {
         }
         for (const pane of [shown.rooms, shown.people, shown.conversation])
           expect(pane.length).toBeLessThanOrEqual(layout.height);
-        const { rows: high } = story.model.size;
+        const { rows: high } = story.state.size;
         expect(shown.input.length).toBeLessThanOrEqual(1 + Math.max(1, Math.min(8, high / 3)));
         const others = shown.banner.length + shown.input.length + 2;
         expect(layout.height).toBe(Math.max(1, high - others));
@@ -111,13 +112,13 @@ test('nothing is ever wider or higher than its pane', () => {
 describe('the input', () => {
   test('takes as many rows as it needs, and scrolls when there are no more', () => {
     const story = Story.online({ columns: 20, rows: 24 }).type('abcdefghijklmnopqrstuvwxyz');
-    expect(shownOf(story.model)).toMatchObject({
+    expect(shownOf(story.state)).toMatchObject({
       input: ['> abcdefghijklmnopq', '  rstuvwxyz'],
       cursor: { row: 1, column: 11 },
       layout: { height: 20 },
     });
-    expect(shownOf(story.press('home').model).cursor).toEqual({ row: 0, column: 2 });
-    expect(shownOf(story.press('end').type('34567890').model).cursor).toEqual({ row: 1, column: 19 });
+    expect(shownOf(story.press('home').state).cursor).toEqual({ row: 0, column: 2 });
+    expect(shownOf(story.press('end').type('34567890').state).cursor).toEqual({ row: 1, column: 19 });
   });
 
   test('has at most eight rows and a third of the window, the row with the cursor always among them', () => {
@@ -125,56 +126,56 @@ describe('the input', () => {
     story
       .happen({ type: 'paste', time: TIME, text: '\nd\ne\nf' })
       .happen({ type: 'paste', time: TIME, text: '\ng\nh\ni' });
-    const ends = shownOf(story.model);
+    const ends = shownOf(story.state);
     expect(ends).toMatchObject({ cursor: { row: 7, column: 3 }, layout: { height: 30 } });
     expect(ends.input).toEqual(['↑ b', '  c', '  d', '  e', '  f', '  g', '  h', '  i']);
-    expect(shownOf(story.resize(80, 9).model).input).toEqual(['↑ g', '  h', '  i']);
-    expect(shownOf(story.press('up', 'up', 'up').model)).toMatchObject({
+    expect(shownOf(story.resize(80, 9).state).input).toEqual(['↑ g', '  h', '  i']);
+    expect(shownOf(story.press('up', 'up', 'up').state)).toMatchObject({
       input: ['↑ d', '  e', '↓ f'],
       cursor: { row: 2, column: 3 },
     });
-    expect(shownOf(story.resize(20, 5).model).input).toEqual(['↕ f']);
-    expect(view(story.model, ASCII_GLYPHS).input).toEqual([': f']);
+    expect(shownOf(story.resize(20, 5).state).input).toEqual(['↕ f']);
+    expect(view(story.state, ASCII_GLYPHS).input).toEqual([': f']);
   });
 
   test('wraps by cells, not by characters', () => {
     const story = Story.online().type('漢字é👍').press('left');
-    expect(shownOf(story.model)).toMatchObject({ input: ['> 漢字é👍'], cursor: { row: 0, column: 7 } });
+    expect(shownOf(story.state)).toMatchObject({ input: ['> 漢字é👍'], cursor: { row: 0, column: 7 } });
     const narrow = Story.online({ columns: 10, rows: 24 }).type('漢字漢字漢');
-    expect(shownOf(narrow.model)).toMatchObject({ input: ['> 漢字漢', '  字漢'], cursor: { row: 1, column: 6 } });
+    expect(shownOf(narrow.state)).toMatchObject({ input: ['> 漢字漢', '  字漢'], cursor: { row: 1, column: 6 } });
   });
 
   test('shows line breaks, and a dot for characters that do not print', () => {
     const story = Story.online().happen({ type: 'paste', time: TIME, text: 'a\r\nb\u200b\tc' });
-    expect(shownOf(story.model).input).toEqual(['> a', '  b·    c']);
+    expect(shownOf(story.state).input).toEqual(['> a', '  b·    c']);
   });
 });
 
 describe('the status line', () => {
   test('says who, where, which server, and that the window is up to date', () => {
     const story = Story.online().hear(message({ index: 2, position: 42 }));
-    expect(bare(shownOf(story.model).status).trimEnd()).toBe(' alice | #lobby | server 2 | up to date');
+    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2 | up to date');
     story.enter('hi');
-    expect(bare(shownOf(story.model).status)).toContain('| 1 not confirmed');
+    expect(bare(shownOf(story.state).status)).toContain('| 1 not confirmed');
   });
 
   test('is shortened only when it does not fit', () => {
     const whole = ' alice | #lobby | server 2 | up to date';
     const story = Story.online({ columns: whole.length, rows: 24 });
-    expect(bare(shownOf(story.model).status)).toBe(whole);
+    expect(bare(shownOf(story.state).status)).toBe(whole);
     story.resize(whole.length - 1, 24);
-    expect(bare(shownOf(story.model).status).trimEnd()).toBe(' alice | #lobby | server 2');
+    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2');
   });
 
   test('has the numbers of unlisted rooms with unread lines, those with mentions first', () => {
     const story = Story.online({ columns: 40, rows: 12 });
     for (const name of ['dev', 'ops']) story.hear(presence({ room: name, nick: 'alice', session: OWN, index: 0 }));
     story.press('M-1').hear(message({ room: 'dev', index: 1 }), message({ room: 'ops', index: 1, text: 'alice?' }));
-    expect(bare(shownOf(story.model).status)).toMatch(/^ alice \| #lobby \[3!,2\] \| /);
-    expect(bare(shownOf(story.press('M-2').model).status)).toMatch(/^ alice \| #dev \[3!\] \| /);
-    expect(bare(shownOf(story.resize(80, 24).model).status)).toMatch(/^ alice \| #dev \| /);
+    expect(bare(shownOf(story.state).status)).toMatch(/^ alice \| #lobby \[3!,2\] \| /);
+    expect(bare(shownOf(story.press('M-2').state).status)).toMatch(/^ alice \| #dev \[3!\] \| /);
+    expect(bare(shownOf(story.resize(80, 24).state).status)).toMatch(/^ alice \| #dev \| /);
     for (let at = 0; at < 30; at += 1) story.hear(message({ room: `@n${at}`, index: 1 }));
-    expect(bare(shownOf(story.model).status)).toMatch(/^ alice \| #dev \[22!,23!,24!,25!,26!,…\] \| /);
+    expect(bare(shownOf(story.state).status)).toMatch(/^ alice \| #dev \[22!,23!,24!,25!,26!,…\] \| /);
   });
 
   test('says "up to date" also when everything was read in an earlier window', () => {
@@ -188,20 +189,20 @@ describe('the status line', () => {
       rooms: ['lobby'],
     } as const;
     story.hear(welcome, { type: 'status', state: 'online', server: 2, reason: '' });
-    expect(bare(shownOf(story.model).status)).toContain('| server 2 | up to date');
+    expect(bare(shownOf(story.state).status)).toContain('| server 2 | up to date');
   });
 
   test('says that the person is away', () => {
     const story = Story.online().hear(presence({ room: '', nick: 'alice', event: 'away', text: 'tea' }));
-    expect(bare(shownOf(story.model).status)).toContain(' alice (away) | #lobby');
+    expect(bare(shownOf(story.state).status)).toContain(' alice (away) | #lobby');
     story.hear(presence({ room: '', nick: 'alice', event: 'online' }));
-    expect(bare(shownOf(story.model).status)).toContain(' alice | #lobby');
+    expect(bare(shownOf(story.state).status)).toContain(' alice | #lobby');
   });
 
   test('shows the trouble itself where there is no row for a banner', () => {
     const story = Story.online({ columns: 60, rows: 7 }).enter('hi');
     story.hear({ type: 'status', state: 'no-majority', server: 0, reason: 'for many reasons '.repeat(9) });
-    const { status, banner } = shownOf(story.model);
+    const { status, banner } = shownOf(story.state);
     expect(banner).toEqual([]);
     expect(bare(status)).toMatch(/^ NO MAJORITY \(1 not confirmed\) for 0 s: for many/);
     expect(status.startsWith(RED)).toBe(true);
@@ -209,7 +210,7 @@ describe('the status line', () => {
 });
 
 describe('the banner', () => {
-  const bannerOf = (story: Story) => shownOf(story.model).banner.map((row) => bare(row).trimEnd());
+  const bannerOf = (story: Story) => shownOf(story.state).banner.map((row) => bare(row).trimEnd());
 
   test('is absent when all is well', () => {
     expect(bannerOf(Story.online())).toEqual([]);
@@ -224,12 +225,12 @@ describe('the banner', () => {
   ] as const)('says what is wrong when the connection is %s', (state, expected) => {
     const story = Story.online().hear({ type: 'status', state, server: 0, reason: '2 of 3 servers connected' });
     expect(bannerOf(story)).toEqual([expected]);
-    expect(shownOf(story.model).banner[0]?.startsWith(RED)).toBe(true);
-    expect(bare(shownOf(story.model).status).trimEnd()).toBe(' alice | #lobby | no server');
+    expect(shownOf(story.state).banner[0]?.startsWith(RED)).toBe(true);
+    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | no server');
   });
 
   test('is calm during the first connection, and becomes an alarm when that takes too long', () => {
-    const { model } = opening({ nick: 'alice', room: 'lobby', greeting: [] }, { columns: 80, rows: 24 }, TIME);
+    const { model } = openWindow({ nick: 'alice', room: 'lobby', greeting: [] }, { columns: 80, rows: 24 }, TIME);
     const at = (time: number) => update(model, { type: 'tick', time, nextTryMs: undefined }).model;
     expect(
       shownOf(at(TIME + 4999))
@@ -243,13 +244,13 @@ describe('the banner', () => {
   test('says that the cluster is starting; later trouble is an alarm', () => {
     const how = { nick: 'alice', room: 'lobby', greeting: [], startsCluster: true };
     const story = Story.online();
-    story.model = opening(how, { columns: 80, rows: 24 }, TIME).model;
+    story.state = openWindow(how, { columns: 80, rows: 24 }, TIME).model;
     expect(bannerOf(story)).toEqual([' starting the cluster']);
     const waiting = { type: 'status', state: 'waiting', server: 0, reason: '2 of 3 servers connected' } as const;
     expect(bannerOf(story.hear(waiting))).toEqual([' starting the cluster: 2 of 3 servers connected']);
-    expect(shownOf(story.model).banner[0]).not.toContain(RED);
+    expect(shownOf(story.state).banner[0]).not.toContain(RED);
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, waiting);
-    expect(shownOf(story.model).banner[0]).toContain(`${RED} NO SERVER`);
+    expect(shownOf(story.state).banner[0]).toContain(`${RED} NO SERVER`);
   });
 
   test('says for how long, also after the reason changed, and when the next try is', () => {
@@ -314,19 +315,19 @@ describe('the banner', () => {
     });
     expect(bannerOf(story)).toHaveLength(1);
     expect(bannerOf(story.resize(80, 7))).toEqual([]);
-    expect(bare(shownOf(story.model).status)).toMatch(/^ NO SERVER/);
+    expect(bare(shownOf(story.state).status)).toMatch(/^ NO SERVER/);
   });
 
   test('takes one row from the panes, and typing continues', () => {
     const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' }).type('abc');
-    expect(layoutOf(story.model)).toMatchObject({ banner: 1, height: 20 });
-    expect(shownOf(story.model).input).toEqual(['> abc']);
+    expect(layoutOf(story.state)).toMatchObject({ banner: 1, height: 20 });
+    expect(shownOf(story.state).input).toEqual(['> abc']);
   });
 });
 
 describe('a line of the log', () => {
   const rowWith = (story: Story, text: string) =>
-    shownOf(story.model).conversation.find((row) => bare(row).includes(text)) ?? '';
+    shownOf(story.state).conversation.find((row) => bare(row).includes(text)) ?? '';
   const [DIM, REVERSE] = ['\u001b[2m', '\u001b[7m'];
 
   test('has the mark of a committed line, dim on messages of others', () => {
@@ -361,17 +362,17 @@ describe('a line of the log', () => {
 test('the reason of a failed post cannot control the terminal', () => {
   const story = Story.online().enter('hi');
   story.hear({ type: 'error', code: 'x', message: 'no\u001b[2J\u202e\nway', id: '1' });
-  expect(shownOf(story.model).conversation.map(bare).at(-1)).toBe('        ┊ not posted: no ⏎ way');
+  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('        ┊ not posted: no ⏎ way');
 });
 
 describe('the panes', () => {
   test('the list of rooms shows unread lines and mentions', () => {
     const story = Story.online();
-    story.hear(presence({ room: 'dev', nick: 'alice', session: story.model.session, index: 1 }));
+    story.hear(presence({ room: 'dev', nick: 'alice', session: story.chat.session, index: 1 }));
     story.press('M-1');
     for (let index = 2; index < 14; index += 1) story.hear(message({ room: 'dev', index }));
     story.hear(message({ room: '@bob', index: 1 }));
-    expect(shownOf(story.model).rooms.map(bare)).toEqual(['1 #lobby        ', '2 #dev        12', '3 @bob      1 !1']);
+    expect(shownOf(story.state).rooms.map(bare)).toEqual(['1 #lobby        ', '2 #dev        12', '3 @bob      1 !1']);
   });
 
   test('people who are away or offline come last, and are marked', () => {
@@ -380,7 +381,7 @@ describe('the panes', () => {
     for (const [at, nick] of ['bob', long, 'zoe'].entries()) story.hear(presence({ nick, index: 2 + at }));
     story.hear(presence({ nick: 'bob', event: 'away', text: 'tea', index: 5 }));
     story.hear(presence({ nick: long, event: 'offline', index: 6 }));
-    const { people } = shownOf(story.model);
+    const { people } = shownOf(story.state);
     expect(people.map((row) => bare(row).trimEnd())).toEqual(['alice', 'zoe', 'a-name-… offline', 'bob away']);
     expect(people.map((row) => row.startsWith('\u001b[2m'))).toEqual([false, false, true, true]);
   });
@@ -391,16 +392,16 @@ describe('the panes', () => {
       story.hear(presence({ nick: `n${index}`, index }));
       story.hear(message({ room: `@n${index}`, index: 1 }));
     }
-    const shown = shownOf(story.model);
+    const shown = shownOf(story.state);
     expect(shown.people.map((row) => bare(row).trim())).toEqual(['alice', 'n10', 'n11', 'n2', 'and 7 more']);
     expect(shown.rooms[0]).toContain('#lobby');
     story.press('C-p');
-    expect(bare(shownOf(story.model).rooms.at(-1) ?? '')).toContain('11 @n11');
+    expect(bare(shownOf(story.state).rooms.at(-1) ?? '')).toContain('11 @n11');
   });
 
   test('without Unicode all glyphs are ASCII', () => {
     const story = Story.online().enter('hi');
-    expect(view(story.model, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('      - alice: hi');
+    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('      - alice: hi');
   });
 });
 
@@ -413,7 +414,7 @@ test('a date stands before the first line of each day, unless that is today', ()
     message({ index: 6, text: 'b', time: TIME - dayMs }),
   );
   story.hear(message({ index: 7, text: 'c', time: TIME }), message({ index: 8, text: 'd', time: TIME + dayMs }));
-  expect(shownOf(story.model).conversation.map(bare)).toEqual([
+  expect(shownOf(story.state).conversation.map(bare)).toEqual([
     ' -- 4 earlier lines: PgUp loads them',
     ' -- Sunday, 22 November 2026 --',
     '09:10 ✓ bob: a',
@@ -439,15 +440,15 @@ describe('scrolling', () => {
   }
 
   function inSight(story: Story): readonly string[] {
-    return shownOf(story.model).conversation.map(bare);
+    return shownOf(story.state).conversation.map(bare);
   }
 
   /** All rows, as a terminal without an end would show them. */
   function allRows(story: Story): readonly string[] {
     const high = new Story();
-    high.model = { ...story.model, size: { columns: 40, rows: 1000 } };
+    high.state = { ...story.state, size: { columns: 40, rows: 1000 } };
     high.press('pagedown', 'pagedown');
-    return shownOf(high.model).conversation.map(bare);
+    return shownOf(high.state).conversation.map(bare);
   }
 
   test('up and down again shows every row', () => {
@@ -485,7 +486,7 @@ describe('scrolling', () => {
     expect(inSight(story.press('M-home')).slice(0, 9)).toEqual(allRows(story).slice(0, 9));
     expect(story.effects()).toMatchObject([{ type: 'ask', question: { type: 'history', room: 'lobby' } }]);
     expect(inSight(story.press('M-end'))).toEqual(end);
-    expect(shownOf(story.type('!').model).input).toEqual(['> draft!']);
+    expect(shownOf(story.type('!').state).input).toEqual(['> draft!']);
   });
 
   test('does not move when lines come, below or above', () => {
@@ -538,12 +539,12 @@ describe('no text can produce a row that looks like a message of somebody else',
     for (const columns of [20, 34, 49]) {
       for (const text of forged.flatMap((forgery) => hostile(forgery, columns))) {
         const story = Story.online({ columns, rows: 24 });
-        const { preferences } = story.model;
+        const { preferences } = story.chat;
         story.happen({ type: 'preference-set', key: 'timestamps', result: { ...preferences, timestamps }, time: TIME });
         story.enter('/clear').hear(message({ nick: 'eve', text, index: 2, action: true }));
         story.hear(presence({ nick: 'eve', event: 'topic', text, index: 2, position: 3 }));
         const time = { off: '', time: '09:10 ', seconds: '09:10:00 ', position: ' {3}[23] ' }[timestamps];
-        const rows = shownOf(story.model).conversation.map(bare).slice(1);
+        const rows = shownOf(story.state).conversation.map(bare).slice(1);
         const begin = rows.filter((row) => !/^ *┊( |$)/.test(row));
         expect([text, begin]).toEqual([
           text,

@@ -1,8 +1,11 @@
-/** For tests: a window's model after a story of events. */
+/** For tests: a window's state after a story of events. */
 
-import type { Size, WindowEffect, WindowModel } from '../../../src/client/model/model';
-import { opening, update, type WindowEvent } from '../../../src/client/model/update';
+import type { ChatModel } from '../../../src/client/model/model';
+import type { RoomModel } from '../../../src/client/model/room';
+import { roomsOf } from '../../../src/client/model/rooms';
 import type { ClientEvent, MessageEvent, PresenceEvent } from '../../../src/client/session/events';
+import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
+import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
@@ -44,13 +47,13 @@ export function presence(fields: Partial<PresenceEvent>): PresenceEvent {
 
 /** A window, and what happens to it. */
 export class Story {
-  model: WindowModel;
+  state: WindowState;
   /** Effects that no test has looked at yet. */
   private wanted: WindowEffect[] = [];
 
   constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice') {
-    const { model, effects } = opening({ nick, room: 'lobby', greeting: [] }, size, 0);
-    this.model = model;
+    const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [] }, size, 0);
+    this.state = model;
     this.wanted.push(...effects);
   }
 
@@ -67,9 +70,28 @@ export class Story {
     return story;
   }
 
+  get chat(): ChatModel {
+    return this.state.chat;
+  }
+
+  get rooms(): readonly RoomModel[] {
+    return roomsOf(this.chat);
+  }
+
+  /** The name of the room that is shown. */
+  get current(): string {
+    return this.chat.current.name;
+  }
+
+  /** Sets fields of the model. */
+  change(fields: Partial<ChatModel>): this {
+    this.state = { ...this.state, chat: { ...this.chat, ...fields } };
+    return this;
+  }
+
   happen(event: WindowEvent): this {
-    const { model, effects } = update(this.model, event);
-    this.model = model;
+    const { model, effects } = update(this.state, event);
+    this.state = model;
     this.wanted.push(...effects);
     return this;
   }

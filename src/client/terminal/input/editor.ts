@@ -78,9 +78,42 @@ export const EMPTY_EDITOR: Editor = {
   question: undefined,
 };
 
-/** An editor with a draft that was saved. */
-export function editorWith(text: string): Editor {
-  return { ...EMPTY_EDITOR, ...draftOf(inert(text)) };
+/** An editor without a past. */
+export function editorWith(draft: string, cursor: number): Editor {
+  return draft === '' ? EMPTY_EDITOR : { ...EMPTY_EDITOR, ...draftOf(draft, cursor) };
+}
+
+/** The draft as the model has it: the line, and after it a paste that waits for an answer. */
+export function draftIn(editor: Editor): string {
+  return joined(textOf(editor), waitingPaste(editor));
+}
+
+/** In UTF-16 units. */
+export function cursorIn({ before }: Editor): number {
+  return before.join('').length;
+}
+
+/** Takes the model's draft if that has changed, as one undo step. A paste that waited is then part of it. */
+export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
+  if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
+  const question = editor.question?.type === 'paste' ? undefined : editor.question;
+  return changeDraft({ ...editor, question }, draftOf(draft, cursor));
+}
+
+/** What would be lost with the editor. While a line of the history is shown, that is the draft below it. */
+export function unsentIn(editor: Editor): string {
+  const { history, historyAt, unsent } = editor;
+  if (historyAt === history.length) return draftIn(editor);
+  const line = textOf(editor);
+  return joined(unsent, line === history[historyAt] ? '' : line, waitingPaste(editor));
+}
+
+function waitingPaste({ question }: Editor): string {
+  return question?.type === 'paste' ? question.text : '';
+}
+
+function joined(...parts: readonly string[]): string {
+  return parts.filter((part) => part !== '').join('\n');
 }
 
 /** A position in a draft, in graphemes from the start. */
@@ -184,7 +217,7 @@ export function endAction(editor: Editor): Editor {
 }
 
 /** Changes the draft, with an undo step back. Several typed characters in a row are one step, and so are erased ones. */
-export function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
+function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
   // A key that changed nothing must not count as the first of a row: the next change would have no undo step.
@@ -370,12 +403,7 @@ export function pastedMessages({ text }: PasteQuestion): readonly string[] {
 
 /** The length of the draft and of a paste that waits for a decision, in UTF-16 units. */
 export function draftUnits(editor: Editor): number {
-  return textOf(editor).length + (editor.question?.type === 'paste' ? editor.question.text.length : 0);
-}
-
-/** Whether unsent text would be lost with the editor. */
-export function hasDraft(editor: Editor): boolean {
-  return draftUnits(editor) > 0;
+  return textOf(editor).length + waitingPaste(editor).length;
 }
 
 /** The draft, or the line that a search found. */

@@ -1,25 +1,16 @@
 /** What the person does: press keys, paste text, edit a draft in their own editor. Pure. */
-import type { Action } from '../../commands/commands';
-import { say } from '../../commands/commands';
-import { onCompletionKey } from '../../model/completion';
-import { saveDraft } from '../../model/drafts';
-import { fetchNearestGap, scroll } from '../../model/fetch-lines';
+import type { Preferences } from '../../../config/preferences';
+import { type Action, say } from '../../commands/actions';
+import { cancelCompletion, complete } from '../../model/completion';
+import { keepOrphanedDraft } from '../../model/drafts';
+import { andThen, noEffects, type Updated } from '../../model/effects';
+import { fetchNearestGap } from '../../model/fetch-lines';
 import { goToFirstUnread } from '../../model/goto';
-import {
-  andThen,
-  changeRoom,
-  currentRoom,
-  editorOf,
-  findRoom,
-  noEffects,
-  notice,
-  showNeighbour,
-  showRoom,
-  type Updated,
-  type WindowModel,
-  withEditor,
-} from '../../model/model';
-import { enterCommand, nextTimestamps, quit, run, showHelp, tooLong } from '../../model/run-command';
+import type { ChatModel } from '../../model/model';
+import { findRoom, notice, roomsOf, showNeighbour, showRoom } from '../../model/rooms';
+import { enter, quit, run, tooLong } from '../../model/run-command';
+import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
+import { scroll, withChat, withNotice } from '../to-model';
 import { inputWidth } from '../view/input-view';
 import { layoutOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
@@ -48,121 +39,138 @@ export interface EditedDraft {
 }
 
 const ROOM_NUMBER_DIGITS = 2;
+const NEXT_TIMESTAMPS: Readonly<Record<Preferences['timestamps'], Preferences['timestamps']>> = {
+  off: 'time',
+  time: 'seconds',
+  seconds: 'position',
+  position: 'off',
+};
 
-export function onKey(model: WindowModel, key: Key): Updated {
+export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
-  if (!model.bareRoom) return giveKey(model, key);
+  if (!state.bareRoom) return giveKey(state, key);
   // Many terminals send Up and Down for the wheel.
-  const rows = { pageup: pageOf(model), pagedown: -pageOf(model), up: 1, down: -1 }[name];
-  if (rows !== undefined) return andThen(scroll(model, rows), (next) => noEffects(showBare(next)));
+  const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
+  if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showBare(next)));
   // Any other key does what it always does, where the person sees it.
-  const back = { ...model, bareRoom: undefined };
+  const back = { ...state, bareRoom: undefined };
   return name === 'f3' || name === 'escape' ? noEffects(back) : giveKey(back, key);
 }
 
 /** F3: shows the lines of the room alone, to be selected with the mouse. */
-function showBare(model: WindowModel): WindowModel {
-  return { ...model, bareRoom: currentRoom(model) };
+function showBare(state: WindowState): WindowState {
+  return { ...state, bareRoom: state.chat.current };
 }
 
 /** Gives a key to the first part that uses it: an overlay, a question, the completion, the window, or the draft. */
-function giveKey(before: WindowModel, key: Key): Updated {
+function giveKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
-  const model = { ...before, quitWarned: false };
+  const state = { ...before, quitWarned: false };
   const special =
-    (model.overlay && onOverlayKey(model, model.overlay, key)) ??
-    onEditorKey(model, key) ??
-    onAnswerKey(model, key) ??
-    onRoomNumberKey(model, key) ??
-    onCompletionKey(model, key);
+    (state.overlay && onOverlayKey(state, state.overlay, key)) ??
+    onEditorKey(state, key) ??
+    onAnswerKey(state, key) ??
+    onRoomNumberKey(state, key) ??
+    onCompletionKey(state, key);
   if (special) return special;
   // Any other key accepts the text that is shown: the candidate of a completion, or the match of a search.
-  const editor = acceptMatch(editorOf(model));
-  const accepted = { ...withEditor(model, editor), roomNumber: undefined, menu: undefined };
+  const editor = acceptMatch(editorOf(state));
+  const accepted = withEditor({ ...state, chat: { ...state.chat, menu: undefined }, roomNumber: undefined }, editor);
   const done = onWindowKey(withEditor(accepted, endAction(editor)), key);
-  if (done) return { ...done, model: uncover(model, done.model, key) };
+  if (done) return { ...done, model: uncover(state, done.model, key) };
   return noEffects(onDraftKey(accepted, key));
 }
 
 /** The first Ctrl-C only warns, so that no draft is lost. The second one leaves, and the third one does not wait. */
-function onCtrlC(model: WindowModel): Updated {
-  if (model.quitting) return { model, effects: [{ type: 'quit' }] };
-  return model.quitWarned ? quit(model) : noEffects({ ...model, quitWarned: true });
+function onCtrlC(state: WindowState): WindowUpdated {
+  if (state.chat.quitting) return { model: state, effects: [{ type: 'quit' }] };
+  return state.quitWarned ? withChat(state, quit(state.chat)) : noEffects({ ...state, quitWarned: true });
 }
 
 /** Ctrl-X Ctrl-E: opens the draft in the person's own editor. */
-function onEditorKey(model: WindowModel, key: Key): Updated | undefined {
-  const editor = editorOf(model);
+function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
+  const editor = editorOf(state);
   if (editor.lastAction.type !== 'ctrl-x' || chordOf(key) !== 'C-e') return undefined;
   return {
-    model: withEditor(model, endAction(editor)),
-    effects: [{ type: 'edit-draft', room: model.current, text: textOf(editor) }],
+    model: withEditor(state, endAction(editor)),
+    effects: [{ type: 'edit-draft', room: state.chat.current.name, text: textOf(editor) }],
   };
 }
 
 /** Keys that answer a question of the editor. The lines of a paste are posted as they are, even if they start with `/`. */
-function onAnswerKey(model: WindowModel, key: Key): Updated | undefined {
-  const answer = answerQuestion(editorOf(model), key);
+function onAnswerKey(state: WindowState, key: Key): WindowUpdated | undefined {
+  const answer = answerQuestion(editorOf(state), key);
   if (!answer) return undefined;
-  const posts = answer.messages.map((text) => say(model.current, text, 'message'));
+  const posts = answer.messages.map((text) => say(state.chat.current.name, text, 'message'));
   const problem = posts.find(({ type }) => type === 'problem');
-  if (problem) return run(model, problem);
-  const long = posts.map((post) => tooLong(post, model.maxTextBytes)).find((text) => text !== '');
-  if (long !== undefined) return noEffects(notice(model, long));
-  const answered = noEffects(withEditor(model, answer.editor));
-  return posts.reduce<Updated>((done, post: Action) => andThen(done, (next) => run(next, post)), answered);
+  if (problem) return withChat(state, run(state.chat, problem));
+  const long = posts.map((post) => tooLong(post, state.chat.maxTextBytes)).find((text) => text !== '');
+  if (long !== undefined) return withNotice(state, long);
+  const answered = withEditor(state, answer.editor);
+  const post = (done: Updated, action: Action) => andThen(done, (chat) => run(chat, action));
+  return withChat(answered, posts.reduce(post, noEffects(answered.chat)));
 }
 
 /** Reads the number of a room after Alt-J: two digits, or one digit and Enter. */
-function onRoomNumberKey(model: WindowModel, key: Key): Updated | undefined {
-  const { roomNumber } = model;
+function onRoomNumberKey(state: WindowState, key: Key): WindowUpdated | undefined {
+  const { roomNumber } = state;
   const { name = '', meta, ctrl } = key;
-  if (roomNumber === undefined) return meta && name === 'j' ? noEffects({ ...model, roomNumber: '' }) : undefined;
-  const done = { ...model, roomNumber: undefined };
+  if (roomNumber === undefined) return meta && name === 'j' ? noEffects({ ...state, roomNumber: '' }) : undefined;
+  const done = { ...state, roomNumber: undefined };
   if (name === 'escape') return noEffects(done);
-  if ((name === 'return' || name === 'enter') && roomNumber !== '') return noEffects(showNumber(done, roomNumber));
+  if ((name === 'return' || name === 'enter') && roomNumber !== '') return showNumber(done, roomNumber);
   if (ctrl || meta || !/^\d$/.test(name)) return undefined;
   const digits = roomNumber + name;
   const isComplete = digits.length >= ROOM_NUMBER_DIGITS;
-  return noEffects(isComplete ? showNumber(done, digits) : { ...model, roomNumber: digits });
+  return isComplete ? showNumber(done, digits) : noEffects({ ...state, roomNumber: digits });
 }
 
-function showNumber(model: WindowModel, digits: string): WindowModel {
-  const room = model.rooms[Number(digits) - 1];
-  return room ? showRoom(model, room.name) : notice(model, `there is no room ${Number(digits)}`);
+function showNumber(state: WindowState, digits: string): WindowUpdated {
+  const room = roomsOf(state.chat)[Number(digits) - 1];
+  return room
+    ? withChat(state, showRoom(state.chat, room.key))
+    : withNotice(state, `there is no room ${Number(digits)}`);
+}
+
+/** Tab opens the menu of a completion and moves in it, Esc restores the draft. */
+function onCompletionKey(state: WindowState, { name, ctrl, meta, shift }: Key): WindowUpdated | undefined {
+  const { chat } = state;
+  if (name === 'tab' && !ctrl && !meta && (chat.menu || !shift)) return withChat(state, complete(chat, shift ? -1 : 1));
+  return name === 'escape' && chat.menu ? withChat(state, cancelCompletion(chat)) : undefined;
 }
 
 /** @returns undefined if the key is for the draft */
-function onWindowKey(model: WindowModel, key: Key): Updated | undefined {
+function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
+  const { chat } = state;
   const chord = chordOf(key);
   if (/^M-[1-9]$/.test(chord)) {
-    return noEffects(showRoom(model, model.rooms[Number(chord.slice(2)) - 1]?.name ?? model.current));
+    return withChat(state, showRoom(chat, (roomsOf(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
   }
   switch (chord) {
     case 'M-home':
-      return scroll(model, Number.POSITIVE_INFINITY);
+      return scroll(state, Number.POSITIVE_INFINITY);
     case 'M-end':
-      return scroll(model, Number.NEGATIVE_INFINITY);
+      return scroll(state, Number.NEGATIVE_INFINITY);
     case 'C-n':
     case 'M-down':
-      return noEffects(showNeighbour(model, 1));
+      return withChat(state, showNeighbour(chat, 1));
     case 'C-p':
     case 'M-up':
-      return noEffects(showNeighbour(model, -1));
+      return withChat(state, showNeighbour(chat, -1));
     case 'M-/':
-      return noEffects(showRoom(model, model.previous));
+      return withChat(state, showRoom(chat, chat.previous));
     case 'M-a':
-      return showNextUnread(model);
+      return withChat(state, showNextUnread(chat));
     case 'M-n':
-      return goToFirstUnread(model);
+      return withChat(state, goToFirstUnread(chat));
     case 'M-t':
-      return noEffects(nextTimestamps(model));
+      return withChat(state, nextTimestamps(chat));
     case 'C-d':
-      return textOf(editorOf(model)) === '' ? quit(model) : undefined;
+      return textOf(editorOf(state)) === '' ? withChat(state, quit(chat)) : undefined;
     case 'C-l':
-      return { model, effects: [{ type: 'repaint' }] };
+      return { model: state, effects: [{ type: 'repaint' }] };
     case 'C-z':
-      return { model, effects: [{ type: 'suspend' }] };
+      return { model: state, effects: [{ type: 'suspend' }] };
     // Inserts a line break into the draft.
     case 'M-return':
     case 'M-enter':
@@ -172,68 +180,83 @@ function onWindowKey(model: WindowModel, key: Key): Updated | undefined {
   switch (key.name) {
     case 'return':
     case 'enter':
-      return onEnter(model);
+      return onEnter(state);
     case 'pageup':
-      return scroll(model, pageOf(model));
+      return scroll(state, pageOf(state));
     case 'pagedown':
-      return scroll(model, -pageOf(model));
+      return scroll(state, -pageOf(state));
     case 'escape':
-      return isAlarmShown(model) ? noEffects({ ...model, alarmHidden: true }) : undefined;
+      return isAlarmShown(chat) ? withChat(state, { ...chat, alarmHidden: true }) : undefined;
     case 'f1':
-      return noEffects(showHelp(model, ''));
+      return withChat(state, run(chat, { type: 'help', about: '' }));
     case 'f2':
-      return openCluster(model);
+      return openCluster(state);
     case 'f3':
-      return noEffects(showBare(model));
+      return noEffects(showBare(state));
     default:
       return undefined;
   }
 }
 
-function onEnter(model: WindowModel): Updated {
-  const text = textOf(editorOf(model));
-  if (text.trim() !== '') return enterCommand(model, text);
-  const next = withEditor(model, enterLine(editorOf(model)));
-  return fetchNearestGap(next) ?? noEffects(next);
+/** Runs the draft and adds it to the history. Without a draft, loads missing lines. */
+function onEnter(state: WindowState): WindowUpdated {
+  const editor = editorOf(state);
+  // A paste still waits for its answer.
+  if (editor.question) return noEffects(state);
+  const { draft, draftId } = state.chat.current;
+  const entered = withEditor(state, enterLine(editor));
+  if (draft.trim() === '') return withChat(entered, fetchNearestGap(entered.chat) ?? entered.chat);
+  const done = enter(state.chat);
+  const { current } = done.model;
+  const isRefused = current.draftId === draftId && current.draft === draft;
+  return withChat(isRefused ? state : entered, done);
 }
 
 /** How many rows PgUp and PgDn scroll. One row of the old page stays visible, so that the eye finds its place again. */
-function pageOf(model: WindowModel): number {
-  return Math.max(1, layoutOf(model).height - 2);
+function pageOf(state: WindowState): number {
+  return Math.max(1, layoutOf(state).height - 2);
 }
 
 /** Shows the next room with a mention, or else with unread lines. The present room comes last. */
-function showNextUnread(model: WindowModel): Updated {
-  const at = model.rooms.findIndex(({ name }) => name === model.current);
-  const all = [...model.rooms.slice(at + 1), ...model.rooms.slice(0, at + 1)];
+function showNextUnread(chat: ChatModel): Updated {
+  const rooms = roomsOf(chat);
+  const at = rooms.indexOf(chat.current);
+  const all = [...rooms.slice(at + 1), ...rooms.slice(0, at + 1)];
   const next = all.find(({ mentions }) => mentions > 0) ?? all.find(({ unread }) => unread > 0);
-  if (!next) return noEffects(model);
-  const shown = showRoom(model, next.name);
+  if (!next) return noEffects(chat);
+  const shown = showRoom(chat, next.key);
   // In a scrolled room the unread lines are out of sight.
   return next.scrolled ? goToFirstUnread(shown) : noEffects(shown);
 }
 
-function onDraftKey(model: WindowModel, key: Key): WindowModel {
-  const editor = editorOf(model);
+/** Shows other timestamps, in this window only. */
+function nextTimestamps(chat: ChatModel): ChatModel {
+  const { preferences } = chat;
+  return { ...chat, preferences: { ...preferences, timestamps: NEXT_TIMESTAMPS[preferences.timestamps] } };
+}
+
+function onDraftKey(state: WindowState, key: Key): WindowState {
+  const editor = editorOf(state);
   // The person has to answer a question first, and this key is no answer.
-  if (editor.question) return model;
-  const edited = edit(editor, model.kills, key, inputWidth(model.size));
-  return edited ? { ...withEditor(model, edited.editor), kills: edited.kills } : withEditor(model, endAction(editor));
+  if (editor.question) return state;
+  const edited = edit(editor, state.kills, key, inputWidth(state.size));
+  return edited ? { ...withEditor(state, edited.editor), kills: edited.kills } : withEditor(state, endAction(editor));
 }
 
 /** Inserts a paste. However many lines it has, it is one undo step and posts nothing. */
-export function onPaste(before: WindowModel, text: string): WindowModel {
-  const model = { ...before, quitWarned: false, bareRoom: undefined };
+export function onPaste(before: WindowState, text: string): WindowUpdated {
+  const state = { ...before, quitWarned: false, bareRoom: undefined };
   const pasted = cleanText(text);
-  const editor = editorOf(model);
-  if (draftUnits(editor) + pasted.length <= MAX_DRAFT_UNITS) return withEditor(model, paste(editor, pasted));
-  return notice(model, `the paste is too long: ${pasted.length} characters, at most ${MAX_DRAFT_UNITS}`);
+  const editor = editorOf(state);
+  if (draftUnits(editor) + pasted.length <= MAX_DRAFT_UNITS) return noEffects(withEditor(state, paste(editor, pasted)));
+  return withNotice(state, `the paste is too long: ${pasted.length} characters, at most ${MAX_DRAFT_UNITS}`);
 }
 
-export function onEditedDraft(model: WindowModel, { room: name, text, problem }: EditedDraft): WindowModel {
-  const told = problem === '' ? model : notice(model, problem);
-  if (text === undefined) return told;
+export function onEditedDraft(before: WindowState, { room: name, text, problem }: EditedDraft): WindowUpdated {
+  const state = problem === '' ? before : { ...before, chat: notice(before.chat, problem) };
+  if (text === undefined) return noEffects(state);
+  const room = findRoom(state.chat, name);
   // The room was closed while the editor was open.
-  if (!findRoom(told, name)) return saveDraft(told, name, text);
-  return changeRoom(told, name, (room) => ({ ...room, editor: replaceDraft(room.editor, text) }));
+  if (!room) return withChat(state, keepOrphanedDraft(state.chat, name, text));
+  return noEffects(withEditor(state, replaceDraft(editorOf(state, room), text), room));
 }

@@ -1,8 +1,10 @@
 /** The mouse: the wheel scrolls, and a click shows a room or opens a link. Pure. */
 
-import { scroll } from '../../model/fetch-lines';
-import { noEffects, notice, showRoom, type Updated, type WindowModel } from '../../model/model';
+import { noEffects } from '../../model/effects';
+import { roomsOf, showRoom } from '../../model/rooms';
 import { follow } from '../../model/run-command';
+import type { WindowState, WindowUpdated } from '../state';
+import { scroll, withChat, withNotice } from '../to-model';
 import { cellsOf } from '../view/cells';
 import { CODES } from '../view/links';
 import { scrollOverlay } from '../view/overlay';
@@ -12,32 +14,33 @@ import type { Mouse } from './keys';
 
 const WHEEL_ROWS = 3;
 
-export function onMouse(model: WindowModel, { type, row, column }: Mouse): Updated {
-  const { overlay } = model;
+export function onMouse(state: WindowState, { type, row, column }: Mouse): WindowUpdated {
+  const { overlay } = state;
   switch (type) {
     case 'wheel-up':
     case 'wheel-down': {
       const up = type === 'wheel-up' ? WHEEL_ROWS : -WHEEL_ROWS;
-      return overlay ? noEffects(scrollOverlay(model, overlay, -up)) : scroll(model, up);
+      return overlay ? noEffects(scrollOverlay(state, overlay, -up)) : scroll(state, up);
     }
     case 'drag':
-      return noEffects(notice(model, 'to select text, hold Shift (on a Mac, Option) or press F3'));
+      return withNotice(state, 'to select text, hold Shift (on a Mac, Option) or press F3');
     case 'click':
-      return onClick(model, row, column);
+      return onClick(state, row, column);
   }
 }
 
-function onClick(model: WindowModel, row: number, column: number): Updated {
+function onClick(state: WindowState, row: number, column: number): WindowUpdated {
+  const { chat } = state;
   // Glyphs of both sets are equally wide.
-  const { layout, conversation } = view(model, ASCII_GLYPHS);
+  const { layout, conversation } = view(state, ASCII_GLYPHS);
   const at = row - 1 - layout.banner;
-  if (at < 0 || at >= layout.height) return noEffects(model);
+  if (at < 0 || at >= layout.height) return noEffects(state);
   if (column < layout.rooms) {
-    const room = model.rooms[firstListedRoom(model, layout.height) + at];
-    return noEffects(room ? showRoom({ ...model, menu: undefined }, room.name) : model);
+    const room = roomsOf(chat)[firstListedRoom(chat, layout.height) + at];
+    return withChat(state, room ? showRoom({ ...chat, menu: undefined }, room.key) : chat);
   }
   const address = linkAt(conversation[at] ?? '', column - (layout.rooms > 0 ? layout.rooms + 1 : 0));
-  return address === '' ? noEffects(model) : follow(model, address);
+  return address === '' ? noEffects(state) : withChat(state, follow(chat, address));
 }
 
 /** The address of the link in this cell of a row; '' if there is none. */

@@ -1,6 +1,5 @@
 /** The rows at the bottom of the window: the draft, and above it the question that keys answer. Pure. */
 
-import { editorOf, type Size, type WindowModel } from '../../model/model';
 import { type Place, placeOf, printedRow, rowsOfText, type TextRow } from '../input/draft';
 import {
   type Editor,
@@ -11,6 +10,7 @@ import {
   pastedMessages,
   visibleDraft,
 } from '../input/editor';
+import { editorOf, type Size, type WindowState } from '../state';
 import { cellsOf, printableLine, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';
 
@@ -30,9 +30,9 @@ export function inputWidth({ columns }: Size): number {
 }
 
 /** The rows of the input. The row with the cursor is always visible. */
-export function inputView(model: WindowModel, glyphs: Glyphs): InputView {
-  const { size } = model;
-  const editor = editorOf(model);
+export function inputView(state: WindowState, glyphs: Glyphs): InputView {
+  const { size } = state;
+  const editor = editorOf(state);
   const { before, after } = visibleDraft(editor);
   const text = [...before, ...after];
   const rows = rowsOfText(text, inputWidth(size));
@@ -40,7 +40,7 @@ export function inputView(model: WindowModel, glyphs: Glyphs): InputView {
   const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(size.rows / 3)));
   const first = Math.max(0, cursor.row - height + 1);
   const visible = rows.slice(first, first + height);
-  const question = questionRows(model, editor);
+  const question = questionRows(state, editor);
   const shown = visible.map((row, at) => marginOf(rows, first + at, first, height, glyphs) + printedRow(text, row));
   return {
     rows: [...question, ...shown],
@@ -56,16 +56,16 @@ function marginOf(rows: readonly TextRow[], at: number, first: number, height: n
 }
 
 /** The question and what each key does; no rows if nothing is asked. */
-function questionRows(model: WindowModel, editor: Editor): readonly string[] {
-  const { columns } = model.size;
-  const texts = questionTexts(model, editor);
+function questionRows(state: WindowState, editor: Editor): readonly string[] {
+  const { columns } = state.size;
+  const texts = questionTexts(state, editor);
   if (texts.length === 0) return [];
   const text = texts.find((each) => cellsOf(each) <= columns) ?? truncate(texts.at(-1) ?? '', columns);
   return [`${SGR.bold}${text}${SGR.reset}`];
 }
 
 /** The question in several lengths, the longest first. The first one that fits is shown. */
-function questionTexts({ roomNumber }: WindowModel, { question }: Editor): readonly string[] {
+function questionTexts({ roomNumber }: WindowState, { question }: Editor): readonly string[] {
   if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
   if (!question) return [];
   return question.type === 'paste' ? pasteTexts(question) : searchTexts(question);

@@ -1,6 +1,7 @@
 /** The sizes of the window's panes. Pure. */
 import { isConversation } from '../../../chat/names';
-import { NO_ROOM, readerOf, type WindowModel } from '../../model/model';
+import { NO_ROOM, viewerOf } from '../../model/rooms';
+import type { WindowState } from '../state';
 import { inputView } from './input-view';
 import type { Pane } from './room-view';
 import { BANNER_FROM_ROWS, isTroubled } from './status';
@@ -26,24 +27,26 @@ const SEPARATOR = 1;
 const FIXED_ROWS = 2;
 
 /** @param inputRows how many rows the input has, if the caller knows it already */
-export function layoutOf(model: WindowModel, inputRows = inputView(model, ASCII_GLYPHS).rows.length): Layout {
-  const { columns, rows } = model.size;
-  const { panes } = model.preferences;
+export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_GLYPHS).rows.length): Layout {
+  const { columns, rows } = state.size;
+  const { current, preferences } = state.chat;
+  const { panes } = preferences;
   // An overlay covers all panes.
-  const lists = model.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
+  const lists = state.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
   // A conversation of two has nobody to list.
-  const hasPeople = model.current !== NO_ROOM && !isConversation(model.current);
+  const hasPeople = current.key !== NO_ROOM && !isConversation(current.key);
   const rooms = lists >= 1 && panes !== 'off' ? LIST_WIDTH : 0;
   const people = lists >= 2 && panes === 'on' && hasPeople ? LIST_WIDTH : 0;
   const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);
   const conversation = Math.max(4, columns - rooms - people - separators);
-  const banner = isTroubled(model) && rows >= BANNER_FROM_ROWS ? 1 : 0;
+  const banner = isTroubled(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const height = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
   return { rooms, people, conversation, banner, height };
 }
 
 /** The pane of the conversation, and everything that decides how lines are shown in it. */
-export function paneOf(model: WindowModel, { conversation: width, height }: Layout = layoutOf(model)): Pane {
-  const { timestamps, joins } = model.preferences;
-  return { ...readerOf(model), width, height, now: model.time, timestamps, joins, position: model.position };
+export function paneOf(state: WindowState, { conversation: width, height }: Layout = layoutOf(state)): Pane {
+  const { preferences, time: now, position } = state.chat;
+  const { timestamps, joins } = preferences;
+  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position };
 }

@@ -3,11 +3,12 @@
  */
 import { formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
-import { ask, noEffects, type Updated, type WindowModel } from '../../model/model';
+import { ask, noEffects } from '../../model/effects';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf } from '../../text/dates';
 import { KEYS, type Key } from '../input/keys';
+import type { WindowState, WindowUpdated } from '../state';
 import { printableLine, truncate, wrap } from './cells';
 import { type Layout, layoutOf } from './layout';
 import { SGR } from './style';
@@ -41,48 +42,48 @@ const KEEPING_KEYS = new Set(['l', 'z']);
 const ID = 'cluster pane';
 
 /** F2 asks for the state of the servers, and asks again on every tick while the pane is open. */
-export function openCluster(model: WindowModel): Updated {
-  return askCluster({ ...model, overlay: { type: 'cluster', isAsked: false, top: 0 } });
+export function openCluster(state: WindowState): WindowUpdated {
+  return askCluster({ ...state, overlay: { type: 'cluster', isAsked: false, top: 0 } });
 }
 
-export function askCluster(model: WindowModel): Updated {
-  const { overlay } = model;
-  if (overlay?.type !== 'cluster' || overlay.isAsked || model.link.server === 0) return noEffects(model);
-  return { model: { ...model, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
+export function askCluster(state: WindowState): WindowUpdated {
+  const { overlay } = state;
+  if (overlay?.type !== 'cluster' || overlay.isAsked || state.chat.link.server === 0) return noEffects(state);
+  return { model: { ...state, overlay: { ...overlay, isAsked: true } }, effects: [ask({ type: 'cluster' }, ID)] };
 }
 
 /** @returns undefined if the question did not come from here */
-export function onCluster(model: WindowModel, event: ClusterEvent): WindowModel | undefined {
-  return event.id === ID ? mayAskAgain({ ...model, servers: { event, time: model.time } }) : undefined;
+export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
+  return event.id === ID ? mayAskAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
 }
 
-/** @returns undefined if the error is about something else */
-export function onClusterError(model: WindowModel, id: string): WindowModel | undefined {
-  return id === ID ? mayAskAgain(model) : undefined;
+/** Changes nothing if the error is about something else. */
+export function onClusterError(state: WindowState, id: string | undefined): WindowState {
+  return id === ID ? mayAskAgain(state) : state;
 }
 
-function mayAskAgain(model: WindowModel): WindowModel {
-  const { overlay } = model;
-  return overlay?.type === 'cluster' ? { ...model, overlay: { ...overlay, isAsked: false } } : model;
+function mayAskAgain(state: WindowState): WindowState {
+  const { overlay } = state;
+  return overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isAsked: false } } : state;
 }
 
 /** @returns undefined if the key has its usual meaning */
 export function onOverlayKey(
-  model: WindowModel,
+  state: WindowState,
   overlay: Overlay,
   { name = '', ctrl, meta }: Key,
-): Updated | undefined {
+): WindowUpdated | undefined {
   if (ctrl || meta) return undefined;
-  if (CLOSING_KEYS.has(name)) return noEffects({ ...model, overlay: undefined });
-  const by = rowsBy(name, Math.max(1, layoutOf(model).height - 2));
-  return by === 0 ? undefined : noEffects(scrollOverlay(model, overlay, by));
+  if (CLOSING_KEYS.has(name)) return noEffects({ ...state, overlay: undefined });
+  const by = rowsBy(name, Math.max(1, layoutOf(state).height - 2));
+  return by === 0 ? undefined : noEffects(scrollOverlay(state, overlay, by));
 }
 
 /** @param by how many rows; positive: down */
-export function scrollOverlay(model: WindowModel, overlay: Overlay, by: number): WindowModel {
-  const layout = layoutOf(model);
-  const top = topOf(overlay.top + by, rowsOf(overlay, model, layout), layout);
-  return { ...model, overlay: { ...overlay, top } };
+export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowState {
+  const layout = layoutOf(state);
+  const top = topOf(overlay.top + by, rowsOf(overlay, state, layout), layout);
+  return { ...state, overlay: { ...overlay, top } };
 }
 
 function rowsBy(name: string, page: number): number {
@@ -105,20 +106,20 @@ function rowsBy(name: string, page: number): number {
 }
 
 /** Closes the overlay after a key that did something below it, where nobody would see the result. @param before the key */
-export function uncover(before: WindowModel, model: WindowModel, { name = '', ctrl }: Key): WindowModel {
-  const isOld = model.overlay !== undefined && model.overlay === before.overlay;
-  return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...model, overlay: undefined } : model;
+export function uncover(before: WindowState, state: WindowState, { name = '', ctrl }: Key): WindowState {
+  const isOld = state.overlay !== undefined && state.overlay === before.overlay;
+  return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...state, overlay: undefined } : state;
 }
 
 /** The heading of the overlay, and its visible rows. */
-export function overlayRows(overlay: Overlay, model: WindowModel, layout: Layout): readonly string[] {
-  const rows = rowsOf(overlay, model, layout);
+export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout): readonly string[] {
+  const rows = rowsOf(overlay, state, layout);
   // The pane may have been resized since it was scrolled.
   const top = topOf(overlay.top, rows, layout);
   const visible = rows.slice(top, top + Math.max(0, layout.height - 1));
   const isCut = visible.length < rows.length;
   const which = isCut ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
-  const heading = ` ${titleOf(overlay, model)}${which}: ${CLOSES[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
+  const heading = ` ${titleOf(overlay, state)}${which}: ${CLOSES[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
   return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
 }
 
@@ -128,19 +129,19 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
   return Math.max(0, Math.min(wanted, last));
 }
 
-function titleOf(overlay: Overlay, { time, servers }: WindowModel): string {
+function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
   if (overlay.type === 'help') return overlay.operators ? 'Help for operators' : 'Help';
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
   return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
 }
 
-function rowsOf(overlay: Overlay, model: WindowModel, { conversation: width }: Layout): readonly string[] {
+function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.operators, width);
-  return serverLines(model, width).flatMap((line) => wrap(line, width, MARGIN));
+  return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
 }
 
 /** The latest report on the servers. Above it stands what is wrong with the connection to them. */
-function serverLines({ servers, link, troubleSince, time }: WindowModel, width: number): readonly string[] {
+function serverLines({ chat: { link, troubleSince, time }, servers }: WindowState, width: number): readonly string[] {
   const since = troubleSince === undefined ? '' : ` for ${formatDuration(time - troubleSince)}`;
   const trouble = link.server === 0 ? [`no server serves you${since}: ${printableLine(link.reason)}`] : [];
   const lines = servers ? clusterLines(servers.event, width) : link.server === 0 ? [] : ['asking the servers'];

@@ -2,29 +2,31 @@
  * A room as rows of its pane: which rows are visible, and what scrolling changes. Rows are built from the last one upwards, and
  * no more of them than the pane can show. Pure.
  */
-import { isConversation } from '../../../chat/names';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import type { Echo } from '../../model/echoes';
 import {
   firstLogLine,
   gapBefore,
+  isHidden,
   isLogLine,
   type Line,
   linesBefore,
   logLineBefore,
   type Said,
 } from '../../model/lines';
-import { NO_ROOM, type Size } from '../../model/model';
 import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
+import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
-import type { MessageEvent, OutageEvent } from '../../session/events';
+import type { OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
 import { outageText, presenceText } from '../../text/events';
 import { inert, inertLine } from '../../text/inert';
-import { concerns, isIgnored, isOfOthers, isOwn, type Viewer } from '../../text/relevance';
+import { markLinks } from '../../text/links';
+import { isMention, isOwn, type Viewer } from '../../text/relevance';
+import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
-import { markLinks, withLinks } from './links';
+import { withLinks } from './links';
 import { ASCII_GLYPHS, colourOf, type Glyphs, SGR } from './style';
 
 export interface Appearance {
@@ -97,7 +99,7 @@ export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns,
 
 /** Only the window's own words are bold or dim, so that no text can look like a line of somebody else. */
 function bareLine(line: Line, pane: Pane): readonly string[] {
-  if (line.type === 'seam') return [];
+  if (line.type === 'outage') return [];
   if (line.type === 'notice')
     return inert(line.text)
       .split('\n')
@@ -257,11 +259,6 @@ function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pa
   return [...separators(room, index, pane), ...rows];
 }
 
-export function isHidden(line: Line, { ignored, joins }: Pick<Pane, 'ignored' | 'joins'>): boolean {
-  if (line.type === 'presence' && joins === 'off' && ['join', 'leave', 'quit'].includes(line.event)) return true;
-  return (isLogLine(line) || line.type === 'past') && isIgnored(ignored, line.nick);
-}
-
 function separators(room: RoomModel, index: number, pane: Pane): readonly string[] {
   const { width, now } = pane;
   const { lines } = room;
@@ -291,8 +288,8 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
   switch (line.type) {
     case 'notice':
       return textRows(`${before}${NOTICE_MARK}`, printable(line.text), appearance, width, '');
-    case 'seam':
-      return textRows(`${before}${NOTICE_MARK}`, outageText(line.seam), appearance, width, seamStyle(line.seam));
+    case 'outage':
+      return textRows(`${before}${NOTICE_MARK}`, outageText(line.outage), appearance, width, outageStyle(line.outage));
     case 'presence':
       return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(presenceText(line)), appearance, width);
     case 'message': {
@@ -314,13 +311,8 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
   }
 }
 
-/** Whether a message mentions this person. In a conversation of two every message is for them, so none is highlighted. */
-export function isMention(line: MessageEvent, pane: Viewer): boolean {
-  return !isConversation(line.room) && isOfOthers(pane, line) && concerns(line, pane);
-}
-
 /** Loud if lines were lost or posted twice, so that nobody overlooks it. */
-function seamStyle({ lost, doubled }: OutageEvent): string {
+function outageStyle({ lost, doubled }: OutageEvent): string {
   return lost + doubled > 0 ? SGR.loud : SGR.bold;
 }
 

@@ -3,15 +3,17 @@
  * date. Pure.
  */
 import { counted, formatDuration } from '../../../lib/format';
-import { isLogLine, type Line, type List, linesBefore } from '../../model/lines';
-import { notice, type WindowModel } from '../../model/model';
+import { isLogLine, type Line, linesBefore } from '../../model/lines';
+import type { List } from '../../model/list';
+import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
-import type { DiscontinuityEvent } from '../../session/events';
+import { roomsOf } from '../../model/rooms';
 import { missingText } from '../../text/events';
+import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine } from './cells';
 import { SGR } from './style';
 
-const HEADLINES: Readonly<Record<WindowModel['link']['state'], string>> = {
+const HEADLINES: Readonly<Record<ChatModel['link']['state'], string>> = {
   online: '',
   connecting: 'NOT CONNECTED',
   waiting: 'NO SERVER',
@@ -23,40 +25,35 @@ const HEADLINES: Readonly<Record<WindowModel['link']['state'], string>> = {
 /** Windows with fewer rows have no banner. The status line shows its text instead. */
 export const BANNER_FROM_ROWS = 8;
 
-/** Shows that lines are missing. */
-export function onAlarm(model: WindowModel, alarm: DiscontinuityEvent): WindowModel {
-  return notice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
-}
-
 /** Whether something is wrong that the person must know. */
-export function isTroubled({ link, alarm, alarmHidden }: WindowModel): boolean {
+export function isTroubled({ link, alarm, alarmHidden }: ChatModel): boolean {
   return link.state !== 'online' || (alarm !== undefined && !alarmHidden);
 }
 
 /** Whether the banner shows the alarm, and not a problem with the connection. */
-export function isAlarmShown({ link, alarm, alarmHidden }: WindowModel): boolean {
+export function isAlarmShown({ link, alarm, alarmHidden }: ChatModel): boolean {
   return link.state === 'online' && alarm !== undefined && !alarmHidden;
 }
 
 /** Whether the window still connects for the first time. That takes a moment and is no alarm yet. */
-function isConnecting({ connecting, time }: WindowModel): boolean {
+function isConnecting({ connecting, time }: ChatModel): boolean {
   return connecting !== undefined && time < connecting.until;
 }
 
-function troubleStyle(model: WindowModel): string {
-  return isConnecting(model) ? SGR.reverse : SGR.loud;
+function troubleStyle(chat: ChatModel): string {
+  return isConnecting(chat) ? SGR.reverse : SGR.loud;
 }
 
 /** The banner: one row as wide as the window. */
-export function bannerRow(model: WindowModel): string {
-  return `${troubleStyle(model)}${padTo(` ${troubleText(model, '')}`, model.size.columns)}${SGR.reset}`;
+export function bannerRow({ chat, size }: WindowState): string {
+  return `${troubleStyle(chat)}${padTo(` ${troubleText(chat, '')}`, size.columns)}${SGR.reset}`;
 }
 
 /** Begins with what matters most, because the end may be cut off. @param posts how many are not confirmed, in words, or '' */
-function troubleText(model: WindowModel, posts: string): string {
-  const { link, troubleSince, nextTry, time, alarm, connecting } = model;
+function troubleText(chat: ChatModel, posts: string): string {
+  const { link, troubleSince, nextTry, time, alarm, connecting } = chat;
   const waiting = posts === '' ? '' : ` (${posts})`;
-  if (connecting && isConnecting(model)) {
+  if (connecting && isConnecting(chat)) {
     const progress = link.state === 'connecting' ? '' : `: ${printableLine(link.reason)}`;
     return `${connecting.what}${waiting}${progress}`;
   }
@@ -72,29 +69,29 @@ function troubleText(model: WindowModel, posts: string): string {
  * The status line. A problem is shown in loud colours, and comes first if there is no banner for it.
  * @param where who and in which room the person is
  */
-export function statusRow(model: WindowModel, where: string, hasBanner: boolean): string {
-  const { columns } = model.size;
-  const { server } = model.link;
-  const unconfirmed = model.rooms.reduce(
+export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
+  const { columns } = size;
+  const { server } = chat.link;
+  const unconfirmed = roomsOf(chat).reduce(
     (sum, { echoes }) => sum + echoes.filter(({ state }) => state !== 'committed').length,
     0,
   );
   const posts = unconfirmed > 0 ? `${unconfirmed} not confirmed` : '';
   const after = posts === '' ? '' : ` | ${posts}`;
   const row = (style: string, text: string) => `${style}${padTo(text, columns)}${SGR.reset}`;
-  if (model.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
-  if (model.quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
-  if (!hasBanner && isTroubled(model)) return row(troubleStyle(model), ` ${troubleText(model, posts)} | ${where}`);
+  if (chat.quitting) return row(SGR.reverse, ` leaving${after} | Ctrl-C leaves at once`);
+  if (quitWarned) return row(SGR.loud, ' Ctrl-C again leaves; your drafts are kept');
+  if (!hasBanner && isTroubled(chat)) return row(troubleStyle(chat), ` ${troubleText(chat, posts)} | ${where}`);
   const served = server === 0 ? 'no server' : `server ${server}`;
-  const completeness = completenessOf(model);
+  const completeness = completenessOf(chat);
   const line = ` ${where} | ${served}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
   return row(SGR.reverse, cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line);
 }
 
 /** Whether the window has every line of the log that is for this person, in few words; '' if the banner says it. */
-function completenessOf({ link, rooms }: WindowModel): string {
-  if (link.state !== 'online') return '';
-  const missing = rooms.reduce((sum, room) => sum + missingIn(room), 0);
+function completenessOf(chat: ChatModel): string {
+  if (chat.link.state !== 'online') return '';
+  const missing = roomsOf(chat).reduce((sum, room) => sum + missingIn(room), 0);
   if (missing === 0) return 'up to date';
   return `${counted(missing, 'line')} not loaded`;
 }

@@ -1,5 +1,6 @@
 /** Colours and glyphs. */
 import type { ThemeName } from '../../../config/preferences';
+import { hashOfNick } from '../../text/events';
 
 export const SGR = {
   reset: '\u001b[0m',
@@ -89,10 +90,4 @@ function indexed(...colours: readonly number[]): readonly string[] {
 export function colourOf(nick: string, theme: ThemeName): string {
   const colours = NICK_COLOURS[theme];
   return colours[hashOfNick(nick) % colours.length] ?? '';
-}
-
-export function hashOfNick(nick: string): number {
-  let hash = 0;
-  for (const character of nick.toLowerCase()) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) >>> 0;
-  return hash;
 }

@@ -1,15 +1,16 @@
-/** The model as rows of text for each pane. Pure. Only the window adds colours; text of others is made safe. */
+/** The window's state as rows of text for each pane. Pure. Only the window adds colours; text of others is made safe. */
 import { isConversation } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
-import { menuRows } from '../../model/completion';
-import { currentRoom, type WindowModel } from '../../model/model';
+import type { ChatModel } from '../../model/model';
 import type { Person, RoomModel } from '../../model/room';
+import { roomsOf } from '../../model/rooms';
 import { roomLabel } from '../../text/events';
 import type { Place } from '../input/draft';
-import { hasDraft } from '../input/editor';
+import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
+import { menuRows } from './menu';
 import { overlayRows } from './overlay';
 import { bareLines, visibleRows } from './room-view';
 import { bannerRow, statusRow } from './status';
@@ -42,41 +43,47 @@ const MAX_ROOM_NUMBERS = 5;
 /** The most cells of a room's name in the title of the terminal's window. */
 const MAX_TITLE_CELLS = 64;
 
-export function view(model: WindowModel, glyphs: Glyphs): View {
-  const { theme } = model.preferences;
-  const room = currentRoom(model);
-  const { rows: input, cursor } = inputView(model, glyphs);
-  const layout = layoutOf(model, input.length);
+export function view(state: WindowState, glyphs: Glyphs): View {
+  const { chat, size, bareRoom } = state;
+  const { theme, mouse } = chat.preferences;
+  const { rows: input, cursor } = inputView(state, glyphs);
+  const layout = layoutOf(state, input.length);
   return {
     layout,
-    banner: layout.banner > 0 ? [bannerRow(model)] : [],
-    status: statusRow(model, whereabouts(model, room, layout), layout.banner > 0),
-    conversation: conversationRows(model, room, layout, glyphs),
-    title: `${SGR.bold}${padTo(titleOf(model, room), model.size.columns)}${SGR.reset}`,
-    rooms: roomRows(model, layout, glyphs),
-    people: peopleRows(room, layout, theme),
+    banner: layout.banner > 0 ? [bannerRow(state)] : [],
+    status: statusRow(state, whereabouts(chat, layout), layout.banner > 0),
+    conversation: conversationRows(state, layout, glyphs),
+    title: `${SGR.bold}${padTo(titleOf(chat), size.columns)}${SGR.reset}`,
+    rooms: roomRows(chat, layout, glyphs),
+    people: peopleRows(chat.current, layout, theme),
     input,
     cursor,
-    windowTitle: windowTitleOf(model, room),
+    windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
-    mouse: model.preferences.mouse === 'on' && !model.bareRoom,
-    bare: model.bareRoom && bareLines(model.bareRoom, paneOf(model), model.size),
+    mouse: mouse === 'on' && !bareRoom,
+    bare: bareRoom && bareLines(bareRoom, paneOf(state), size),
   };
 }
 
 /** The room and its topic; or the other person of a conversation, and whether they are here, if a room has them both. */
-function titleOf({ rooms }: WindowModel, { name, topic }: RoomModel): string {
-  const partner = isConversation(name) && rooms.flatMap(({ people }) => people).find(({ nick }) => `@${nick}` === name);
+function titleOf(chat: ChatModel): string {
+  const { name, topic } = chat.current;
+  const partner =
+    isConversation(name) &&
+    roomsOf(chat)
+      .flatMap(({ people }) => people)
+      .find(({ nick }) => `@${nick}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
   return ` ${printableLine(roomLabel(name))}${about === '' ? '' : ` · ${about}`}`;
 }
 
 /** The rows of the room, or of the overlay that covers it. The menu of a completion takes the last rows. */
-function conversationRows(model: WindowModel, room: RoomModel, layout: Layout, glyphs: Glyphs): readonly string[] {
-  const { overlay, menu, preferences } = model;
+function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
+  const { overlay, chat } = state;
+  const { menu, preferences, current } = chat;
   const rows = overlay
-    ? overlayRows(overlay, model, layout)
-    : visibleRows(room, { glyphs, theme: preferences.theme }, paneOf(model, layout));
+    ? overlayRows(overlay, state, layout)
+    : visibleRows(current, { glyphs, theme: preferences.theme }, paneOf(state, layout));
   if (!menu) return rows;
   const last = menuRows(menu, layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
@@ -86,29 +93,29 @@ function conversationRows(model: WindowModel, room: RoomModel, layout: Layout, g
 }
 
 /** The room's name, and how many rooms have mentions. */
-function windowTitleOf({ rooms }: WindowModel, { name }: RoomModel): string {
-  const withMentions = rooms.filter(({ mentions }) => mentions > 0).length;
-  const where = truncate(printableLine(roomLabel(name)), MAX_TITLE_CELLS);
+function windowTitleOf(chat: ChatModel): string {
+  const withMentions = roomsOf(chat).filter(({ mentions }) => mentions > 0).length;
+  const where = truncate(printableLine(roomLabel(chat.current.name)), MAX_TITLE_CELLS);
   return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}synod`;
 }
 
 /** The list of rooms: as many as fit, always including the one that is shown. */
-function roomRows(model: WindowModel, { rooms: width, height }: Layout, glyphs: Glyphs): readonly string[] {
-  const { rooms, current } = model;
-  const first = firstListedRoom(model, height);
-  const visible = rooms.slice(first, first + height);
-  return visible.map((room, index) => roomRow(room, first + index, room.name === current, width, glyphs));
+function roomRows(chat: ChatModel, { rooms: width, height }: Layout, glyphs: Glyphs): readonly string[] {
+  const first = firstListedRoom(chat, height);
+  const visible = roomsOf(chat).slice(first, first + height);
+  return visible.map((room, index) => roomRow(room, first + index, room === chat.current, width, glyphs));
 }
 
 /** The index of the first room in the list. */
-export function firstListedRoom({ rooms, current }: WindowModel, height: number): number {
-  const at = rooms.findIndex(({ name }) => name === current);
+export function firstListedRoom(chat: ChatModel, height: number): number {
+  const rooms = roomsOf(chat);
+  const at = rooms.indexOf(chat.current);
   return Math.max(0, Math.min(at - height + 1, rooms.length - height));
 }
 
 function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: number, glyphs: Glyphs): string {
-  const { name, unread, mentions, editor } = room;
-  const draft = !isCurrent && hasDraft(editor) ? ` ${glyphs.draft}` : '';
+  const { name, unread, mentions } = room;
+  const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = draft + (unread > 0 ? ` ${unread}` : '') + (mentions > 0 ? ` !${mentions}` : '');
   const label = padTo(`${index + 1} ${printableLine(roomLabel(name))}`, Math.max(0, width - cellsOf(count))) + count;
   const style = isCurrent ? SGR.reverse : mentions > 0 ? SGR.bold + SGR.red : unread > 0 ? SGR.bold : '';
@@ -140,19 +147,19 @@ function isAbsent({ away, offline }: Person): boolean {
 }
 
 /** For the status line: the person's nick, the room, and which other rooms have unread lines. */
-function whereabouts(model: WindowModel, room: RoomModel, layout: Layout): string {
-  const { rooms, nick } = model;
-  const isAway = rooms.some(({ people }) => people.some((person) => person.nick === nick && person.away));
+function whereabouts(chat: ChatModel, layout: Layout): string {
+  const { current, nick } = chat;
+  const isAway = roomsOf(chat).some(({ people }) => people.some((person) => person.nick === nick && person.away));
   const who = `${printableLine(nick)}${isAway ? ' (away)' : ''}`;
-  return `${who} | ${printableLine(roomLabel(room.name))}${unlistedUnread(model, layout)}`;
+  return `${who} | ${printableLine(roomLabel(current.name))}${unlistedUnread(chat, layout)}`;
 }
 
 /** The numbers of rooms with unread lines that are not in the visible list of rooms. Those with mentions come first. */
-function unlistedUnread(model: WindowModel, { rooms: width, height }: Layout): string {
-  const first = width > 0 ? firstListedRoom(model, height) : model.rooms.length;
-  const unlisted = model.rooms.flatMap(({ name, unread, mentions }, at) => {
+function unlistedUnread(chat: ChatModel, { rooms: width, height }: Layout): string {
+  const first = width > 0 ? firstListedRoom(chat, height) : chat.rooms.size;
+  const unlisted = roomsOf(chat).flatMap(({ key, unread, mentions }, at) => {
     const isListed = at >= first && at < first + height;
-    return unread > 0 && name !== model.current && !isListed ? [{ number: at + 1, mentions }] : [];
+    return unread > 0 && key !== chat.current.key && !isListed ? [{ number: at + 1, mentions }] : [];
   });
   const withMentions = unlisted.filter(({ mentions }) => mentions > 0).map(({ number }) => `${number}!`);
   const others = unlisted.filter(({ mentions }) => mentions === 0).map(({ number }) => `${number}`);

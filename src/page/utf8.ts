@@ -1,4 +1,4 @@
-/** Instead of lib/utf8.ts. */
+/** `#utf8` in a browser. */
 const DECODER = new TextDecoder('utf-8', { fatal: true });
 
 export function areUtf8(bytes: Uint8Array, ends: readonly number[]): boolean {

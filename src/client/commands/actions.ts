@@ -1,0 +1,87 @@
+/** What a line of input asks for, and the helpers with which commands make that. */
+import type { Command, LineKind } from '../../chat/commands';
+import { isConversation } from '../../chat/names';
+import type { Question } from '../session/questions';
+
+/** What a line of input asks for. */
+export type Action =
+  /** A command for the log. */
+  | { readonly type: 'command'; readonly command: Command }
+  /** Switch to a room that the person is in, or to a conversation. */
+  | { readonly type: 'switch'; readonly room: string }
+  /** A question to the server. */
+  | { readonly type: 'ask'; readonly question: Question }
+  /** Own posts. `which`: '' for the last one, `all`, or a number counted from the last one. */
+  | { readonly type: 'retry' | 'cancel'; readonly which: string }
+  /** Help. `about`: the name of a command, `operators` for their commands, or '' for all others. */
+  | { readonly type: 'help'; readonly about: string }
+  | { readonly type: 'window'; readonly command: WindowCommand }
+  /** Make a code for a new device of the person. */
+  | { readonly type: 'invite' }
+  | { readonly type: 'quit' }
+  /** The line is wrong. The message says why. */
+  | { readonly type: 'problem'; readonly message: string };
+
+/** A command for the window itself. Line modes only know `ignore` and `unignore`. */
+export type WindowCommand =
+  /** Changes a setting. The value '' shows it; the key '' shows all. */
+  | { readonly type: 'set'; readonly key: string; readonly value: string }
+  /** Adds a nick to the ignored ones; '' lists them. */
+  | { readonly type: 'ignore'; readonly nick: string }
+  | { readonly type: 'unignore'; readonly nick: string }
+  | { readonly type: 'clear' }
+  /** Searches all rooms. */
+  | { readonly type: 'search-all'; readonly text: string }
+  /** Shows a place in the past. `place`: as it was typed. */
+  | { readonly type: 'goto'; readonly place: string }
+  /** Opens a link of this room, counted from its end. */
+  | { readonly type: 'open'; readonly back: number }
+  /** Shows the first unread line. */
+  | { readonly type: 'since' };
+
+export const JOIN_FIRST = 'join a room first: /join NAME';
+
+/** Posts a text in a room or, for `@nick`, to one person. */
+export function say(room: string, text: string, kind: LineKind): Action {
+  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), text, kind });
+  return inRoom(room, (name) => post({ type: 'say', room: name, text, kind }));
+}
+
+export function post(command: Command): Action {
+  return { type: 'command', command };
+}
+
+export function ask(question: Question): Action {
+  return { type: 'ask', question };
+}
+
+export function problem(message: string): Action {
+  return { type: 'problem', message };
+}
+
+export function needs(name: string, usage: string): Action {
+  return problem(`/${name} needs ${usage}`);
+}
+
+export function window(command: WindowCommand): Action {
+  return { type: 'window', command };
+}
+
+export function inRoom(room: string, action: (room: string) => Action): Action {
+  return room === '' ? problem(JOIN_FIRST) : action(bareRoom(room));
+}
+
+/** @param what the thing that a room has and a conversation has not */
+export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
+  return isConversation(room) ? problem(`a conversation of two has no ${what}`) : inRoom(room, action);
+}
+
+/** A nick without the `@` that people may write before it. */
+export function bareNick(nick: string): string {
+  return nick.replace(/^@/, '');
+}
+
+/** A room without the `#` that people may write before it. */
+export function bareRoom(room: string): string {
+  return room.startsWith('#') ? room.slice(1) : room;
+}

@@ -1,0 +1,69 @@
+/** Commands for the window or the page itself: settings, and which lines are shown. */
+import { bareNick, needs, window } from './actions';
+import { type CommandEntry, onlyInWindow } from './entry';
+
+const NOT_FOR_SCRIPTS = { missing: { in: ['json'], instead: 'leave out the lines of a nick in your script' } } as const;
+const NO_SETTINGS = onlyInWindow('lines have no colours; config.json has nick, room, history, ignored and notify');
+
+export const LOCAL: readonly CommandEntry[] = [
+  {
+    name: 'set',
+    usage: '[KEY [VALUE]]',
+    ...NO_SETTINGS,
+    help: 'show your settings or change one; - restores the default',
+    action: (key, value) => window({ type: 'set', key, value }),
+  },
+  {
+    name: 'theme',
+    usage: '[dark|light|16|none]',
+    ...NO_SETTINGS,
+    help: 'set the colour theme',
+    action: (value) => window({ type: 'set', key: 'theme', value }),
+  },
+  {
+    name: 'ignore',
+    usage: '[NICK]',
+    ...NOT_FOR_SCRIPTS,
+    help: "hide somebody's lines; without a nick: list whom you ignore",
+    action: (nick) => window({ type: 'ignore', nick: bareNick(nick) }),
+  },
+  {
+    name: 'unignore',
+    usage: 'NICK',
+    ...NOT_FOR_SCRIPTS,
+    help: 'show them again',
+    action: (nick) => window({ type: 'unignore', nick: bareNick(nick) }),
+  },
+  {
+    name: 'clear',
+    usage: '',
+    ...onlyInWindow('your terminal clears itself, mostly with Ctrl-L'),
+    help: 'clear the screen; PgUp brings the lines back',
+    action: () => window({ type: 'clear' }),
+  },
+  {
+    name: 'goto',
+    usage: 'PLACE',
+    ...onlyInWindow('use /history and /search, or synod history for any part of a room'),
+    help: 'go to a position (1042), a line (#12), 14:05, yesterday, 2026-11-24 14:05, or a synod:// link',
+    action: (place) => window({ type: 'goto', place }),
+  },
+  {
+    name: 'open',
+    usage: '[NUMBER]',
+    ...onlyInWindow('your terminal opens links'),
+    help: 'open the last link of this room in the browser, or the NUMBER-th from the end',
+    action: (back) => {
+      return /^([1-9]\d{0,3})?$/.test(back)
+        ? window({ type: 'open', back: Number(back || 1) })
+        : needs('open', 'a number');
+    },
+  },
+  {
+    name: 'since',
+    usage: '',
+    ...onlyInWindow('/history shows the last lines'),
+    help: 'go to the first line that you have not read',
+    action: () => window({ type: 'since' }),
+  },
+];

@@ -1,0 +1,102 @@
+/** Commands that ask the servers: about people and rooms, for earlier lines, and about the log itself. */
+import { type Action, ask, bareNick, inRoom, ofRoom, problem, window } from './actions';
+import { type CommandEntry, type FieldsOf, jsonForm } from './entry';
+
+/** The most lines that can be asked for at once. */
+export const MAX_HISTORY = 500;
+const DEFAULT_HISTORY = 50;
+/** How many lines a search shows, unless it asks for another number. */
+export const DEFAULT_FOUND = 20;
+
+export const LOOK_UPS: readonly CommandEntry[] = [
+  {
+    name: 'names',
+    usage: '[ROOM]',
+    help: 'list who is in a room',
+    action: (other, _, room) =>
+      ofRoom('list of people', other || room, (name) => ask({ type: 'query', what: 'names', name })),
+    json: jsonForm('names', { room: 'text?' }, (_, name) => ask({ type: 'query', what: 'names', name })),
+  },
+  {
+    name: 'people',
+    usage: '[MASK]',
+    help: 'list who is here, in any room; MASK: only nicks like al*',
+    action: (mask) => ask({ type: 'query', what: 'people', name: mask }),
+    json: jsonForm('people', { mask: 'text?' }, ({ mask = '' }) => ask({ type: 'query', what: 'people', name: mask })),
+  },
+  {
+    name: 'rooms',
+    usage: '',
+    help: 'list all rooms',
+    action: () => ask({ type: 'query', what: 'rooms', name: '' }),
+    json: jsonForm('rooms', {}, () => ask({ type: 'query', what: 'rooms', name: '' })),
+  },
+  {
+    name: 'whois',
+    usage: 'NICK',
+    help: 'show who somebody is',
+    action: (nick) => ask({ type: 'query', what: 'whois', name: bareNick(nick) }),
+    json: jsonForm('whois', { nick: 'text' }, ({ nick }) => ask({ type: 'query', what: 'whois', name: nick })),
+  },
+  {
+    name: 'history',
+    usage: '[COUNT]',
+    help: 'show earlier lines of this room',
+    action: (count, _, room) => inRoom(room, (name) => askHistory('history', name, count)),
+    json: jsonForm('history', { room: 'text?', before: 'count?', limit: 'count?' }, (fields, room) =>
+      ask({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
+    ),
+  },
+  {
+    name: 'search',
+    usage: 'TEXT',
+    help: 'find the latest lines of this room that contain a text; -all TEXT: those of all your rooms',
+    action: (text, _, room) => {
+      const [, inAll] = /^-all\s+(.+)$/s.exec(text) ?? [];
+      if (inAll !== undefined) return window({ type: 'search-all', text: inAll });
+      return inRoom(room, (name) => ask({ type: 'search', room: name, text, before: 0, limit: DEFAULT_FOUND }));
+    },
+    json: jsonForm(
+      'search',
+      { text: 'text', room: 'text?', before: 'count?', limit: 'count?' },
+      ({ text, ...fields }, room) => ask({ type: 'search', room, text, ...pageOf(fields, DEFAULT_FOUND) }),
+    ),
+  },
+  {
+    name: 'why',
+    usage: '[POSITION|#INDEX]',
+    help: 'show how the servers agreed on a line: this one, the one that /goto found, or the last one',
+    action: (place, _, room) => askWhy(place, room),
+    json: jsonForm('why', { room: 'text?', index: 'count?', position: 'count?' }, ({ index = 0, position = 0 }, room) =>
+      ask({ type: 'why', room, index, position }),
+    ),
+  },
+  {
+    name: 'status',
+    usage: '',
+    help: 'show how the servers are, and how many may fail',
+    action: () => ask({ type: 'cluster' }),
+    json: jsonForm('cluster', {}, () => ask({ type: 'cluster' })),
+  },
+];
+
+export function askHistory(name: string, room: string, typed: string): Action {
+  const limit = typed === '' ? DEFAULT_HISTORY : Number(typed);
+  const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
+  return isCount ? ask({ type: 'history', room, before: 0, limit }) : problem(`/${name} takes 1 to ${MAX_HISTORY}`);
+}
+
+/** @param place a position (`1042`), the index of a line (`#12`), or '' */
+function askWhy(place: string, room: string): Action {
+  const [, mark, digits] = /^(#?)([1-9]\d{0,14})$/.exec(place) ?? [];
+  if (place !== '' && digits === undefined)
+    return problem('/why takes a position, as 1042, or the index of a line, as #12');
+  const number = Number(digits ?? 0);
+  const [index, position] = mark === '#' ? [number, 0] : [0, number];
+  return inRoom(room, (name) => ask({ type: 'why', room: name, index, position }));
+}
+
+/** @param lines how many lines to ask for if `limit` is missing */
+function pageOf({ before = 0, limit }: FieldsOf<{ before: 'count?'; limit: 'count?' }>, lines: number) {
+  return { before, limit: Math.min(Math.max(1, limit ?? lines), MAX_HISTORY) };
+}

@@ -1,0 +1,71 @@
+/** All commands, in the order of `/help`, and their other names. `input.ts` reads lines by this table. */
+import { type Action, problem } from './actions';
+import { DEVICES } from './devices';
+import { type CommandEntry, jsonForm } from './entry';
+import { LOCAL } from './local';
+import { LOOK_UPS } from './look-ups';
+import { FOR_OPERATORS } from './operators';
+import { ROOM_RULES } from './room-rules';
+import { OWN_POSTS, TALK } from './talk';
+
+export const COMMANDS: readonly CommandEntry[] = [
+  ...TALK,
+  ...LOOK_UPS,
+  ...OWN_POSTS,
+  ...DEVICES,
+  ...ROOM_RULES,
+  ...FOR_OPERATORS,
+  ...LOCAL,
+  {
+    name: 'help',
+    usage: '[COMMAND|operators]',
+    help: 'show this list, one command, or the commands for operators',
+    action: (rest) => {
+      const about = rest.replace(/^\//, '').toLowerCase();
+      return about === '' || about === OPERATORS || findCommand(about) ? { type: 'help', about } : unknown(about);
+    },
+  },
+  {
+    name: 'quit',
+    usage: '[TEXT]',
+    help: 'leave the window; you stay in your rooms',
+    action: () => ({ type: 'quit' }),
+    json: jsonForm('quit', { text: 'text?' }, () => ({ type: 'quit' })),
+  },
+];
+
+/** The topic of `/help` about the commands for operators. No command has this name. */
+export const OPERATORS = 'operators';
+
+/** Other names of commands: short ones, and those that people know from other chats. */
+const ALIASES: Readonly<Record<string, string>> = {
+  j: 'join',
+  part: 'leave',
+  close: 'leave',
+  q: 'query',
+  w: 'whois',
+  list: 'rooms',
+  who: 'names',
+  lastlog: 'search',
+  exit: 'quit',
+};
+
+/** The command's own name. @param name a name of it, or any other word, which is returned as it is */
+export function ownName(name: string): string {
+  return (Object.hasOwn(ALIASES, name) && ALIASES[name]) || name;
+}
+
+/** @param name its own name or another one */
+export function findCommand(name: string): CommandEntry | undefined {
+  return COMMANDS.find((command) => command.name === ownName(name));
+}
+
+/** What the command does, and which other names it has. */
+export function helpOf({ name, help }: CommandEntry): string {
+  const others = Object.keys(ALIASES).filter((alias) => ALIASES[alias] === name);
+  return others.length === 0 ? help : `${help}; also ${others.map((alias) => `/${alias}`).join(', ')}`;
+}
+
+export function unknown(name: string): Action {
+  return problem(`there is no command /${name.slice(0, 32)}; /help lists all`);
+}

@@ -1,0 +1,143 @@
+/** Everyday commands: go to rooms, say something, and look after own posts. */
+import type { Command } from '../../chat/commands';
+import { isConversation } from '../../chat/names';
+import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, say } from './actions';
+import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
+
+export const TALK: readonly CommandEntry[] = [
+  {
+    name: 'join',
+    usage: 'ROOM',
+    help: 'join a room and switch to it',
+    action: (room) => post({ type: 'join', room: bareRoom(room) }),
+    json: jsonForm('join', { room: 'text' }, ({ room }) => post({ type: 'join', room })),
+  },
+  {
+    name: 'leave',
+    usage: '[ROOM]',
+    help: 'leave this room, or another one',
+    action: (other, _, room) => inRoom(other || room, (name) => post({ type: 'leave', room: name, text: '' })),
+    json: jsonForm('leave', { room: 'text', text: 'text?' }, ({ room, text = '' }) =>
+      post({ type: 'leave', room, text }),
+    ),
+  },
+  {
+    name: 'room',
+    usage: 'ROOM',
+    help: 'switch to a room that you are in, or to @NICK',
+    action: (room) => ({ type: 'switch', room: bareRoom(room) }),
+  },
+  {
+    name: 'query',
+    usage: 'NICK',
+    help: 'switch to the conversation with one person',
+    action: (nick) => ({ type: 'switch', room: `@${bareNick(nick)}` }),
+  },
+  {
+    name: 'msg',
+    usage: 'NICK TEXT',
+    help: 'send a message to one person',
+    action: (nick, text) => post({ type: 'direct', nick: bareNick(nick), text, kind: 'message' }),
+  },
+  {
+    name: 'me',
+    usage: 'TEXT',
+    help: 'say what you do: * alice waves',
+    action: (text, _, room) => say(room, text, 'action'),
+  },
+  {
+    name: 'notice',
+    usage: 'ROOM TEXT',
+    help: 'say something in a room, or to @NICK, that no bot answers by itself',
+    action: (to, text) => say(isConversation(to) ? to : bareRoom(to), text, 'notice'),
+  },
+  {
+    name: 'nick',
+    usage: 'NAME',
+    help: 'change your nick',
+    action: (nick) => post({ type: 'nick', nick }),
+    json: jsonForm('nick', { nick: 'text' }, ({ nick }) => post({ type: 'nick', nick })),
+  },
+  {
+    name: 'topic',
+    usage: '[TEXT]',
+    help: 'show or set the topic; - removes it',
+    action: (text, _, room) => {
+      if (text !== '') return setTopic(room, text === '-' ? '' : text);
+      return ofRoom('topic', room, (name) => ask({ type: 'query', what: 'rooms', name }));
+    },
+    json: jsonForm('topic', { room: 'text', text: 'text' }, ({ room, text }) => setTopic(room, text)),
+  },
+  {
+    name: 'retain',
+    usage: '30d|1000 lines|10MB|forever',
+    help: 'set how long or how much of this room is kept; limits can be combined',
+    action: (limits, _, room) => setRetention(room, limits),
+    json: jsonForm('retain', { room: 'text', keep: 'text' }, ({ room, keep }) => setRetention(room, keep)),
+  },
+  {
+    name: 'away',
+    usage: '[TEXT]',
+    help: 'mark yourself away; without a text: back',
+    action: (text) => post({ type: 'away', text }),
+    json: jsonForm('away', { text: 'text' }, ({ text }) => post({ type: 'away', text })),
+  },
+];
+
+export const OWN_POSTS: readonly CommandEntry[] = [
+  {
+    name: 'retry',
+    usage: '[all|NUMBER]',
+    ...onlyInWindow('post again what an error names'),
+    help: 'post again what failed here: the last one, all, or the NUMBER-th from the end',
+    action: (which) => ({ type: 'retry', which }),
+  },
+  {
+    name: 'cancel',
+    usage: '[all|NUMBER]',
+    ...onlyInWindow('each line is posted as soon as it is read'),
+    help: 'take back what was not sent yet: the last one, all, or the NUMBER-th from the end',
+    action: (which) => ({ type: 'cancel', which }),
+  },
+];
+
+/** @param text '' removes the topic */
+function setTopic(room: string, text: string): Action {
+  return ofRoom('topic', room, (name) => post({ type: 'topic', room: name, text }));
+}
+
+/** @param limits the limits as they are typed: `30d, 10MB` */
+function setRetention(room: string, limits: string): Action {
+  const retention = parseRetention(limits);
+  if (!retention) return needs('retain', '30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever');
+  return ofRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
+}
+
+type Retention = Pick<Extract<Command, { readonly type: 'retain' }>, 'ageMs' | 'count' | 'bytes'>;
+
+const RETENTION_UNITS: Readonly<Record<string, readonly [keyof Retention, number]>> = {
+  m: ['ageMs', 60_000],
+  h: ['ageMs', 3_600_000],
+  d: ['ageMs', 86_400_000],
+  line: ['count', 1],
+  lines: ['count', 1],
+  kb: ['bytes', 1000],
+  mb: ['bytes', 1_000_000],
+  gb: ['bytes', 1_000_000_000],
+};
+const FOREVER: Retention = { ageMs: 0, count: 0, bytes: 0 };
+
+/** `30d`, `1000 lines`, `10MB`, `30d, 10MB`, `forever`; undefined for anything else. */
+function parseRetention(typed: string): Retention | undefined {
+  const text = typed.trim().toLowerCase();
+  if (text === 'forever') return FOREVER;
+  if (!/^(\d+ *[a-z]+[, ]*)+$/.test(text)) return undefined;
+  const retention = { ...FOREVER };
+  for (const [, number, unit] of text.matchAll(/(\d+) *([a-z]+)/g)) {
+    const [kind, size] = RETENTION_UNITS[unit as string] ?? [];
+    const limit = Number(number) * (size ?? 0);
+    if (!kind || retention[kind] > 0 || limit === 0 || !Number.isSafeInteger(limit)) return undefined;
+    retention[kind] = limit;
+  }
+  return retention;
+}

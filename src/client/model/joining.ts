@@ -1,0 +1,90 @@
+/** Which rooms the person is in, and which one is shown at the start and after a join. Pure. */
+import { fold, isConversation } from '../../chat/names';
+import type { PresenceEvent, WelcomeEvent } from '../session/events';
+import { roomLabel } from '../text/events';
+import { isIgnored } from '../text/relevance';
+import { takeDraftAlong } from './drafts';
+import { ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
+import type { ChatModel } from './model';
+import type { RoomModel } from './room';
+import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, roomsOf, showRoom } from './rooms';
+
+export interface Joining {
+  /** The room to join if the person is in none; undefined once that is known. */
+  readonly defaultRoom: string | undefined;
+  /** Rooms to which the person switched before the servers said in which rooms they are. */
+  readonly assumedRooms: readonly string[];
+  /** The key of the room that was shown when the person last asked to join one. */
+  readonly joinedFrom: string | undefined;
+  /** The keys of the rooms that are joined at the start without being shown. */
+  readonly otherRooms: readonly string[];
+}
+
+/** The id of the question for a topic that the person did not ask for. The answer is not printed. */
+export const TOPIC_ID = 'topic';
+
+/** Asks who is in a room, and for its topic. */
+export function askAbout(name: string): readonly Effect[] {
+  return [ask({ type: 'query', what: 'names', name }), ask({ type: 'query', what: 'rooms', name }, TOPIC_ID)];
+}
+
+/** The person has joined a room, here or on another device. */
+export function onEntered(model: ChatModel, event: PresenceEvent): ChatModel {
+  const { room } = event;
+  return showJoined(model, event) ?? notice(model, `you joined ${roomLabel(room)}: /room ${room} shows it`);
+}
+
+/**
+ * Shows a room that was joined here. If the person is typing or went elsewhere, it is not shown, because they would post their
+ * next line there.
+ */
+export function showJoined(model: ChatModel, { room, session }: PresenceEvent): ChatModel | undefined {
+  const { current, joinedFrom } = model;
+  const key = fold(room);
+  const isThere = current.key === NO_ROOM || current.key === key;
+  const isAsked = session === model.session && !model.otherRooms.includes(key);
+  const isWanted = isAsked && joinedFrom === current.key && current.draft === '';
+  return isThere || isWanted ? takeDraftAlong(showRoom({ ...model, joinedFrom: key }, key), room) : undefined;
+}
+
+export function onWelcome(model: ChatModel, { nick, session, position, rooms }: WelcomeEvent): Updated {
+  // The page has no nick until the servers name it.
+  const told = nick === model.nick || model.nick === '' ? model : notice(model, `your nick here is ${nick}`);
+  const next = { ...told, nick, session, position: Math.max(model.position, position) };
+  const wanted = rooms.filter((name) => !isConversation(name) || !isIgnored(model.preferences.ignored, name.slice(1)));
+  const opened = wanted.reduce(openOwnRoom, next);
+  return orDefaultRoom(model.session === '' ? inJoinedOrder(withoutWrongRooms(opened, rooms), rooms) : opened);
+}
+
+/** Opens a room that the person is in. Until the servers say how far they have read there, they have read nothing. */
+function openOwnRoom(model: ChatModel, name: string): ChatModel {
+  return changeRoom(model, name, (room) => ({ ...room, name, readThrough: room.readThrough ?? 0 }));
+}
+
+/** Closes the rooms to which the person switched and in which they are not. If they have said something there, its error says so. */
+function withoutWrongRooms(model: ChatModel, joined: readonly string[]): ChatModel {
+  const own = new Set(joined.map(fold));
+  const wrong = model.assumedRooms.filter((name) => !own.has(fold(name)) && findRoom(model, name)?.echoes.length === 0);
+  const kept = wrong.reduce((next, name) => notice(closeRoom(next, name), notIn(name)), model);
+  return { ...kept, assumedRooms: [] };
+}
+
+/** Every view has the rooms in the order in which the person joined them, then the conversations: the numbers stay the same. */
+function inJoinedOrder(model: ChatModel, joined: readonly string[]): ChatModel {
+  const all = [...new Set([...joined.flatMap((name) => findRoom(model, name) ?? []), ...model.rooms.values()])];
+  const isRoom = ({ name }: RoomModel) => !isConversation(name);
+  return inOrder(model, [...all.filter(isRoom), ...all.filter((room) => !isRoom(room))]);
+}
+
+/** Shows the first room of somebody who asked for none. Whoever is in no room joins the usual one. */
+function orDefaultRoom(model: ChatModel): Updated {
+  const { defaultRoom: room } = model;
+  if (room === undefined) return noEffects(model);
+  const next = { ...model, defaultRoom: undefined };
+  const first = roomsOf(model).find(({ name, readThrough }) => !isConversation(name) && readThrough !== undefined);
+  if (!first) return { model: next, effects: [joinRoom(room)] };
+  const usual = findRoom(model, room);
+  if (!usual || usual.readThrough !== undefined) return noEffects(next);
+  const shown = model.current === usual ? showRoom(next, first.key) : next;
+  return noEffects(usual.draft === '' ? closeRoom(shown, room) : shown);
+}

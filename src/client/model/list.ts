@@ -1,0 +1,64 @@
+/**
+ * An immutable list that can be extended without copying it: the longer list shares the items of the shorter one. An array
+ * would copy thousands of lines for each of thousands of messages a second. Items are only added to the shared array behind the
+ * end of every list that uses it, so no list changes.
+ */
+export class List<T> implements Iterable<T> {
+  static of<T>(items: Iterable<T> = []): List<T> {
+    return List.owning([...items]);
+  }
+
+  private static owning<T>(items: T[]): List<T> {
+    return new List(items, 0, items.length);
+  }
+
+  private constructor(
+    private readonly shared: T[],
+    /** This list is the part of the shared array from `start` to before `end`. */
+    private readonly start: number,
+    private readonly end: number,
+  ) {}
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  /** As `Array.at`: a negative index counts from the end. */
+  at(index: number): T | undefined {
+    const at = index < 0 ? this.end + index : this.start + index;
+    return at >= this.start && at < this.end ? this.shared[at] : undefined;
+  }
+
+  *[Symbol.iterator](): Iterator<T> {
+    for (let at = this.start; at < this.end; at += 1) yield this.shared[at] as T;
+  }
+
+  /** Returns this list with one more item at the end. */
+  with(item: T): List<T> {
+    // If this list was extended before, the place after its end is taken, so the items are copied.
+    const shared = this.end < this.shared.length ? this.shared.slice(this.start, this.end) : this.shared;
+    const start = shared === this.shared ? this.start : 0;
+    shared.push(item);
+    return new List(shared, start, shared.length);
+  }
+
+  /** Returns this list with other items in place of those from index `from` to before index `to`. */
+  replaced(from: number, to: number, items: readonly T[]): List<T> {
+    const { shared, start, end } = this;
+    return List.owning(shared.slice(start, start + from).concat(items, shared.slice(start + to, end)));
+  }
+
+  /** The first items, at most `most`. */
+  first(most: number): List<T> {
+    return List.owning(this.shared.slice(this.start, Math.min(this.end, this.start + most)));
+  }
+
+  /** The last items, at most `most`. */
+  last(most: number): List<T> {
+    const start = Math.max(this.start, this.end - most);
+    // Copies the items once more were dropped than are left, so that the dropped ones can be freed.
+    return start > this.end - start
+      ? List.owning(this.shared.slice(start, this.end))
+      : new List(this.shared, start, this.end);
+  }
+}

@@ -1,0 +1,40 @@
+/** `/set`. The view stores the preferences; the model has their present values. Pure. */
+import type { Preferences } from '../../config/preferences';
+import { ignoredInWords } from '../text/relevance';
+import { noEffects, type Updated } from './effects';
+import type { ChatModel } from './model';
+import { changeRooms, notice, viewerOf } from './rooms';
+import { recountUnread } from './unread';
+
+/** Shows all preferences without a key, and one preference without a value. */
+export function setPreference(model: ChatModel, key: string, value: string): Updated {
+  const { preferences, preferenceNames } = model;
+  if (key === '') {
+    const rows = preferenceNames.map((name) => `  ${preferenceInWords(preferences, name)}`);
+    return noEffects(notice(model, ['your settings', ...rows].join('\n')));
+  }
+  const isKnown = preferenceNames.some((name) => name === key);
+  if (value === '' && isKnown) return noEffects(notice(model, preferenceInWords(preferences, key)));
+  return { model, effects: [{ type: 'set-preference', key, text: value }] };
+}
+
+/** The view has stored a preference, or could not. */
+export function onPreferenceSet(
+  model: ChatModel,
+  key: string,
+  result: Preferences | { readonly problem: string },
+): ChatModel {
+  if ('problem' in result) return notice(model, `error: ${result.problem}`);
+  const changed = { ...model, preferences: result };
+  const text = key === 'ignored' ? ignoredInWords(result.ignored) : preferenceInWords(result, key);
+  if (key !== 'ignored' && key !== 'highlights') return notice(changed, text);
+  // Lines of ignored people do not count as unread, and lines with highlights count as mentions.
+  const recounted = changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
+  return notice(recounted, text);
+}
+
+function preferenceInWords(preferences: Preferences, key: string): string {
+  const value = Object.hasOwn(preferences, key) ? preferences[key as keyof Preferences] : undefined;
+  const isUnset = value === undefined || (Array.isArray(value) && value.length === 0);
+  return `${key}: ${isUnset ? 'not set' : Array.isArray(value) ? value.join(', ') : value}`;
+}

@@ -1,0 +1,134 @@
+/** The open rooms: how one is found, changed, opened, closed and shown. Pure. */
+import { fold } from '../../chat/names';
+import { inert } from '../text/inert';
+import { appendNotice } from './lines';
+import type { ChatModel } from './model';
+import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
+
+/** The name of the room that is shown while the person is in none. It has only notices. */
+export const NO_ROOM = '';
+
+/** In the order in which they are listed. */
+export function roomsOf({ rooms }: ChatModel): readonly RoomModel[] {
+  return [...rooms.values()];
+}
+
+/** Finds an open room by its name or key. */
+export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefined {
+  return rooms.get(fold(name));
+}
+
+/** A room that is not open yet, with the draft and the read marker that wait for it. `replaceRoom` opens it. */
+export function roomToOpen({ current, drafts, draftIds, readMarkers }: ChatModel, name: string): RoomModel {
+  const room = newRoom(name, draftIds);
+  if (room.key === current.key) return current;
+  const draft = inert(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
+  return { ...room, draft, cursor: draft.length, readThrough: readMarkers?.get(room.key) };
+}
+
+/** Puts a changed room in its place, or opens it. Every change of a room ends here. */
+export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel): ChatModel {
+  const rooms = new Map(model.rooms).set(room.key, room);
+  const current = room.key === model.current.key ? room : model.current;
+  const newlyRead = room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
+  const next = { ...model, rooms, current, newlyRead };
+  if (rooms.size === model.rooms.size) return next;
+  return { ...next, drafts: model.drafts.filter(({ name }) => fold(name) !== room.key), draftIds: model.draftIds + 1 };
+}
+
+/** Changes a room, and opens it first if necessary. */
+export function changeRoom(model: ChatModel, name: string, change: (room: RoomModel) => RoomModel): ChatModel {
+  const room = findRoom(model, name) ?? roomToOpen(model, name);
+  return replaceRoom(model, room, change(room));
+}
+
+/** Changes the room that is shown. */
+export function changeCurrent(model: ChatModel, change: (room: RoomModel) => RoomModel): ChatModel {
+  return replaceRoom(model, model.current, change(model.current));
+}
+
+/** Changes every open room. `change` returns most of them as they are. */
+export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomModel): ChatModel {
+  return roomsOf(model).reduce((next, room) => {
+    const changed = change(room);
+    return changed === room ? next : replaceRoom(next, room, changed);
+  }, model);
+}
+
+/** Changes nothing if the room is open. */
+export function openRoom(model: ChatModel, name: string): ChatModel {
+  return changeRoom(model, name, (room) => room);
+}
+
+/** Lists the rooms in another order. */
+export function inOrder(model: ChatModel, rooms: readonly RoomModel[]): ChatModel {
+  return { ...model, rooms: new Map(rooms.map((room) => [room.key, room])) };
+}
+
+/** Gives a conversation another name. If one with that name is open, the two become one, in the place of the first. */
+export function renameConversation(model: ChatModel, from: string, to: string): ChatModel {
+  const [room, other] = [findRoom(model, from), findRoom(model, to)];
+  if (!room || room === other) return model;
+  const all = roomsOf(model);
+  const [first = room, second] = all.filter((each) => each === room || each === other);
+  const renamed = { ...(second ? withConversation(first, second) : first), key: fold(to), name: to };
+  const rooms = all.filter((each) => each !== second).map((each) => (each === first ? renamed : each));
+  const current = model.current === room || model.current === other ? renamed : model.current;
+  return { ...inOrder(model, rooms), current, newlyRead: [...model.newlyRead, renamed] };
+}
+
+/** Closes a room. If it was shown, the one before it is shown instead. */
+export function closeRoom(model: ChatModel, name: string): ChatModel {
+  const closed = findRoom(model, name);
+  if (!closed) return model;
+  const all = roomsOf(model);
+  const others = all.filter((room) => room !== closed);
+  const { readMarkers: markers, draftIds } = model;
+  // If the person returns to this room, they have read it up to here.
+  const readMarkers = markers && closed.readThrough ? new Map(markers).set(closed.key, closed.readThrough) : markers;
+  const without = { ...inOrder(model, others), readMarkers };
+  if (model.current !== closed) return without;
+  const next = others[Math.max(0, all.indexOf(closed) - 1)];
+  return { ...without, current: next ?? newRoom(NO_ROOM, draftIds), draftIds: draftIds + 1 };
+}
+
+/** Shows a room if it is open. */
+export function showRoom(model: ChatModel, name: string): ChatModel {
+  const room = findRoom(model, name);
+  const { key } = model.current;
+  if (!room || room.key === key) return model;
+  if (!model.rooms.has(key)) return { ...model, current: room };
+  const left = changeCurrent(model, (same) => ({ ...withoutOldDivider(same), highlighted: undefined }));
+  return { ...left, current: room, previous: key };
+}
+
+export function showNeighbour(model: ChatModel, by: -1 | 1): ChatModel {
+  const rooms = roomsOf(model);
+  const next = rooms[(rooms.indexOf(model.current) + by + rooms.length) % Math.max(1, rooms.length)];
+  return next ? showRoom(model, next.key) : model;
+}
+
+/** Adds notices to the room that is shown. */
+export function notice(model: ChatModel, ...texts: readonly string[]): ChatModel {
+  const { time } = model;
+  return changeCurrent(model, (room) =>
+    texts.reduce<RoomModel>((changed, text) => appendNotice(changed, { type: 'notice', text, time }, text), room),
+  );
+}
+
+export function notIn(room: string): string {
+  return `you are not in ${room}; /join ${room}`;
+}
+
+/** Whether somebody looks at the conversation. What comes before the chat is up to date is old news. */
+export function isLooking({ focused, covered, connecting }: ChatModel): boolean {
+  return focused && !covered && !connecting;
+}
+
+/** The person, as a room sees them. */
+export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
+  const { session, nick, preferences, current } = model;
+  const { ignored, highlights } = preferences;
+  const seesEnd = isLooking(model) && room.key === current.key && !room.scrolled;
+  return { session, nick, ignored, highlights, seesEnd };
+}

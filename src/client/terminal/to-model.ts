@@ -1,0 +1,66 @@
+/** How the window changes the chat's model, and answers its questions about rows. Pure. */
+import { noEffects, type Updated } from '../model/effects';
+import { scrollTo } from '../model/fetch-lines';
+import { findMessage } from '../model/lines';
+import type { ChatModel } from '../model/model';
+import type { VisibleMessages } from '../model/read-markers';
+import { changeRoom, notice } from '../model/rooms';
+import { addKill } from './input/editor';
+import { editorOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
+import { paneOf } from './view/layout';
+import { firstVisible, lastVisible, scrollBy, scrolledTo } from './view/room-view';
+
+/** Takes a changed model, and carries out the effects that only change the window. */
+export function withChat(before: WindowState, changed: ChatModel | Updated): WindowUpdated {
+  const { model: chat, effects: wanted } = 'effects' in changed ? changed : noEffects(changed);
+  let state = followDrafts(before.chat, { ...before, chat });
+  const effects: WindowEffect[] = [];
+  for (const effect of wanted) {
+    if (effect.type === 'help') state = { ...state, overlay: { type: 'help', operators: effect.operators, top: 0 } };
+    else if (effect.type === 'reveal') state = reveal(state, effect.room);
+    else effects.push(effect);
+  }
+  return { model: state, effects };
+}
+
+export function withNotice(state: WindowState, text: string): WindowUpdated {
+  return withChat(state, notice(state.chat, text));
+}
+
+/** What the model did to the draft becomes an undo step, and the draft of a closed room goes into the kill ring. */
+function followDrafts(before: ChatModel, state: WindowState): WindowState {
+  const { current, orphanedDraft } = state.chat;
+  const isOrphaned = orphanedDraft && orphanedDraft !== before.orphanedDraft;
+  const next = isOrphaned ? { ...state, kills: addKill(state.kills, orphanedDraft.text) } : state;
+  if (current.draft === before.current.draft) return next;
+  return { ...next, editors: new Map(state.editors).set(current.draftId, editorOf(state)) };
+}
+
+/** Makes the highlighted message of a room the first visible one. */
+function reveal(state: WindowState, key: string): WindowState {
+  const chat = changeRoom(state.chat, key, (room) => {
+    const { lines, highlighted = 0, scrolled: { notices = [] } = {} } = room;
+    // Notices that came with it stay out of sight, at the end of the room.
+    const earlier = { ...room, lines: lines.first(lines.length - notices.length) };
+    const scrolled = scrolledTo(earlier, findMessage(lines, highlighted) ?? 0, paneOf(state));
+    return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };
+  });
+  return { ...state, chat };
+}
+
+/** Scrolls the room that is shown. @param rows positive: up */
+export function scroll(state: WindowState, rows: number): WindowUpdated {
+  const { chat } = state;
+  const pane = paneOf(state);
+  return withChat(state, scrollTo(chat, scrollBy(chat.current, rows, pane), rows > 0 ? 3 * pane.height : -1));
+}
+
+export function visibleIn(state: WindowState): VisibleMessages {
+  return (chat, scrolled) => {
+    const room = chat.current;
+    const pane = paneOf({ ...state, chat });
+    const last = lastVisible(room, scrolled, pane);
+    // Each line has at least one row, so a line that is further away cannot be visible.
+    return last - (room.readThrough ?? 0) > pane.height ? undefined : [firstVisible(room, scrolled, pane), last];
+  };
+}

@@ -1,0 +1,103 @@
+/**
+ * The window's logic: takes a state and an event, and returns a new state and effects. Pure. What the session reports goes to the
+ * chat's model, and what the person does goes to `input/`. `view/` turns the result into rows.
+ */
+import type { Preferences } from '../../config/preferences';
+import { andThen, noEffects } from '../model/effects';
+import { onEvent } from '../model/on-event';
+import { onPreferenceSet } from '../model/preferences';
+import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
+import type { ClientEvent } from '../session/events';
+import { clusterLines } from '../text/cluster';
+import { EMPTY_KILL_RING } from './input/editor';
+import type { Key, Mouse } from './input/keys';
+import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
+import { onMouse } from './input/on-mouse';
+import type { Size, WindowState, WindowUpdated } from './state';
+import { visibleIn, withChat, withNotice } from './to-model';
+import { paneOf } from './view/layout';
+import { askCluster, onCluster, onClusterError } from './view/overlay';
+import { noticeWidth } from './view/room-view';
+
+export type WindowEvent =
+  | { readonly type: 'client'; readonly event: ClientEvent; readonly time: number }
+  | { readonly type: 'key'; readonly key: Key; readonly time: number }
+  | { readonly type: 'mouse'; readonly mouse: Mouse; readonly time: number }
+  | { readonly type: 'paste'; readonly text: string; readonly time: number }
+  /** The result of an effect `edit-draft`. */
+  | ({ readonly type: 'draft-edited'; readonly time: number } & EditedDraft)
+  | { readonly type: 'resize'; readonly size: Size }
+  /** A second has passed. `nextTryMs`: milliseconds until the client looks for the cluster again, if that is planned. */
+  | { readonly type: 'tick'; readonly time: number; readonly nextTryMs: number | undefined }
+  /** The terminal got or lost the focus. */
+  | { readonly type: 'focus'; readonly focused: boolean }
+  /** The result of an effect `set-preference`. */
+  | {
+      readonly type: 'preference-set';
+      readonly key: string;
+      readonly result: Preferences | { readonly problem: string };
+      readonly time: number;
+    }
+  /** What failed outside the window, such as a file. */
+  | { readonly type: 'notice'; readonly text: string; readonly time: number };
+
+export function openWindow(how: Opening, size: Size, time: number): WindowUpdated {
+  const opened = opening(how, time);
+  const state: WindowState = {
+    chat: opened.model,
+    size,
+    editors: new Map(),
+    kills: EMPTY_KILL_RING,
+    overlay: undefined,
+    bareRoom: undefined,
+    servers: undefined,
+    roomNumber: undefined,
+    quitWarned: false,
+  };
+  return withChat(state, opened);
+}
+
+export function update(before: WindowState, event: WindowEvent): WindowUpdated {
+  const now = 'time' in event ? { ...before, chat: { ...before.chat, time: event.time } } : before;
+  return andThen(handle(now, event), (state) => {
+    const covered = state.overlay !== undefined || state.bareRoom !== undefined;
+    const chat = covered === state.chat.covered ? state.chat : { ...state.chat, covered };
+    const cause = event.type === 'client' ? event.event : undefined;
+    return withChat(state, afterChange(before.chat, chat, visibleIn(state), cause));
+  });
+}
+
+function handle(state: WindowState, event: WindowEvent): WindowUpdated {
+  const { chat } = state;
+  switch (event.type) {
+    case 'client':
+      return onClientEvent(state, event.event);
+    case 'key':
+      return onKey(state, event.key);
+    case 'mouse':
+      return onMouse(state, event.mouse);
+    case 'paste':
+      return onPaste(state, event.text);
+    case 'draft-edited':
+      return onEditedDraft(state, event);
+    case 'resize':
+      return noEffects({ ...state, size: event.size });
+    case 'tick':
+      return andThen(askCluster(state), (asked) => withChat(asked, onTick(chat, event.nextTryMs)));
+    case 'focus':
+      return withChat(state, onFocus(chat, event.focused));
+    case 'preference-set':
+      return withChat(state, onPreferenceSet(chat, event.key, event.result));
+    case 'notice':
+      return withNotice(state, event.text);
+  }
+}
+
+/** Reports on the servers are for F2, or are printed as wide as the pane is. All else is for the model. */
+function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
+  if (event.type === 'cluster') {
+    const shown = onCluster(state, event);
+    return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
+  }
+  return withChat(event.type === 'error' ? onClusterError(state, event.id) : state, onEvent(state.chat, event));
+}

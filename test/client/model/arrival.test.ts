@@ -1,0 +1,100 @@
+/** The model alone, as any view drives it: what one line costs, and how a message is replaced. */
+import { fold } from '../../../src/chat/names';
+import { andThen, type Updated } from '../../../src/client/model/effects';
+import { findMessage, replaceMessage } from '../../../src/client/model/lines';
+import type { ChatModel } from '../../../src/client/model/model';
+import { onEvent } from '../../../src/client/model/on-event';
+import { changeCurrent, notice } from '../../../src/client/model/rooms';
+import { afterChange, opening } from '../../../src/client/model/update';
+import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { message, OWN, presence, Story, TIME } from '../window/window-model';
+
+jest.mock('../../../src/chat/names', () => {
+  const names = jest.requireActual('../../../src/chat/names');
+  return { ...names, fold: jest.fn(names.fold) };
+});
+
+afterEach(() => jest.restoreAllMocks());
+
+function hear(model: ChatModel, event: ClientEvent): Updated {
+  return andThen(onEvent(model, event), (next) => afterChange(model, next, () => undefined, event));
+}
+
+/** In fifty rooms and a conversation, with the lobby shown. */
+function online(): ChatModel {
+  const rooms = ['Lobby', 'Dev', ...Array.from({ length: 48 }, (_, at) => `room-${at}`), '@Bob'];
+  const events: readonly ClientEvent[] = [
+    { type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms },
+    { type: 'status', state: 'online', server: 1, reason: '' },
+    { type: 'markers', markers: [] },
+    ...rooms.map((room) => message({ room, index: 1 })),
+  ];
+  const { model } = opening({ nick: 'alice', room: 'lobby', greeting: [] }, TIME);
+  return events.reduce((next, event) => hear(next, event).model, model);
+}
+
+describe('an arriving line finds its room once, and puts it back once', () => {
+  test.each([
+    ['in the room that is shown', message({ room: 'Lobby', index: 2 }), ['read']],
+    ['in another room', message({ room: 'Dev', index: 2 }), []],
+    ['with a mention', message({ room: 'Dev', index: 2, text: 'hi alice' }), []],
+    ['after a gap', message({ room: 'Dev', index: 9 }), ['ask']],
+    ['in a conversation', message({ room: '@Bob', index: 2 }), []],
+    ['that says who joined', presence({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],
+  ])('%s', (_, line, wanted) => {
+    const before = online();
+    const key = line.room.toLowerCase();
+    jest.mocked(fold).mockClear();
+    const [get, set, values] = (['get', 'set', 'values'] as const).map((name) => jest.spyOn(Map.prototype, name));
+    const { model, effects } = hear(before, line);
+    const counts = {
+      folded: jest.mocked(fold).mock.calls.length,
+      found: get?.mock.results.filter(({ value }) => value?.key === key).length,
+      // Copying the map sets the old room as well.
+      putBack: set?.mock.calls.filter(([, room]) => room?.key === key && room.lines.length === 2).length,
+      listed: values?.mock.calls.length,
+    };
+    jest.restoreAllMocks();
+    expect(counts).toEqual({ folded: 1, found: 1, putBack: 1, listed: 0 });
+    expect(model.rooms.get(key)?.lines.at(-1)).toBe(line);
+    expect(effects.map(({ type }) => type)).toEqual(wanted);
+  });
+});
+
+describe('a message', () => {
+  const edit = (line: MessageEvent) => ({ ...line, text: 'edited' });
+
+  test('is found by its index, among notices, joins and gaps', () => {
+    const joined = hear(notice(online(), 'a notice'), presence({ room: 'Lobby', index: 1, position: 2 })).model;
+    const { lines } = hear(joined, message({ room: 'Lobby', index: 5 })).model.current;
+    expect([0, 1, 2, 4, 5, 6].map((index) => findMessage(lines, index))).toEqual([
+      undefined,
+      0,
+      undefined,
+      undefined,
+      3,
+      undefined,
+    ]);
+  });
+
+  test('is replaced alone, so that a view can tell what to draw again', () => {
+    const room = hear(online(), message({ room: 'Lobby', index: 2 })).model.current;
+    const { lines } = replaceMessage(room, 1, edit);
+    expect([lines.at(0), room.lines.at(0)]).toMatchObject([{ text: 'edited' }, { text: 'hello' }]);
+    expect(lines.at(1)).toBe(room.lines.at(1));
+    expect(replaceMessage(room, 3, edit)).toBe(room);
+  });
+
+  test('that was replaced is drawn anew in a scrolled window, where nothing else moves', () => {
+    const story = Story.online();
+    for (let index = 2; index <= 60; index += 1) story.hear(message({ index, text: `line ${index}.` }));
+    const rows = () => view(story.state, UNICODE_GLYPHS).conversation;
+    story.press('pageup');
+    const expected = rows().map((row) => row.replace('line 30.', 'edited'));
+    expect(expected).not.toEqual(rows());
+    story.change(changeCurrent(story.chat, (room) => replaceMessage(room, 30, edit)));
+    expect(rows()).toEqual(expected);
+  });
+});
