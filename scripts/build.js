@@ -14,7 +14,7 @@ const inputs = ['src', 'package.json', 'tsconfig.json'].map((name) => path.join(
 /** Its time says when the build began. */
 const MAIN = 'main.js';
 
-module.exports = { isBuilt };
+module.exports = { isBuilt, writeImports };
 
 // `npx synod` in a checkout asks for a build before it runs: src/bin.js does without, and a cluster may be running.
 if (require.main === module && process.env.npm_command !== 'exec' && !isBuilt()) build();
@@ -33,10 +33,10 @@ function newest(name) {
 }
 
 /** Node takes `imports` from the nearest package.json. Those of the root name sources, so `dist` gets its own. */
-function builtImports() {
-  const built = (source) => source.replace(/^\.\/src(.*)\.ts$/, '.$1.js');
-  const { imports } = require('../package.json');
-  return Object.fromEntries(Object.entries(imports).map(([name, files]) => [name, built(files.default)]));
+function writeImports(folder) {
+  const built = ([name, files]) => [name, files.default.replace(/^\.\/src(.*)\.ts$/, '.$1.js')];
+  const imports = Object.fromEntries(Object.entries(require('../package.json').imports).map(built));
+  writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ type: 'commonjs', imports }));
 }
 
 function build() {
@@ -49,7 +49,7 @@ function build() {
       process.exitCode = spawnSync(process.execPath, step, { stdio: 'inherit' }).status ?? 1;
       if (process.exitCode !== 0) return;
     }
-    writeFileSync(path.join(next, 'package.json'), JSON.stringify({ type: 'commonjs', imports: builtImports() }));
+    writeImports(next);
     utimesSync(path.join(next, MAIN), began, began);
     if (existsSync(dist)) renameSync(dist, last);
     renameSync(next, dist);
