@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type { Entry, SessionId } from '../src/chat/commands';
+import type { Entry } from '../src/chat/commands';
+import type { SessionId } from '../src/chat/ids';
 import { ChatState } from '../src/chat/state';
 import { quantile } from './figures';
 

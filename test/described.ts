@@ -1,5 +1,6 @@
 /** What src/lib/schema.ts describes, in words: for docs/PROTOCOL.md. */
-import type { Schema } from '../src/lib/schema';
+import { KINDS, numberOfKind } from '../src/chat/kinds';
+import { record, type Schema } from '../src/lib/schema';
 import { Ballot } from '../src/paxos/ballot';
 import { AcceptedValue, CrashVector } from '../src/paxos/messages';
 import { WireRuns } from '../src/wire/events';
@@ -14,12 +15,21 @@ const NAMED = new Map<Schema<unknown>, string>([
 
 /** The members of a union as the rows of a table: number, type, and the values that follow in the array. */
 export function tableOf({ holds }: Schema<unknown>): string {
+  if (holds.kind === 'converted') return tableOf(holds.inner);
   if (holds.kind !== 'union') throw new Error('only a union makes a table');
   const rows = holds.members.map((member, place) => {
     const type = 'type' in member ? member.type : '';
-    return `| ${place} | \`${type}\` | ${fieldsOf(member)} |`;
+    return `| ${holds.numbers[place]} | \`${type}\` | ${fieldsOf(member)} |`;
   });
   return ['| | message | values |', '| ---: | --- | --- |', ...rows].join('\n');
+}
+
+/** The kinds of events as a table: number, kind, and the fields of its details. */
+export function tableOfKinds(): string {
+  const rows = [...KINDS.values()].map(
+    ({ kind, details }) => `| ${numberOfKind(kind)} | \`${kind}\` | ${fieldsOf(record(details))} |`,
+  );
+  return ['| | kind | details |', '| ---: | --- | --- |', ...rows].join('\n');
 }
 
 /** The fields of a record, in order: `room: text, index`. Those without a type are numbers. */

@@ -1,8 +1,8 @@
 /** What other programs rely on is in the documents: every JSON object that goes in or comes out, and every exit status. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { Entry, GroupCommand } from '../src/chat/commands';
-import { EventKind } from '../src/chat/events';
+import { Answer } from '../src/chat/queries';
 import { parseJsonInput } from '../src/client/commands/input';
 import { EXIT } from '../src/lib/exit';
 import { FORMAT } from '../src/storage/folder';
@@ -10,7 +10,7 @@ import { ChatRecord, readRecords } from '../src/transfer/records';
 import { ClientRequest, ServerMessage } from '../src/wire/client';
 import { FromClient, FromServer, OLDEST_VERSION, PROTOCOL_VERSION, ToClient, ToServer } from '../src/wire/frames';
 import { PeerMessage } from '../src/wire/peer';
-import { tableOf } from './described';
+import { tableOf, tableOfKinds } from './described';
 
 const root = path.join(__dirname, '..');
 const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
@@ -51,24 +51,29 @@ test('docs/OPERATIONS.md has each exit status', () => {
   for (const status of Object.values(EXIT)) expect(part).toContain(`| ${status} |`);
 });
 
-test.each([
-  ['routing frames from a client', FromClient],
-  ['routing frames to a client', ToClient],
-  ['routing frames from a server', FromServer],
-  ['routing frames to a server', ToServer],
-  ['requests', ClientRequest],
-  ['messages to a client', ServerMessage],
-  ['messages between servers', PeerMessage],
-  ['entries of the log', Entry],
-  ['commands', GroupCommand],
-])('docs/PROTOCOL.md has all %s as they travel', (_, union) => {
-  expect(read('docs/PROTOCOL.md')).toContain(tableOf(union));
-});
+const TABLES: readonly (readonly [string, string])[] = [
+  ['routing frames from a client', tableOf(FromClient)],
+  ['routing frames to a client', tableOf(ToClient)],
+  ['routing frames from a server', tableOf(FromServer)],
+  ['routing frames to a server', tableOf(ToServer)],
+  ['requests', tableOf(ClientRequest)],
+  ['messages to a client', tableOf(ServerMessage)],
+  ['answers to queries', tableOf(Answer)],
+  ['kinds of events', tableOfKinds()],
+  ['messages between servers', tableOf(PeerMessage)],
+  ['entries of the log', tableOf(Entry)],
+  ['commands', tableOf(GroupCommand)],
+];
 
-test('docs/PROTOCOL.md has the kinds of events in their order', () => {
-  const { holds } = EventKind;
-  const names = holds.kind === 'one of' ? holds.names.map((name) => `\`${name}\``).join(', ') : '';
-  expect(read('docs/PROTOCOL.md').replace(/\s+/g, ' ')).toContain(`from 0: ${names}.`);
+test.each(TABLES)('docs/PROTOCOL.md has all %s as they travel; SYNOD_REWRITE=1 writes them there', (_, table) => {
+  const page = read('docs/PROTOCOL.md');
+  // A table is known by its head and the name in its first row.
+  const start = page.indexOf(table.slice(0, table.indexOf('` |') + 3));
+  if (process.env.SYNOD_REWRITE && start >= 0 && !page.includes(table)) {
+    const rest = page.slice(start).replace(/^(\|.*\n)+/, '');
+    writeFileSync(path.join(root, 'docs/PROTOCOL.md'), `${page.slice(0, start)}${table}\n${rest}`);
+  }
+  expect(read('docs/PROTOCOL.md')).toContain(table);
 });
 
 test('the documents have the versions of the protocol and of the data', () => {

@@ -1,6 +1,7 @@
 /** People for tests, by number: the same ones each time. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
-import type { PersonKey, Seen, SessionId } from '../src/chat/commands';
+import type { Seen } from '../src/chat/commands';
+import type { PersonKey, SessionId } from '../src/chat/ids';
 import { keyText, type Signer, signerOf } from '../src/lib/signer';
 import type { ClientRequest } from '../src/wire/client';
 import { proofOf, SALT_BYTES, sessionOf } from '../src/wire/proof';

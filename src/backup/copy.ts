@@ -10,7 +10,7 @@
  * has all that was acknowledged before it began, even if the server that it asks is behind or a deposed leader.
  */
 import { isBorn } from '../chat/birth';
-import { NO_SESSION } from '../chat/commands';
+import { NO_SESSION } from '../chat/ids';
 import { ChatState } from '../chat/state';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import { openStored } from '../data-folder/stored';

@@ -1,11 +1,12 @@
 /** Opens sessions: for people whom the log knows, for new ones, and for devices that somebody has invited. */
 import type { Application } from './apply';
-import type { Open, PersonKey } from './commands';
+import { refuseAccess } from './checks';
+import { claimNick, refuseNick } from './claims';
+import type { Open } from './commands';
 import type { Refusal } from './events';
 import { madeUpKey, moveRulings } from './forgetting';
-import { refuseAccess } from './moderation';
+import type { PersonKey } from './ids';
 import { fold, nickName } from './names';
-import { claimNick, refuseNick } from './nicks';
 import { type EditablePerson, hasDevice, newPerson } from './people';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';

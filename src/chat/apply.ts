@@ -1,9 +1,10 @@
 /** Applies a batch: its entries in order, with the events and outcomes that follow. */
 
 import { unreachable } from '../lib/assert';
-import { applyCommand, applyLines } from './apply-command';
+import type { Fields } from '../lib/schema';
 import { applyOpen } from './apply-open';
 import { isBorn } from './birth';
+import { roomOfKey } from './checks';
 import { withChange, withVersion } from './cluster';
 import {
   type Batch,
@@ -12,33 +13,24 @@ import {
   type Detach,
   type Entry,
   type Group,
-  type GroupCommand,
-  NO_SESSION,
-  type PersonKey,
-  type SessionId,
+  GroupCommand,
   type Touch,
 } from './commands';
-import {
-  type Applied,
-  type Closed,
-  type EventKind,
-  type EventRun,
-  type Gap,
-  LINES,
-  type Opened,
-  type Outcome,
-  type Refusal,
-} from './events';
+import type { Applied, Closed, EventRun, Gap, Opened, Outcome, Refusal } from './events';
+import type { CommandDescription, Result } from './feature';
+import { applyLines } from './features/lines';
+import { applyRules } from './features/moderation';
 import { forgetOverdue, GUEST_MS } from './forgetting';
-import { endRefusedSessions, recordRules } from './moderation';
-import { fold, isConversation } from './names';
+import { NO_SESSION, type PersonKey, type SessionId } from './ids';
+import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
+import { AUDIT_ROOM, fold, isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, type Person } from './people';
 import { dueFloor, EVENT_BYTES, markBefore } from './retention';
-import { conversationOf, type EditableRoom, isAbandoned } from './rooms';
+import { conversationOf, type EditableRoom, isAbandoned, type Room } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
-import { clipped, Texts } from './text';
+import { clipped, Texts, utf8Length } from './text';
 import { Work } from './work';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
@@ -51,22 +43,21 @@ const MAX_REFUSAL_UNITS = 300;
 /** Who caused an event. */
 export interface Author {
   readonly session: SessionId;
+  /** The sequence of their command; 0: no command caused it. */
+  readonly seq: number;
   readonly nick: string;
   /** The person's number; 0 for nobody. */
   readonly number: number;
 }
 
-/** An event without its place and time. */
-export interface EventDraft {
-  readonly kind: EventKind;
+/** A command of a person, while it is carried out. */
+export interface Request {
+  readonly application: Application;
+  readonly state: ChatState;
+  readonly person: EditablePerson;
   readonly author: Author;
-  readonly seq: number;
-  readonly text: string;
-}
-
-/** Several lines in a row; `seq` is that of the first. Events that are not lines come one by one. */
-export interface RunDraft extends Omit<EventDraft, 'text'> {
-  readonly texts: Texts;
+  /** Adds an event by this command to a room. */
+  emit(room: Room, happening: Happening): undefined;
 }
 
 /** Collects the events and outcomes of a batch while it is applied. */
@@ -92,20 +83,22 @@ export class Application implements Applied {
   }
 
   /** Adds an event to a room. It gets the next position, and the next index if it is a line. */
-  addEvent(room: EditableRoom, { kind, author, seq, text }: EventDraft): void {
-    this.addEvents(room, { kind, author, seq, texts: Texts.of([text]) });
+  addEvent({ key }: Room, author: Author, happening: Happening): undefined {
+    const { kind, text = '', target } = happening;
+    this.addRun(this.state.editRoom(key), author, kind, Texts.of([text]), target, encodeDetails(happening));
   }
 
-  /** Adds one event for each text, with the same result as adding them one by one. */
-  addEvents(room: EditableRoom, { kind, author, seq, texts }: RunDraft): void {
+  /** Adds one event for each text, with the same result as adding them one by one. Only lines may be several. */
+  addRun(room: EditableRoom, author: Author, kind: EventKind, texts: Texts, target?: number, details?: string): void {
     const { state, round, time, steady } = this;
     const isLine = LINES.has(kind);
     const position = state.position + 1;
     const index = isLine ? room.lines + 1 : room.lines;
     // Nobody can limit what a conversation keeps.
     const hasMarks = !isConversation(room.key);
+    const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
     for (let offset = 0; offset < texts.count; offset += 1) {
-      const size = EVENT_BYTES + texts.lengthOf(offset);
+      const size = eventBytes + texts.lengthOf(offset);
       if (hasMarks) markBefore(room, steady, size, kind === 'retain');
       state.position += 1;
       room.lastPosition = state.position;
@@ -113,22 +106,41 @@ export class Application implements Applied {
       room.bytes += size;
       if (isLine) room.lines += 1;
     }
-    const { session, nick, number } = author;
+    const { session, seq, nick, number } = author;
     const { key } = room;
-    const run = { kind, position, round, time, room: key, index, session, nick, author: number, seq, texts };
+    const run = {
+      kind,
+      position,
+      round,
+      time,
+      room: key,
+      index,
+      session,
+      nick,
+      author: number,
+      seq,
+      texts,
+      target,
+      details,
+    };
     this.runs.push(run);
     this.work.addRun(run);
     this.audiences.push(isConversation(key) ? conversationOf(key) : room.members);
   }
 
   /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
-  addEventIn(room: EditableRoom, { nick, number }: Person, kind: EventKind, text: string, by = number): void {
-    this.addEvent(room, { kind, author: { session: NO_SESSION, nick, number: by }, seq: 0, text });
+  addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
+    this.addEvent(room, { session: NO_SESSION, seq: 0, nick, number: by }, happening);
   }
 
   /** Adds such an event to every room that the person is in, in the order of joining. */
-  addEventEverywhere(person: Person, kind: EventKind, text: string): void {
-    for (const key of person.rooms.keys()) this.addEventIn(this.state.editRoom(key), person, kind, text);
+  addEverywhere(person: Person, happening: Happening, by = person.number): void {
+    for (const key of person.rooms.keys()) this.addAbout(this.state.editRoom(key), person, happening, by);
+  }
+
+  /** Adds a line to the audit room. */
+  audit(author: Author, text: string): void {
+    this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
   }
 
   /** Removes a person from a room without an event. */
@@ -139,21 +151,18 @@ export class Application implements Applied {
 
   /** Removes a person from all their rooms. @param text the reason that others see */
   removeEverywhere(person: EditablePerson, text: string, kind: 'leave' | 'quit' = 'leave'): void {
-    this.addEventEverywhere(person, kind, text);
+    this.addEverywhere(person, { kind, text });
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
   }
 
   /** Calls a person by another nick, which they must own. The people with whom they have conversations see it as well. */
-  rename(person: EditablePerson, nick: string, session = NO_SESSION, seq = 0): void {
+  rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
     const { state } = this;
-    const draft = {
-      kind: 'nick',
-      author: { session, nick: person.nick, number: person.number },
-      seq,
-      text: nick,
-    } as const;
+    const author = { session, seq, nick: person.nick, number: person.number };
     const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
-    for (const key of [...person.rooms.keys(), ...conversations]) this.addEvent(state.editRoom(key), draft);
+    for (const key of [...person.rooms.keys(), ...conversations]) {
+      this.addEvent(state.editRoom(key), author, { kind: 'nick', text: nick });
+    }
     this.onChanged(person);
     // A guest has only one nick.
     if (person.guest && fold(person.nick) !== fold(nick)) state.removeClaim(person);
@@ -230,9 +239,7 @@ function applyEntry(application: Application, entry: Entry): void {
       state.cluster = withChange(state.cluster, entry.change);
       return;
     case 'access':
-      state.setRules(entry.rules);
-      recordRules(application, entry.rules);
-      return endRefusedSessions(application);
+      return applyRules(application, entry.rules);
     case 'open':
       return applyOpen(application, entry);
     case 'touch':
@@ -335,21 +342,33 @@ function applyNewCommand(
   if (!state.sessions.has(id)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, SESSION_GONE);
   } else if (command.type === 'lines') {
-    const { type, room, texts, kind } = command;
+    const { type, room, texts, kind, tags } = command;
     // Copying field by field is much faster than spreading.
-    const lines = { type, room, texts: texts.slice(repeated, texts.count), kind };
+    const lines = { type, room, texts: texts.slice(repeated, texts.count), kind, tags };
     for (const { count, refusal } of applyLines(application, session, lines)) {
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
   } else {
     const first = runs.length;
-    const refusal = applyCommand(application, session, session.lastSeq + 1, command);
+    const refusal = applyCommand(application, session, command);
     work.charge(session.person, runs, first);
     // The session may have ended by its first command, which is counted only now.
     if (!state.sessions.has(id)) state.rememberEnded(id);
     addOutcome(1, state.position > position ? position + 1 : position, refusal);
   }
+}
+
+const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one) => [one.type, one]));
+
+/** Has the feature of a command carry it out, as the next one of its session. */
+function applyCommand(application: Application, session: Session, command: GroupCommand): Result {
+  const { state } = application;
+  const person = state.editPerson(session.person);
+  const author = { session: session.id, seq: session.lastSeq + 1, nick: person.nick, number: person.number };
+  const emit: Request['emit'] = (room, happening) => application.addEvent(room, author, happening);
+  const { apply } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
+  return apply({ application, state, person, author, emit }, command);
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {

@@ -1,9 +1,10 @@
 /** What many commands check first: whether somebody is in a room, may enter or found it, and may post there. */
-import type { Application, Author } from './apply';
-import type { PersonKey } from './commands';
+import type { Application } from './apply';
 import type { Refusal } from './events';
-import { fold, roomName } from './names';
-import type { EditablePerson, Person } from './people';
+import type { Asking } from './feature';
+import type { PersonKey } from './ids';
+import { fold, isConversation, roomName } from './names';
+import type { Person } from './people';
 import { type EditableRoom, newRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
 import { excerpt, withReason } from './text';
@@ -13,13 +14,6 @@ const MAX_RECENT_POSTS = 10_000;
 /** How many operators a refusal names, at most. */
 const MAX_NAMED = 4;
 
-/** A command of a person, with what its events say. */
-export interface Request {
-  readonly person: EditablePerson;
-  readonly author: Author;
-  readonly seq: number;
-}
-
 /** The room with this name, if the person is in it. */
 export function roomOf(state: ChatState, { rooms }: Person, name: string): EditableRoom | undefined {
   // Most clients send the room's key as they got it, which needs no normalization.
@@ -27,8 +21,39 @@ export function roomOf(state: ChatState, { rooms }: Person, name: string): Edita
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
+/** The same, or the conversation that `@nick` means, if it has begun. */
+export function roomOrConversation(state: ChatState, person: Person, name: string): Room | undefined {
+  const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
+  return room && (isConversation(room.key) || person.rooms.has(room.key)) ? room : undefined;
+}
+
+/** The index of the line that a command names, if the room keeps it. 0 names the last one. */
+export function lineIn(room: Room, name: string, index: number): number | Refusal {
+  const found = index || room.lines;
+  if (found === 0 || found > room.lines) return noSuchLine(room, name, found || 1);
+  if (found > room.floor.index) return found;
+  return { code: 'no-such-line', message: `line ${found} of ${excerpt(name)} was deleted` };
+}
+
+export function noSuchLine({ lines }: Room, name: string, index: number): Refusal {
+  return { code: 'no-such-line', message: `${excerpt(name)} has ${lines} lines so far; there is no line ${index}` };
+}
+
+/** The room that a query names, if whoever asks may read it. */
+export function readableRoom({ state, person, name }: Asking): Room | undefined {
+  const key = state.resolveRoom(person, name);
+  return key !== undefined && state.canRead(person, key) ? state.roomsByKey.get(key) : undefined;
+}
+
+export function noSuchRoom(name: string): string {
+  return `there is no room ${excerpt(name)}`;
+}
+
 export function notInRoom(name: string): Refusal {
-  return { code: 'not-in-room', message: `you are not in ${excerpt(name) || 'any room'}; /join it first` };
+  const message = isConversation(name)
+    ? `this is for rooms only, or your conversation with ${excerpt(name.slice(1))} has not begun`
+    : `you are not in ${excerpt(name) || 'any room'}; /join it first`;
+  return { code: 'not-in-room', message };
 }
 
 /** The room with this key. Creates it if necessary. */
@@ -115,6 +140,31 @@ export function refusePosting(
     room.recentPosts = [...waiting, { key, time: steady }].slice(-MAX_RECENT_POSTS);
   }
   return undefined;
+}
+
+/**
+ * Refuses everybody who is not an operator.
+ * @param what completes `only operators may …`
+ */
+export function requireClusterOperator({ permissions }: ChatState, key: PersonKey, what: string): Refusal | undefined {
+  if (permissions.isOperator(key)) return undefined;
+  return { code: 'not-operator', message: `only operators may ${what}; your key is ${key}` };
+}
+
+/** Says why a person cannot have a session; undefined: the person can. @param guest whether they are or would be a guest */
+export function refuseAccess(
+  { permissions, people }: ChatState,
+  key: PersonKey,
+  guest = people.get(key)?.guest ?? false,
+): Refusal | undefined {
+  // The configuration outranks earlier rulings.
+  if (permissions.isOperator(key)) return undefined;
+  const ban = permissions.ruling('ban', key);
+  if (ban) return { code: 'banned', message: `you are banned by ${withReason(ban.by, ban.text)}` };
+  if (guest && !permissions.rules.guests) return { code: 'no-guests', message: 'this cluster has no guests' };
+  if (guest || permissions.mode === 'open' || permissions.isListed(key)) return undefined;
+  const message = `only people on the list may use this cluster; ask an operator to /admit ${key}, which is your key`;
+  return { code: 'not-listed', message };
 }
 
 /** Says why a person cannot post at all; undefined: the person is not muted. */

@@ -2,68 +2,10 @@
  * The results of a batch: events, which members of a room see, and the outcome of each command. Also runs of events.
  */
 import { count, type Of, oneOf, optional, record, text } from '../lib/schema';
-import { type PersonKey, SessionId } from './commands';
+import { type PersonKey, SessionId } from './ids';
+import type { EventKind } from './kinds';
 import { Texts } from './text';
 import type { Work } from './work';
-
-/** Add new kinds at the end. */
-export const EventKind = oneOf([
-  /** A line; has an index of its own in the room. */
-  'message',
-  /** A line posted as an action (`/me`); has an index of its own. */
-  'action',
-  /** A line that nobody, and no bot, answers by itself; has an index of its own. */
-  'notice',
-  'join',
-  'leave',
-  'nick',
-  'topic',
-  /** Somebody changed how much of the room is kept; the text says it in words. */
-  'retain',
-  /** An operator removed somebody from the room. */
-  'kick',
-  /** An operator muted or unmuted somebody. */
-  'mute',
-  'unmute',
-  /** An operator closed the room and removed everybody, or opened it again. */
-  'shut',
-  'reopen',
-  /** An operator changed how often people may post in the room. */
-  'slow',
-  /** Somebody was named an operator of the room, or no longer is one. */
-  'operator',
-  'no-operator',
-  /** A line of the audit room about what an operator did; has an index of its own. */
-  'audit',
-  /** Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log. */
-  'lost',
-  /** Somebody invited the other person of a conversation into a room, which the text names; has an index of its own. */
-  'invitation',
-  /** Somebody left all rooms for good: a guest, or a person who was away for too long. One event in each room. */
-  'quit',
-  /** Somebody turned on, or off, a rule of the room. The text names it (`RoomRule`). */
-  'rule',
-  'no-rule',
-  /** Somebody was allowed to post in a room while it is moderated, or no longer is. */
-  'speaker',
-  'no-speaker',
-  /** Tags of IRC clients, such as a reaction. `tags-next` is about the next line of the same author. */
-  'tags',
-  'tags-next',
-  /** An operator withdrew somebody's invitation. */
-  'uninvited',
-]);
-export type EventKind = Of<typeof EventKind>;
-
-/** The kinds that count as lines of a room: they have an index and can be paged through. */
-export const LINES: ReadonlySet<EventKind> = new Set<EventKind>([
-  'message',
-  'action',
-  'notice',
-  'audit',
-  'lost',
-  'invitation',
-]);
 
 /** One event in one room. Never changes. */
 export interface ChatEvent {
@@ -84,8 +26,14 @@ export interface ChatEvent {
   readonly author: number;
   /** The sequence of the command that caused it; 0: no command did. */
   readonly seq: number;
-  /** The line, topic, new nick or reason; of a `join`, `guest` if a guest joined. */
+  /** What somebody wrote: the line, topic, new nick or reason. */
   readonly text: string;
+  /** The index of the earlier line of its room that it is about. */
+  readonly target?: number | undefined;
+  /** What its kind describes, encoded (kinds.ts). Wire and history do not look into it. */
+  readonly details?: string | undefined;
+  /** Only in what a client gets. It names a conversation for both of its people, whatever they are called. */
+  readonly conversation?: number | undefined;
 }
 
 /**
@@ -95,11 +43,6 @@ export interface ChatEvent {
 export interface EventRun extends Omit<ChatEvent, 'text'> {
   readonly texts: Texts;
 }
-
-/** What somebody is, in lists of people: the sum of what applies. A speaker may post in a moderated room. */
-export const IS_OPERATOR = 1;
-export const IS_GUEST = 2;
-export const IS_SPEAKER = 4;
 
 /** Codes of refusals. Part of the `--json` contract: never change one, add new ones at the end. */
 export const RefusalCode = oneOf([
@@ -209,13 +152,6 @@ export function lastPositionOf({ position, texts }: Pick<EventRun, 'position' | 
   return position + texts.count - 1;
 }
 
-/**
- * Whether the run has lines that a person posted. Each is the only event of its command, and its author gets it too.
- */
-export function isPostedLine({ kind }: Pick<EventRun, 'kind'>): boolean {
-  return kind === 'message' || kind === 'action' || kind === 'notice' || kind === 'invitation';
-}
-
 /** An event as a run of one. */
 export function runOf({ text, ...event }: ChatEvent): EventRun {
   return { ...event, texts: Texts.of([text]) };
@@ -245,7 +181,7 @@ export function sliceRun<Run extends EventRun>(run: Run, from: number, to: numbe
 
 /** Copies field by field, which is much faster than spreading. */
 function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
-  const { kind, position, round, time, room, index, session, nick, author, seq } = run;
+  const { kind, position, round, time, room, index, session, nick, author, seq, target, details, conversation } = run;
   return {
     kind,
     position: position + offset,
@@ -258,5 +194,8 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
     author,
     seq: seq + offset,
     text,
+    target,
+    details,
+    conversation,
   };
 }

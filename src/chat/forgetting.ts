@@ -3,8 +3,9 @@
  * that the log made up and never makes again, so nobody can inherit what is left of them.
  */
 import type { Application } from './apply';
-import { type PersonKey, RULING_KINDS, type SessionId } from './commands';
+import type { PersonKey, SessionId } from './ids';
 import { type EditablePerson, hasLink, type Person } from './people';
+import { RULING_KINDS } from './permissions';
 import { partnerIn } from './rooms';
 import type { ChatState } from './state';
 

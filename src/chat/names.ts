@@ -268,3 +268,8 @@ function prototypeAsShown(character: string): string {
 function normalizeSkeleton(skeleton: string): string {
   return skeleton.normalize('NFD').replace(DOT_OF_I_AND_J, '');
 }
+
+/** `#room`, and `@nick` for a conversation; '' for none. */
+export function roomLabel(name: string): string {
+  return isConversation(name) || name === '' ? name : `#${name}`;
+}

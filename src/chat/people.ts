@@ -4,8 +4,8 @@
  * have a key that the log made up (forgetting.ts).
  */
 import { converted, count, flag, listOf, type Of, record, text } from '../lib/schema';
-import { PersonKey } from './commands';
 import type { Refusal } from './events';
+import { PersonKey } from './ids';
 import type { Editable } from './state';
 
 export const Device = record({

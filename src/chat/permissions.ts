@@ -1,7 +1,34 @@
 /** Who may do what, according to the configuration and to the rulings of operators. */
-import { count, listOf, type Of, record, text } from '../lib/schema';
-import { type AccessMode, type AccessRules, PersonKey, RULING_KINDS, RulingKind } from './commands';
+import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
+import { PersonKey } from './ids';
+import { MAX_KEYS } from './limits';
 import { fold } from './names';
+
+/** Who may connect: everybody, or only people on the list. */
+export const ACCESS_MODES = ['open', 'listed'] as const;
+export const AccessMode = oneOf(ACCESS_MODES);
+export type AccessMode = Of<typeof AccessMode>;
+
+/**
+ * What operators can decide about a person. `ban`: cannot connect; `mute`: cannot post; `admit` and `expel`: on the
+ * list or off it, whatever the configuration says.
+ */
+export const RULING_KINDS = ['ban', 'mute', 'admit', 'expel'] as const;
+export const RulingKind = oneOf(RULING_KINDS);
+export type RulingKind = Of<typeof RulingKind>;
+
+export const AccessRules = record({
+  mode: AccessMode,
+  /** May use the operator commands, and may always connect. */
+  operators: listOf(PersonKey, MAX_KEYS),
+  /** May connect when the cluster is not open. */
+  listed: listOf(PersonKey, MAX_KEYS),
+  /** May connect, and have no limit for posts, sessions and nicks. */
+  unlimited: listOf(PersonKey, MAX_KEYS),
+  /** Whether guests may connect, even if others have to be on the list. */
+  guests: flag,
+});
+export type AccessRules = Of<typeof AccessRules>;
 
 /** A decision of an operator about one person. */
 export const Ruling = record({

@@ -1,6 +1,6 @@
 /** How far each person has read in each room. Shared by all sessions of the person. */
 import { count, type Of, record, text } from '../lib/schema';
-import type { PersonKey } from './commands';
+import type { PersonKey } from './ids';
 
 /** How far a person has read in one room. */
 export const ReadMarker = record({

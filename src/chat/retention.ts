@@ -16,7 +16,7 @@ export const Retention = record({
   ageMs: amount,
   /** Lines. */
   count: amount,
-  /** UTF-8 bytes of the texts, plus EVENT_BYTES for each event. */
+  /** UTF-8 bytes of texts and details, plus EVENT_BYTES for each event. */
   bytes: amount,
 });
 export type Retention = Of<typeof Retention>;
@@ -118,7 +118,7 @@ export interface Forecast {
 /** @param time now, on the log's steady clock */
 export function forecast(before: RetainedRoom, retention: Retention, time: number): Forecast {
   // The event that tells of the change counts as well.
-  const size = EVENT_BYTES + retentionText(retention).length;
+  const size = EVENT_BYTES + JSON.stringify(retention).length;
   const room = { ...before, retention };
   markBefore(room, time, size, true);
   Object.assign(room, { lastPosition: room.lastPosition + 1, lastTime: time, bytes: room.bytes + size });

@@ -1,10 +1,19 @@
 /** Rooms. A conversation of two people is a room that nobody else can see. */
-import { count, flag, listOf, type Of, record, text } from '../lib/schema';
-import { PersonKey, ROOM_RULES, RoomRule } from './commands';
+import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
+import { PersonKey } from './ids';
 import { isConversation } from './names';
 import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
 import type { ChatState, Editable } from './state';
+
+/**
+ * What can be turned on in a room. `invite-only`: only people who were invited can join, and others see neither the room nor what
+ * is said there. `free-topic`: everybody in it may set the topic, not only operators. `moderated`: only operators and speakers
+ * may post.
+ */
+export const ROOM_RULES = ['invite-only', 'free-topic', 'moderated'] as const;
+export const RoomRule = oneOf(ROOM_RULES);
+export type RoomRule = Of<typeof RoomRule>;
 
 /** When a person last posted in a room in slow mode. */
 const RecentPost = record({

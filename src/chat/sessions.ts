@@ -3,8 +3,8 @@
  * the log. (The session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
 import { count, flag, type Of, record, text } from '../lib/schema';
-import { PersonKey, SessionId } from './commands';
 import type { Refusal } from './events';
+import { PersonKey, SessionId } from './ids';
 import { OutcomeList, Outcomes } from './outcomes';
 import type { Editable } from './state';
 

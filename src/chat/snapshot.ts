@@ -5,14 +5,14 @@
  */
 
 import { count, fromRow, listOf, type Of, oneOf, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
+import { Claim } from './claims';
 import { ClusterRecord } from './cluster';
-import { ACCESS_MODES, AccessRules, PersonKey, SessionId } from './commands';
 import { Epoch } from './epochs';
+import { PersonKey, SessionId } from './ids';
 import { PresentLimits } from './limits';
 import { fold } from './names';
-import { Claim } from './nicks';
 import { Person } from './people';
-import { Ruling } from './permissions';
+import { ACCESS_MODES, AccessRules, Ruling } from './permissions';
 import { ReadMarker } from './read-markers';
 import { StoredRoom } from './rooms';
 import { Session } from './sessions';

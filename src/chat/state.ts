@@ -6,15 +6,17 @@
 import { invariant } from '../lib/assert';
 import { toRow } from '../lib/schema';
 import { applyBatch } from './apply';
+import { type Claim, Claims } from './claims';
 import { ClusterRecord, NEW_CLUSTER } from './cluster';
-import type { AccessMode, AccessRules, Batch, PersonKey, RulingKind, SessionId } from './commands';
+import type { Batch } from './commands';
 import { Digest } from './digest';
 import { Epochs } from './epochs';
-import { type Applied, type ChatEvent, type EventRun, LINES, Outcome } from './events';
+import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { isOverdue } from './forgetting';
+import type { PersonKey, SessionId } from './ids';
+import { LINES } from './kinds';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
 import { AUDIT_ROOM, fold, isConversation, roomName } from './names';
-import { type Claim, Claims } from './nicks';
 import {
   type Device,
   type EditablePerson,
@@ -27,6 +29,7 @@ import {
   refuseDevice,
   wasMember,
 } from './people';
+import type { AccessMode, AccessRules, RulingKind } from './permissions';
 import { Permissions, type Ruling } from './permissions';
 import { type ReadMarker, ReadMarkers } from './read-markers';
 import { dueFloor } from './retention';
@@ -610,7 +613,7 @@ function nextChain(
 }
 
 /** Texts are left out: the chain stays for good, and must not let anybody guess a text that was erased (ADR 13). */
-function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts }: EventRun): void {
+function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts, target = 0 }: EventRun): void {
   digest.text(kind).text(room).text(session).text(nick);
-  digest.number(index).number(author).number(seq).number(texts.count);
+  digest.number(index).number(author).number(seq).number(texts.count).number(target);
 }

@@ -33,9 +33,13 @@ export function isLongerThan(text: string, bytes: number): boolean {
 }
 
 /** Says why a message is not valid; undefined: it is. */
-export function refuseText(text: string, limits: ChatLimits): Refusal | undefined {
-  if (text.trim() === '') return { code: 'bad-text', message: 'the message is empty' };
-  return refuseAnyText(text, limits.textBytes, 'the message');
+export function refuseText(
+  text: string,
+  limits: Pick<ChatLimits, 'textBytes'>,
+  what = 'the message',
+): Refusal | undefined {
+  if (text.trim() === '') return { code: 'bad-text', message: `${what} is empty` };
+  return refuseAnyText(text, limits.textBytes, what);
 }
 
 /** Says why a topic, away text or reason is not valid; undefined: it is. It may be empty. */

@@ -4,13 +4,16 @@
  *
  * A round takes commands until its budget is spent. The others are deferred, and their server proposes them again.
  */
-import type { PersonKey } from './commands';
+
 import type { EventRun } from './events';
+import type { PersonKey } from './ids';
 
 /** What a run takes besides its names and texts. */
 const RUN_BYTES = 64;
 /** The most bytes that one UTF-16 unit of a name takes. */
 const UNIT_BYTES = 3;
+/** What an event with a target takes more: the history keeps it a second time. */
+const TARGET_BYTES = 256;
 /** What a command counts that causes no event. */
 const OUTCOME_BYTES = 64;
 /** So many people's fan-out fits into one round. */
@@ -52,6 +55,7 @@ export class Work {
   }
 }
 
-function workOf({ room, nick, texts }: EventRun): number {
-  return RUN_BYTES + UNIT_BYTES * (room.length + nick.length) + texts.bytes.length + texts.count;
+function workOf({ room, nick, texts, target, details = '' }: EventRun): number {
+  const units = room.length + nick.length + details.length;
+  return RUN_BYTES + UNIT_BYTES * units + texts.bytes.length + texts.count + (target ? TARGET_BYTES : 0);
 }

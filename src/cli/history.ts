@@ -112,7 +112,9 @@ class RoomReader {
     return answer.lines.filter((line) => line.type === 'message').filter((line) => index === 0 || line.index < index);
   }
 
-  private async ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked>> {
+  private async ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(
+    question: Asked,
+  ): Promise<AnswerTo<Asked>> {
     const answer = await this.own.inTime(this.own.session.ask(question));
     if (answer.type === 'error') throw new ExitError(EXIT.failure, (answer as ErrorEvent).message);
     return answer as AnswerTo<Asked>;

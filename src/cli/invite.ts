@@ -70,12 +70,11 @@ async function carryOut(
 
 /** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
 async function letIn(session: ChatSession, nick: string, room: string): Promise<void> {
-  const rules = await session.ask({ type: 'query', what: 'rules', name: room });
+  const rules = await session.query('rules', room);
   // In a new cluster, nobody has made the usual room yet.
-  if (rules.type !== 'answer' && room === DEFAULT_ROOM) return;
-  if (rules.type !== 'answer')
-    return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
-  if (!rules.rows.some(({ name }) => name === 'invite-only')) return;
+  if (!rules && room === DEFAULT_ROOM) return;
+  if (!rules) return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
+  if (!rules.some(({ name }) => name === 'invite-only')) return;
   const outcome = await session.post({ type: 'ask-in', room, nick });
   if (outcome.type === 'error') tell(`${nick} cannot join #${room} without an /invite: ${outcome.message}`);
 }

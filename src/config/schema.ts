@@ -1,7 +1,7 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
-import type { AccessRules } from '../chat/commands';
+import type { AccessRules } from '../chat/permissions';
 import { isKeyText } from '../lib/signer';
 import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
 

@@ -2,14 +2,15 @@
  * A block: events of one room, one after the other.
  *
  *   block: room text · lines before · lines · position · reach · length · run …
- *   run:   author and kind · [session id, nick, person] · skipped · rounds · time · sequence · count · length … · texts
+ *   run:   author · [session id, nick, person] · kind · [target, details] · skipped · rounds · time · sequence · count · length … · texts
  *
  * `reach` leads from the block's first position to its last. A run has its author in full where that is new in the block, and
- * everything else as the difference to what would come next.
+ * its numbers as the difference to what would come next. `kind` is twice the kind's number, and one more if target and details follow.
  */
 
 import { areUtf8 } from '#utf8';
-import { EventKind, type EventRun, LINES } from '../chat/events';
+import type { EventRun } from '../chat/events';
+import { kindOfNumber, LINES, numberOfKind } from '../chat/kinds';
 import { Texts } from '../chat/text';
 import { invariant } from '../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
@@ -18,9 +19,6 @@ import { ByteReader, ByteWriter, HistoryError } from './bytes';
 export const BLOCK_EVENTS = 128;
 /** A block with so many bytes is full, too. */
 export const BLOCK_BYTES = 32 * 1024;
-/** Kinds of events that the format has room for. */
-const KINDS = 32;
-const KIND_NAMES = EventKind.holds.kind === 'one of' ? (EventKind.holds.names as readonly EventKind[]) : [];
 /** What the numbers of a run take at most, besides a length for each text; and those of a block. */
 const NUMBERS_BYTES = 80;
 /** What a length takes at most, and a UTF-16 unit. */
@@ -90,9 +88,16 @@ export class BlockWriter {
     }
     invariant(linesBefore === this.lines && position >= this.position, `${room}: position ${position} is out of order`);
     const { writer } = this;
-    const author = this.authorOf(run, KIND_NAMES.indexOf(kind));
+    const author = this.authorOf(run);
+    const { target = 0, details = '' } = run;
+    const hasMore = target > 0 || details !== '';
     const isCopied = texts.bytes.length < MIN_VIEW_BYTES;
-    writer.reserve(NUMBERS_BYTES + UNIT_BYTES * texts.count + (isCopied ? texts.bytes.length : 0));
+    writer.reserve(NUMBERS_BYTES + UNIT_BYTES * (texts.count + details.length) + (isCopied ? texts.bytes.length : 0));
+    writer.number(2 * numberOfKind(kind) + (hasMore ? 1 : 0));
+    if (hasMore) {
+      writer.number(target);
+      writer.text(details);
+    }
     writer.number(position - this.position);
     writer.number(round - this.round);
     writer.signed(time - this.time);
@@ -124,14 +129,14 @@ export class BlockWriter {
     return { room, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
   }
 
-  /** Writes who the author is, and the kind. */
-  private authorOf({ session, nick, author: person }: EventRun, kind: number): Author {
+  /** Writes who the author is. */
+  private authorOf({ session, nick, author: person }: EventRun): Author {
     const { writer, authors } = this;
     const known = authors.get(session);
     const isKnown = known?.nick === nick && known.person === person;
     const author = isKnown ? known : { number: this.known, session, nick, person, seq: 0 };
     writer.reserve(NUMBERS_BYTES);
-    writer.number(author.number * KINDS + kind);
+    writer.number(author.number);
     if (isKnown) return author;
     this.known += 1;
     authors.set(session, author);
@@ -184,14 +189,16 @@ export function runsOf(block: Block): readonly EventRun[] {
   let { position, linesBefore: lines } = block;
   let [round, time] = [0, 0];
   for (const reader = new ByteReader(content); !reader.isAtEnd; ) {
-    const code = reader.number();
-    const number = Math.floor(code / KINDS);
+    const number = reader.number();
     if (number === authors.length) {
       authors.push({ number, session: reader.id(), nick: reader.text(), person: reader.number(), seq: 0 });
     }
     const author = authors[number];
-    const kind = KIND_NAMES[code % KINDS];
+    const code = reader.number();
+    const kind = kindOfNumber(Math.floor(code / 2));
     if (!author || !kind) throw new HistoryError('an unknown kind or author');
+    const target = (code % 2 === 1 && reader.number()) || undefined;
+    const details = (code % 2 === 1 && reader.text()) || undefined;
     position += reader.number();
     round += reader.number();
     time += reader.signed();
@@ -201,7 +208,7 @@ export function runsOf(block: Block): readonly EventRun[] {
     if (seq < 0 || time < 0 || (texts.count > 1 && !isLine)) throw new HistoryError('a run that cannot be');
     const { session, nick, person } = author;
     const index = isLine ? lines + 1 : lines;
-    runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts });
+    runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts, target, details });
     author.seq = seq + texts.count;
     position += texts.count;
     if (isLine) lines += texts.count;

@@ -1,8 +1,10 @@
 /** What rooms no longer keep goes once it is half of a volume. All servers do this after the same rounds, with the same result. */
+
 import { unlessDamaged, type Work } from '../storage/work';
 import type { Block } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
+import { roomOfIndex } from './targets';
 import { hashOf, keepVolume, lowest, Volume, type VolumeInfo } from './volume';
 
 const DEAD_SHARE = 1 / 2;
@@ -57,7 +59,7 @@ export function* withoutDead(
   let [all, dead] = [0, 0];
   const isWhole = yield* readBlocks(info, (block) => {
     all += block.bytes;
-    if (block.last > floorOf(block.room)) alive.push(block);
+    if (block.last > floorOf(roomOfIndex(block.room))) alive.push(block);
     else dead += block.bytes;
   });
   if (!isWhole) return 'as it is';

@@ -1,13 +1,20 @@
 /** Pages of the history, wherever its events lie. What is in memory takes no task. */
-import { type ChatEvent, type EventRun, eventsOf, LINES, lastPositionOf, sliceRun } from '../chat/events';
+
+import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../chat/events';
+import { LINES } from '../chat/kinds';
 import { isDamagedFile } from '../storage/storage';
 import { unlessDamaged, type Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
+import { INDEXED_LINES, indexKey, TargetIndex } from './targets';
 import { hashOf, lowest, type RoomPart } from './volume';
 
 /** Comings and goings in a page for each line asked for, at most: there may be many of them between two lines. */
 const OTHERS_A_LINE = 3;
+/** Later events in a page, at most. */
+export const MAX_LATER = 2048;
+/** How many events of one index are read for a page, about. */
+const MAX_INDEXED = 8 * MAX_LATER;
 /** Blocks read for one page of what a session missed, of all its rooms together, about. */
 const MISSED_BLOCKS = 64;
 
@@ -155,6 +162,62 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
     return { ...page, more: true };
   }
   return page;
+}
+
+// ---- Later events about the lines of a page ------------------------------------------------------------------------
+
+/** A page, and the events that have one of its lines as their target. */
+export interface PageWithLater extends Page {
+  /** By position, up to the end of the history. */
+  readonly later: readonly EventRun[];
+}
+
+/** If its lines have very many later events, the page has only the last ones of them. */
+export function* readPageWithLater(history: History, query: PageQuery): Work<PageWithLater> {
+  const page = yield* readPage(history, query);
+  const lines = page.runs.filter(isLine);
+  const [first, last] = [lines[0], lines.at(-1)];
+  if (!first || !last) return { ...page, later: [] };
+  const to = last.index + last.texts.count - 1;
+  let from = first.index;
+  let later: EventRun[] = [];
+  // More may happen while this reads. The last turn finds all in memory, so nothing comes between it and the answer.
+  for (let after = first.position; after < history.position; ) {
+    const through = history.position;
+    for (let line = to; line >= from; line -= 1 + (line % INDEXED_LINES)) {
+      const found = yield* readIndex(history, indexKey(query.room, line), after, through);
+      later = later.concat(found.filter(({ target = 0 }) => target >= from && target <= to));
+      if (later.length > MAX_LATER) from = Math.max(from, line - (line % INDEXED_LINES));
+    }
+    after = through;
+  }
+  // The line of the first event that is too much is left to the next page, unless it is the only one.
+  const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
+  from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
+  const kept = later.slice(0, MAX_LATER).filter(({ target = 0 }) => target >= from);
+  const shorter = from > first.index && { ...lastLines(page.runs, { ...query, limit: to - from + 1 }), more: true };
+  return {
+    ...(shorter || page),
+    later: kept.map((run) => ({ ...run, room: query.room })).sort((a, b) => a.position - b.position),
+  };
+}
+
+/** The events of an index between two positions; if they are very many, the latest. What is damaged is left out. */
+function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
+  const hash = hashOf(key);
+  const runs: EventRun[] = [];
+  const { sources } = history;
+  const oldest = lowest(sources.length, (at) => (sources[at]?.through ?? 0) > after);
+  for (const source of sources.slice(oldest).reverse()) {
+    for (const part of (yield* unlessDamaged(history.open(source)))?.partsOf(key, hash) ?? []) {
+      for (let piece = part.pieces - 1; piece >= 0 && runs.length < MAX_INDEXED; piece -= 1) {
+        runs.push(...((yield* unlessDamaged(part.read(piece))) ?? []).flatMap(runsOf));
+      }
+    }
+  }
+  const index = new TargetIndex(key);
+  for (const run of runs.sort((a, b) => a.position - b.position)) if (run.position <= through) index.add(run);
+  return index.runs.filter(({ position }) => position > after);
 }
 
 // ---- One event -----------------------------------------------------------------------------------------------------

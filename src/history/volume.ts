@@ -12,13 +12,16 @@
  * `lines` is how many lines the room has with this volume, or before the chunk: 40 bits, the upper ones in the first
  * u32. `end` is like a chunk after the last one.
  */
+
 import { Digest } from '../chat/digest';
 import { type EventRun, lastPositionOf, sliceRun } from '../chat/events';
+import { LINES } from '../chat/kinds';
 import { count, type Of, record, text } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, type Work } from '../storage/work';
 import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, writeBlock } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
+import { indexKey, isIndex, TargetIndex } from './targets';
 
 /** A chunk with so many bytes is full. What is read of a volume is whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -195,6 +198,8 @@ interface RoomEvents {
   /** Full ones. */
   readonly blocks: Block[];
   readonly writer: BlockWriter;
+  /** Only if this is no room, but an index of one. Then it has the events. */
+  readonly index: TargetIndex | undefined;
 }
 
 /** What happened since a boundary, by room. It can be read like a volume. */
@@ -213,19 +218,24 @@ export class Events {
   }
 
   add(run: EventRun): void {
-    const { room } = run;
+    const { room, target } = run;
     this.last = lastPositionOf(run);
-    let events = this.rooms.get(room);
-    if (!events) {
-      const hash = hashOf(room);
-      events = { room, hash, blocks: [], writer: new BlockWriter() };
-      this.rooms.set(room, events);
-      this.heaps[Math.floor((hash * HEAPS) / 2 ** HASH_BITS)]?.push(events);
-    }
+    if (target && !LINES.has(run.kind)) this.eventsOf(indexKey(room, target)).index?.add(run);
+    const events = this.eventsOf(room);
     for (const part of cut(run)) {
       const block = events.writer.add(part);
       if (block) events.blocks.push(block);
     }
+  }
+
+  private eventsOf(room: string): RoomEvents {
+    const known = this.rooms.get(room);
+    if (known) return known;
+    const [hash, index] = [hashOf(room), isIndex(room) ? new TargetIndex(room) : undefined];
+    const events = { room, hash, blocks: [], writer: new BlockWriter(), index };
+    this.rooms.set(room, events);
+    this.heaps[Math.floor((hash * HEAPS) / 2 ** HASH_BITS)]?.push(events);
+    return events;
   }
 
   partsOf(room: string, _hash: number, lines = 0): readonly RoomPart[] {
@@ -247,9 +257,12 @@ export class Events {
   }
 }
 
-function blocksOf({ blocks, writer }: RoomEvents): readonly Block[] {
+function blocksOf(events: RoomEvents): readonly Block[] {
+  const { index } = events;
+  const writer = index ? new BlockWriter() : events.writer;
+  const full = index ? index.runs.flatMap((run) => writer.add(run) ?? []) : events.blocks;
   const { block } = writer;
-  return block ? [...blocks, block] : blocks;
+  return block ? [...full, block] : full;
 }
 
 /** A run that is larger than a block, in parts. */

@@ -11,7 +11,7 @@
  * same row. A list is one value of the row: an array with the fields of all its items, one item after the other. Rows are short
  * and quick to check.
  *
- * Files and input that people may read are JSON, which zod describes (config/schema.ts).
+ * `fromJson` reads the same fields by their names. Files that people write are described with zod (config/schema.ts).
  */
 
 /** The most items in a list whose description sets no limit. */
@@ -27,12 +27,12 @@ export class SchemaError extends Error {
 export interface Schema<Value> {
   /** How many values of a row this takes up. */
   readonly width: number;
-  /** How many of them may be missing at the end of a row (`added`). */
-  readonly added?: number;
   readonly holds: Holds;
   write(value: Value, row: unknown[]): void;
   /** @param at where in the row the value begins @param name of the field, for messages @throws SchemaError */
   read(row: readonly unknown[], at: number, name: string): Value;
+  /** Only if JSON has the value in another form than a row. @param value undefined: it is left out @throws SchemaError */
+  readJson?(value: unknown, name: string): Value;
 }
 
 /** Describes a record with a fixed `type`. */
@@ -52,7 +52,7 @@ export type Holds =
   | { readonly kind: 'one of'; readonly names: readonly string[] }
   | { readonly kind: 'list'; readonly item: Schema<unknown>; readonly most: number }
   | { readonly kind: 'record'; readonly fields: Fields }
-  | { readonly kind: 'union'; readonly members: readonly Schema<unknown>[] }
+  | { readonly kind: 'union'; readonly members: readonly Schema<unknown>[]; readonly numbers: readonly number[] }
   | { readonly kind: 'converted'; readonly inner: Schema<unknown>; readonly from: (inner: unknown) => unknown }
   | { readonly kind: 'checked'; readonly inner: Schema<unknown>; readonly passes: (value: unknown) => boolean }
   | { readonly kind: 'custom'; readonly name: string };
@@ -63,10 +63,17 @@ type All<Described extends Fields> = { readonly [Name in keyof Described]: Of<De
 type OptionalIn<Described extends Fields> = {
   [Name in keyof Described]: undefined extends Of<Described[Name]> ? Name : never;
 }[keyof Described];
-type ValuesOf<Described extends Fields> = Flat<
+export type ValuesOf<Described extends Fields> = Flat<
   Omit<All<Described>, OptionalIn<Described>> & Partial<Pick<All<Described>, OptionalIn<Described>>>
 >;
-type Typed<Type extends string, Described extends Fields> = Flat<{ readonly type: Type } & ValuesOf<Described>>;
+type WithDefault<Described> = {
+  [Name in keyof Described]: Described[Name] extends { fallback: unknown } ? Name : never;
+}[keyof Described];
+/** What `fromJson` takes. */
+export type JsonOf<Described> = Described extends Fields
+  ? Flat<ValuesOf<Omit<Described, WithDefault<Described>>> & Partial<Pick<All<Described>, WithDefault<Described>>>>
+  : never;
+export type Typed<Type extends string, Described extends Fields> = Flat<{ readonly type: Type } & ValuesOf<Described>>;
 
 /** The fields of a value as a row. */
 export function toRow<Value>(schema: Schema<Value>, value: Value): unknown[] {
@@ -78,10 +85,30 @@ export function toRow<Value>(schema: Schema<Value>, value: Value): unknown[] {
 /** @param name what the row is, for error messages @throws SchemaError also if the row is too long or too short */
 export function fromRow<Value>(schema: Schema<Value>, row: unknown, name: string): Value {
   if (!Array.isArray(row)) throw new SchemaError(`${name}: not a list`);
-  const { width, added = 0 } = schema;
-  if (row.length !== width && row.length !== width - added)
-    throw new SchemaError(`${name}: ${row.length} values, not ${schema.width}`);
+  if (row.length !== schema.width) throw new SchemaError(`${name}: ${row.length} values, not ${schema.width}`);
   return schema.read(row, 0, name);
+}
+
+/** The described fields of a JSON object; others are ignored. Each must be a single value. @throws SchemaError */
+export function fromJson<Described extends Fields>(fields: Described, object: object): ValuesOf<Described> {
+  const values = Object.entries(fields).map(([name, schema]) => {
+    return [name, jsonValue(schema, (object as Record<string, unknown>)[name], name)] as const;
+  });
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined)) as ValuesOf<Described>;
+}
+
+function jsonValue<Value>(schema: Schema<Value>, value: unknown, name: string): Value {
+  if (schema.readJson) return schema.readJson(value, name);
+  const { holds } = schema;
+  if (value === undefined) throw new SchemaError(`${name} is missing`);
+  if (holds.kind === 'one of') {
+    if (holds.names.includes(value as string)) return value as Value;
+    throw new SchemaError(`${name} has to be one of ${holds.names.join(', ')}`);
+  }
+  if (holds.kind === 'text' && typeof value !== 'string') throw new SchemaError(`${name} has to be a text`);
+  if (holds.kind === 'flag' && typeof value !== 'boolean') throw new SchemaError(`${name} has to be true or false`);
+  if (holds.kind === 'count' && !isCount(value)) throw new SchemaError(`${name} has to be a whole number, 0 or more`);
+  return schema.read([value], 0, name);
 }
 
 // ---- One value ----------------------------------------------------------------------------------------------------
@@ -221,7 +248,6 @@ function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: str
   });
   return {
     width,
-    added: parts.at(-1)?.schema.added ?? 0,
     holds: { kind: 'record', fields },
     write: (value, row) => {
       for (const { name, schema } of parts) schema.write(value[name], row);
@@ -242,49 +268,55 @@ function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: str
 export function union<const Members extends readonly TypedSchema<{ readonly type: string }>[]>(
   ...members: Members
 ): Schema<Of<Members[number]>> & { readonly members: Members } {
-  const types: readonly string[] = members.map(({ type }) => type);
+  return { ...numberedUnion<Members[number]>(new Map(members.entries())), members };
+}
+
+/** Like `union`, with a number of its own for each member. */
+export function numberedUnion<Member extends TypedSchema<{ readonly type: string }>>(
+  numbered: ReadonlyMap<number, Member>,
+): Schema<Of<Member>> & { readonly members: readonly Member[] } {
+  const members = [...numbered.values()];
+  const numbers = new Map(Array.from(numbered, ([number, { type }]) => [type, number]));
   return {
     members,
     width: 1,
-    holds: { kind: 'union', members },
+    holds: { kind: 'union', members, numbers: [...numbered.keys()] },
     write: (value, row) => {
-      const place = types.indexOf(value.type);
-      const fields: unknown[] = [place];
-      (members[place] as Schema<unknown>).write(value, fields);
+      const number = numbers.get((value as { readonly type: string }).type) as number;
+      const fields: unknown[] = [number];
+      (numbered.get(number) as Schema<unknown>).write(value, fields);
       row.push(fields);
     },
     read: (row, at, name) => {
       const fields = Array.isArray(row[at]) ? (row[at] as readonly unknown[]) : [];
-      const [place] = fields;
-      const member = isCount(place) ? members[place] : undefined;
+      const [number] = fields;
+      const member = isCount(number) ? numbered.get(number) : undefined;
       if (!member) throw new SchemaError(`${name}: unknown kind`);
       const { type } = member;
       if (fields.length !== 1 + member.width) {
         throw new SchemaError(`${type}: ${fields.length - 1} values, not ${member.width}`);
       }
-      return member.read(fields, 1, type) as Of<Members[number]>;
+      return member.read(fields, 1, type) as Of<Member>;
     },
   };
 }
 
 /** A value that may be missing. A row holds it as a list with one item or none. */
 export function optional<Value>(schema: Schema<Value>): Schema<Value | undefined> {
-  return converted(
+  const inList = converted(
     listOf(schema, 1),
     ([value]) => value,
     (value) => (value === undefined ? [] : [value]),
   );
+  return { ...inList, readJson: (value, name) => (value === undefined ? undefined : jsonValue(schema, value, name)) };
 }
 
-/** The last field of a row, which a later version added. While it is undefined, the row is as the version before writes it. */
-export function added<Value>(schema: Schema<Value>): Schema<Value | undefined> {
-  const field = optional(schema);
-  return {
-    ...field,
-    added: 1,
-    write: (value, row) => (value === undefined ? undefined : field.write(value, row)),
-    read: (row, at, name) => (at < row.length ? field.read(row, at, name) : undefined),
-  };
+/** A value that JSON may leave out. A row always has it. */
+export function withDefault<Value>(
+  schema: Schema<Value>,
+  fallback: Value,
+): Schema<Value> & { readonly fallback: Value } {
+  return { ...schema, fallback, readJson: (value = fallback, name) => jsonValue(schema, value, name) };
 }
 
 // ---- Other descriptions -------------------------------------------------------------------------------------------

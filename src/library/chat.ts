@@ -1,7 +1,25 @@
 /** The types of a chat. */
 
-/** A line that somebody has posted. */
-export interface Message {
+import type { PublicCommand } from '../chat/commands';
+import type { Happened } from '../chat/feature';
+import type { DetailedOther, LineMarks } from '../chat/kinds';
+import type { JsonOf } from '../lib/schema';
+
+type InRoom<One> = One extends {
+  readonly type: infer Type;
+  readonly fields: infer Fields extends { readonly room: unknown };
+}
+  ? { readonly type: Type } & Omit<JsonOf<Fields>, 'room'>
+  : never;
+
+/** What can be done in a room, besides posting: `{ type: 'topic', text: 'Plans' }`. */
+export type RoomCommand = InRoom<Exclude<PublicCommand, { readonly type: 'join' }>>;
+
+/** Something that happened in the room and is no message, with the details of its `kind`. */
+export type RoomEvent = Happened & DetailedOther & Pick<Message, 'position' | 'time'>;
+
+/** A line that somebody has posted. Those in `earlier` come with what later events have made of them. */
+export interface Message extends LineMarks {
   readonly nick: string;
   readonly text: string;
   /** Posted with `/me`: `* alice waves`. */
@@ -36,6 +54,13 @@ export interface Chat extends AsyncIterable<Message> {
    *   refusing the message: `text-too-long`, `muted`, …
    */
   post(text: string): Promise<{ readonly position: number }>;
+
+  /**
+   * Does something in the room. Resolves once that is in the log, exactly once.
+   *
+   * @throws SynodError `bad-option`, or as `post` does
+   */
+  send(command: RoomCommand): Promise<void>;
 
   /**
    * Leaves the room. Iteration ends at once. Waits up to 10 seconds for posts without an outcome. Never rejects, and may be

@@ -4,7 +4,7 @@ import { limitsWithoutConfig } from '../config/limits';
 import { ConfigError } from '../config/problems';
 import { identityFile, readOrMakeIdentity } from '../keys/identity';
 import { targetOfKey } from '../keys/key-file';
-import type { Chat } from './chat';
+import type { Chat, RoomEvent } from './chat';
 import { SynodError } from './error';
 import { openChat } from './open-chat';
 
@@ -23,6 +23,8 @@ export interface ConnectOptions {
   readonly timeoutMs?: number;
   /** Aborts the attempt, and later closes the chat. */
   readonly signal?: AbortSignal;
+  /** Gets what happens in the room besides messages, as it comes in. */
+  readonly onEvent?: (event: RoomEvent) => void;
 }
 
 const MAX_HISTORY = 500;
@@ -43,11 +45,12 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
  *   `banned`, …
  */
 export async function connect(options: ConnectOptions): Promise<Chat> {
-  const { key, nick, room = 'lobby', history = 0, identity, timeoutMs = 10_000, signal } = options ?? {};
+  const { key, nick, room = 'lobby', history = 0, identity, timeoutMs = 10_000, signal, onEvent } = options ?? {};
   checkTexts({ key, nick, room, identity: identity ?? identityFile() });
   checkNumber('history', history, 0, MAX_HISTORY);
   checkNumber('timeoutMs', timeoutMs, 1, MAX_TIMEOUT_MS);
   if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
+  if (onEvent !== undefined && typeof onEvent !== 'function') throw badOption('onEvent', 'a function');
 
   const limits = limitsWithoutConfig();
   const name = nickName(nick, limits.chat);
@@ -63,6 +66,7 @@ export async function connect(options: ConnectOptions): Promise<Chat> {
     history,
     timeoutMs,
     signal,
+    onEvent,
   });
 }
 

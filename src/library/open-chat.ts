@@ -1,17 +1,20 @@
 /** Makes a chat from a session: messages wait in a queue until the program reads them. */
 
 import { hostname } from 'node:os';
+import { type Command, PUBLIC_COMMANDS } from '../chat/commands';
 import { isConversation } from '../chat/names';
+import { withReason } from '../chat/text';
 import { ChatSession } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
-import type { ClientEvent, ErrorEvent, MessageEvent, PresenceEvent } from '../client/session/events';
+import type { ClientEvent, ErrorEvent, MessageEvent, RoomEvent } from '../client/session/events';
 import type { Limits } from '../config/limits';
 import type { KeyTarget } from '../keys/key-file';
 import { type Cancel, freshRandom, thisMachine } from '../lib/machine';
+import { fromJson, SchemaError } from '../lib/schema';
 import type { Signer } from '../lib/signer';
 import type { Transport } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
-import type { Chat, Message } from './chat';
+import type { Chat, RoomEvent as Happening, Message, RoomCommand } from './chat';
 import { SynodError } from './error';
 
 export interface OpenOptions extends KeyTarget {
@@ -23,6 +26,7 @@ export interface OpenOptions extends KeyTarget {
   readonly history: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly onEvent: ((event: Happening) => void) | undefined;
 }
 
 /** How long `close` waits for the outcome of posts, and how long for the end of the session if there are none. Milliseconds. */
@@ -98,8 +102,16 @@ class OpenChat implements Chat {
 
   async post(text: string): Promise<{ readonly position: number }> {
     if (typeof text !== 'string') throw new SynodError('bad-text', 'what is posted has to be a text');
+    return this.submit({ type: 'say', room: this.room, text, kind: 'message' });
+  }
+
+  async send(command: RoomCommand): Promise<void> {
+    await this.submit(commandIn(this.room, command));
+  }
+
+  private async submit(command: Command): Promise<{ readonly position: number }> {
     if (this.state !== 'open') throw new SynodError('closed', 'the chat has ended; nothing more is posted');
-    const posted = this.session.post({ type: 'say', room: this.room, text, kind: 'message' });
+    const posted = this.session.post(command);
     this.readOn();
     const outcome = await posted;
     if (outcome.type === 'error') throw errorOf(outcome);
@@ -163,9 +175,10 @@ class OpenChat implements Chat {
     else if (event.type === 'presence') this.onPresence(event);
   }
 
-  private onMessage({ room, nick, text, action, index, position, time }: MessageEvent): void {
+  private onMessage(line: MessageEvent): void {
+    const { type, room, round, author, session, seq, action, notice, invitation, tags, earlier, ...fields } = line;
     if (isConversation(room) || this.failure || this.state === 'closing') return;
-    const message: Message = { nick, text, isAction: action === true, index, position, time };
+    const message: Message = { ...fields, isAction: action === true };
     if (this.state === 'joining') return void this.earlier.push(message);
     this.unread.push(message);
     if (this.unread.length > MAX_UNREAD) {
@@ -175,7 +188,13 @@ class OpenChat implements Chat {
     this.wake();
   }
 
-  private onPresence({ event, nick, text }: PresenceEvent): void {
+  private onPresence(happened: RoomEvent): void {
+    const { type, room, session, index, event, ...fields } = happened;
+    const { nick, text } = fields;
+    if (this.state === 'open' && room !== '' && !isConversation(room)) {
+      // What the program throws must not end the session.
+      queueMicrotask(() => this.options.onEvent?.({ kind: event, ...fields } as Happening));
+    }
     const isOwn = nick === this.nick;
     if (isOwn && event === 'join' && this.state === 'joining') {
       this.state = 'open';
@@ -183,8 +202,9 @@ class OpenChat implements Chat {
       this.onJoined();
     }
     if (isOwn && event === 'leave') this.fail(new SynodError('removed', `you left the room${text && `: ${text}`}`));
-    if ((isOwn && event === 'kick') || event === 'shut') {
-      this.fail(new SynodError('removed', `${event === 'shut' ? 'the room was shut' : 'you were removed'}: ${text}`));
+    if (event === 'shut') this.fail(new SynodError('removed', `the room was shut: ${text}`));
+    if (isOwn && happened.event === 'kick') {
+      this.fail(new SynodError('removed', `you were removed: ${withReason(happened.by, text)}`));
     }
   }
 
@@ -219,6 +239,17 @@ class OpenChat implements Chat {
     this.stopWaiting();
     this.options.signal?.removeEventListener('abort', this.onAbort);
     await this.transport.close(100);
+  }
+}
+
+/** @throws SynodError */
+function commandIn(room: string, given: RoomCommand): Command {
+  const described = PUBLIC_COMMANDS.find(({ type, fields }) => type === given?.type && 'room' in fields);
+  if (!described) throw new SynodError('bad-option', 'type has to be that of a command for a room');
+  try {
+    return { type: described.type, ...fromJson(described.fields, { ...given, room }) } as Command;
+  } catch (error) {
+    throw error instanceof SchemaError ? new SynodError('bad-option', error.message) : error;
   }
 }
 

@@ -1,5 +1,5 @@
 /** The loop of the page: events go through the client's model, whose effects are carried out here. `view/` draws the result. */
-import { DEFAULT_ROOM, isConversation } from '../chat/names';
+import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
 import { helpLines } from '../client/commands/input';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
@@ -17,7 +17,6 @@ import { Client } from '../client/session/client';
 import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
 import type { DeviceKey } from '../client/session/identity';
 import type { Outbox } from '../client/session/saved-session';
-import { roomLabel } from '../client/text/events';
 import { concerns, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../doors/web/page-link';

@@ -3,10 +3,12 @@
  * attached here get what concerns them. Rounds come in order, each once, without gaps.
  */
 
-import type { Batch, Entry, SessionId } from '../chat/commands';
+import type { Batch, Entry } from '../chat/commands';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
-import { isPostedLine, lastPositionOf } from '../chat/events';
-import { listOwnRooms } from '../chat/listings';
+import { lastPositionOf } from '../chat/events';
+import { listOwnRooms } from '../chat/features/read-markers';
+import type { SessionId } from '../chat/ids';
+import { isPostedLine } from '../chat/kinds';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { decodeBatch } from '../wire/batch';

@@ -4,9 +4,10 @@
  * A name means something only within its origin: the `bob` of one IRC network need not be that of another, and whoever gets him
  * gets his conversations. So names of two origins are joined only if the user says so, or if one of them has no origin of its own.
  */
-import type { AccessMode } from '../chat/commands';
+
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold } from '../chat/names';
+import type { AccessMode } from '../chat/permissions';
 import { isKeyText } from '../lib/signer';
 import { badInput, type ChatRecord, type RecordOf, shown } from './records';
 
@@ -66,7 +67,7 @@ export class Catalogue {
       describe(this.rooms.add(origin, record.name), record, where);
       for (const list of [record.members, record.operators, record.invited, record.speakers, record.muted])
         this.mention(origin, list);
-    } else if (record.type === 'line') {
+    } else if (record.type === 'line' || record.type === 'event') {
       this.people.add(origin, record.nick);
       if (typeof record.room !== 'string') this.mention(origin, record.room);
       else if (!isAudit(origin, record.room)) this.rooms.add(origin, record.room);

@@ -1,11 +1,14 @@
 /** Turns a backup into records. Only the chat's state and one volume are in memory at a time. */
+
 import type { Backup } from '../backup/folder';
-import type { PersonKey } from '../chat/commands';
 import { eventsOf } from '../chat/events';
+import type { PersonKey } from '../chat/ids';
+import { changesTarget, decodeDetails } from '../chat/kinds';
 import { AUDIT_ROOM, fold, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
 import type { ChatState } from '../chat/state';
 import { runsOf } from '../history/block';
+import { isIndex } from '../history/targets';
 import { readVolume } from '../history/volume';
 import { finish } from '../storage/work';
 import { LINE_KINDS, VERSION, type WrittenRecord } from './records';
@@ -19,13 +22,28 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* roomsOf(chat);
   for (const ruling of rulings) yield { type: 'ruling', ...ruling, nicks: [...ruling.nicks], time: iso(ruling.time) };
   for (const info of volumes) {
-    const runs = (await finish(readVolume(info), backup.files)).flatMap(runsOf);
+    const runs = (await finish(readVolume(info), backup.files)).filter(({ room }) => !isIndex(room)).flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = LINE_KINDS.find((one) => one === run.kind);
-      if (!kind) continue;
-      const line = { type: 'line', room: roomOf(chat, run.room), time: iso(run.time), nick: run.nick, kind } as const;
-      // Lines that a room has deleted stay in their volume for a while.
-      for (const event of eventsOf([run])) if (chat.keeps(event)) yield { ...line, text: event.text };
+      if (!kind && !changesTarget(run.kind)) continue;
+      const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: run.nick };
+      const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
+      for (const event of eventsOf([run])) {
+        const { index, text, target = index } = event;
+        // Lines that a room has deleted stay in their volume for a while.
+        if (!chat.keeps(event) || !chat.keeps({ ...event, kind: 'message', index: target })) continue;
+        const details = { ...decodeDetails(run.kind, run.details) };
+        if (kind) yield { type: 'line', ...happened, id: index - deleted, kind, text };
+        else
+          yield {
+            type: 'event',
+            ...happened,
+            target: target - deleted,
+            kind: run.kind,
+            ...(text !== '' && { text }),
+            details,
+          };
+      }
     }
   }
   yield { type: 'end' };

@@ -1,13 +1,15 @@
 /**
- * Makes a backup from exports and logs. It keeps only people and rooms in memory. Lines are sorted on
+ * Makes a backup from exports and logs. It keeps only people, rooms and the targets of events in memory. Lines are sorted on
  * disk, so that several files about one room are merged by time.
  */
+
 import { rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type Backup, SCRATCH } from '../backup/folder';
 import { EVENT_BYTES } from '../chat/retention';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import { History } from '../history/history';
+import { counted } from '../lib/format';
 import { Catalogue, type Origin, originOfRecords } from './catalogue';
 import { linesOf, namesIn, reading, Sorter } from './files';
 import { formatOf } from './irc-formats';
@@ -34,30 +36,49 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
   try {
     const catalogue = new Catalogue(options.limits);
     const lines = new Sorter<Line>(scratch, SORTED_AT_ONCE);
-    const origins = collect(paths, catalogue, lines, options);
+    const targets: Targets = new Map();
+    const origins = collect(paths, catalogue, lines, targets, options);
     if (catalogue.isEmpty) throw badInput(paths.join(', '), 'found nothing to import; see docs/EXPORT.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
-    let bytes = 0;
+    let [bytes, strays] = [0, 0];
     for (const {
       key,
       item: [source, line],
     } of lines.sorted()) {
-      const runs = chat.addLine(line, origins[source] as Origin, key);
+      const origin = origins[source] as Origin;
+      const name = nameOfLine(source, line);
+      const runs =
+        line.type === 'line' ? chat.addLine(line, origin, key) : chat.addEvent(line, origin, key, targets.get(name));
+      if (line.type === 'line' && targets.has(name)) targets.set(name, runs[0]?.index);
+      else if (line.type === 'event' && runs.length === 0) strays += 1;
       history.append(runs);
       for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
       if (bytes < options.volumeBytes) continue;
       await backup.flush(history);
       bytes = 0;
     }
+    if (strays > 0)
+      options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier line of the same file`);
     return await backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-/** A line, after the number of its source. */
-type Line = readonly [number, RecordOf<'line'>];
+/** A line or an event, after the number of its source. */
+type Line = readonly [number, RecordOf<'line' | 'event'>];
+/** The new indexes of the lines that are the target of an event, by `nameOfLine`; undefined until the line is in its room. */
+type Targets = Map<string, number | undefined>;
+
+/** Names a line, or the target of an event. */
+function nameOfLine(source: number, record: RecordOf<'line' | 'event'>): string {
+  return `${source} ${record.type === 'line' ? record.id : record.target} ${roomOf(record)}`;
+}
+
+function roomOf({ room }: RecordOf<'line' | 'event'>): string {
+  return [room].flat().sort().join();
+}
 
 interface Source {
   readonly origin: Origin;
@@ -66,7 +87,13 @@ interface Source {
 }
 
 /** Reads all files, and says what it left out. @returns the origin of each source */
-function collect(paths: readonly string[], catalogue: Catalogue, lines: Sorter<Line>, { me, tell }: ImportOptions) {
+function collect(
+  paths: readonly string[],
+  catalogue: Catalogue,
+  lines: Sorter<Line>,
+  targets: Targets,
+  { me, tell }: ImportOptions,
+) {
   const omissions = new Omissions();
   const how: Reading = { me: me.nick, leaveOut: (what, where, count) => omissions.add(what, where, count) };
   const places = paths.flatMap(placesAt);
@@ -80,8 +107,9 @@ function collect(paths: readonly string[], catalogue: Catalogue, lines: Sorter<L
     const latest = new Map<string, number>();
     for (const record of records) {
       catalogue.add(record, origin, place);
-      if (record.type !== 'line') continue;
-      const room = [record.room].flat().sort().join();
+      if (record.type !== 'line' && record.type !== 'event') continue;
+      if (record.type === 'event') targets.set(nameOfLine(source, record), undefined);
+      const room = roomOf(record);
       const time = Math.max(record.time, latest.get(room) ?? 0);
       latest.set(room, time);
       lines.add(time, [source, record]);

@@ -1,5 +1,5 @@
 /** The lines that irssi, WeeChat and ZNC write into their logs by default. Pure. */
-import type { LineKind } from '../chat/commands';
+import type { LineKind } from '../chat/features/lines';
 
 /** What a line says after its time. */
 export interface Said {

@@ -2,18 +2,19 @@
  * Builds the state of a new chat from records, with the chat's own rules for names, events and digests.
  *
  * People without a device count as invited by whoever imports. So nobody can take their nicks, and `synod invite` hands each of
- * them over, with their rooms and conversations (chat/invitations.ts).
+ * them over, with their rooms and conversations (chat/features/invitations.ts).
  */
 import { Application } from '../chat/apply';
 import { roomOfKey } from '../chat/checks';
-import { type AccessRules, NO_SESSION, type PersonKey, ROOM_RULES } from '../chat/commands';
+import { Claims } from '../chat/claims';
 import type { EventRun } from '../chat/events';
+import { NO_SESSION, type PersonKey } from '../chat/ids';
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold, nickName } from '../chat/names';
-import { Claims } from '../chat/nicks';
 import { newPerson } from '../chat/people';
+import type { AccessRules } from '../chat/permissions';
 import { KEEP_ALL } from '../chat/retention';
-import { conversationKey, type EditableRoom } from '../chat/rooms';
+import { conversationKey, type EditableRoom, ROOM_RULES } from '../chat/rooms';
 import { ChatState } from '../chat/state';
 import { isLongerThan } from '../chat/text';
 import { shorten } from '../doors/irc/message';
@@ -100,11 +101,24 @@ export class NewChat {
     const { state } = this;
     const { textBytes } = state.limits;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
-    const author = { session: NO_SESSION, ...this.authorOf(origin, nick) };
+    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
     const whole = clean(text);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
-      if (part.trim() !== '') application.addEvent(this.roomOf(origin, room), { kind, author, seq: 0, text: part });
+      if (part.trim() !== '') application.addEvent(this.roomOf(origin, room), author, { kind, text: part });
     }
+    return application.runs;
+  }
+
+  /** @param target the index that its line has got; undefined: there is none, and the event is left out */
+  addEvent(record: RecordOf<'event'>, origin: Origin, steady: number, target: number | undefined): readonly EventRun[] {
+    if (target === undefined) return [];
+    const { state } = this;
+    const { room, time, nick, kind, text = '', details } = record;
+    const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
+    const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
+    const happening = { ...JSON.parse(cleaned), kind, target, text: shorten(clean(text), state.limits.textBytes) };
+    application.addEvent(this.roomOf(origin, room), author, happening);
     return application.runs;
   }
 

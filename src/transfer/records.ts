@@ -1,8 +1,11 @@
 /** What an export has, one record on each line (docs/EXPORT.md). The files of other chats are turned into the same records. */
+
 import { z } from 'zod';
-import { ACCESS_MODES, ROOM_RULES, RULING_KINDS } from '../chat/commands';
+import { changesTarget, decodeDetails, KINDS } from '../chat/kinds';
 import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
+import { ACCESS_MODES, RULING_KINDS } from '../chat/permissions';
+import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
 import { showPath } from '../config/problems';
 import { plain } from '../doors/irc/text';
@@ -24,6 +27,12 @@ const time = z.iso
 const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of two people for a conversation');
 /** Each by a nick or a key. */
 const people = z.array(name).optional();
+
+const happened = {
+  room: z.union([roomName, z.tuple([name, name])], 'expected a name, or a list of two people'),
+  time,
+  nick: name,
+};
 
 // Unknown fields are refused: with a misspelt `rules`, a private room would be open to all.
 export const ChatRecord = z.discriminatedUnion('type', [
@@ -65,12 +74,24 @@ export const ChatRecord = z.discriminatedUnion('type', [
   }),
   z.strictObject({
     type: z.literal('line'),
-    room: z.union([roomName, z.tuple([name, name])], 'expected a name, or a list of two people'),
-    time,
-    nick: name,
+    ...happened,
+    id: count.optional(),
     kind: z.enum(LINE_KINDS).default('message'),
     text: z.string(),
   }),
+  z
+    .strictObject({
+      type: z.literal('event'),
+      ...happened,
+      target: count,
+      kind: z.enum([...KINDS.keys()].filter(changesTarget)),
+      text: z.string().optional(),
+      details: z.record(z.string(), z.unknown()).optional(),
+    })
+    .refine(({ kind, details = {} }) => decodeDetails(kind, JSON.stringify(details)), {
+      path: ['details'],
+      error: 'expected those of its kind; see docs/EXPORT.md',
+    }),
   z.strictObject({ type: z.literal('end') }),
 ]);
 export type ChatRecord = z.output<typeof ChatRecord>;

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
-import type { LineKind } from '../chat/commands';
+import type { LineKind } from '../chat/features/lines';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
 import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';

@@ -14,18 +14,20 @@
  *     │◀───────────────────────────── deliver│ committed events of the person's rooms, own lines among them:
  *     │                                      │ this acknowledges them
  */
+
 import { BirthId } from '../chat/birth';
-import { Name, SessionId } from '../chat/commands';
+import { Name, SessionId } from '../chat/ids';
+import { Answer, QueryKind } from '../chat/queries';
 import {
   bytes,
   bytesOf,
+  converted,
   count,
   countTo,
   flag,
   listOf,
   type Of,
   oneOf,
-  optional,
   record,
   text,
   typed,
@@ -57,33 +59,6 @@ export const SERVER_STATES = [
 ] as const;
 
 // ---- From a client ------------------------------------------------------------------------------------------------
-
-/** What can be asked about the chat. */
-const QueryKind = oneOf([
-  /** Who is in a room. */
-  'names',
-  'rooms',
-  /** Who has a nick. */
-  'whois',
-  /** The nicks that the person owns or is offered. */
-  'nicks',
-  /** Who may connect, and the rulings of operators. */
-  'rulings',
-  /** How far the person has read in each room. */
-  'markers',
-  /** The person's devices. */
-  'devices',
-  /** What the person has not finished writing. An empty text: it was posted, or deleted. */
-  /** Who is here. */
-  'people',
-  /** Which rules of a room are on. */
-  'rules',
-  /** With whom the person has conversations. */
-  'conversations',
-  /** Who may join an invite-only room, and is not in it. */
-  'invited',
-]);
-export type QueryKind = Of<typeof QueryKind>;
 
 /** The answer to a request repeats its `id`. Add new requests at the end. */
 export const ClientRequest = union(
@@ -220,9 +195,14 @@ export type RoomState = Of<typeof RoomState>;
 const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
 export type Presence = Of<typeof Presence>;
 
-/** One row of an answer to a query. What `text` and `count` mean depends on the query (chat/listings.ts). */
-const QueryRow = record({ name: text, text, count, person: optional(count) });
-export type QueryRow = Of<typeof QueryRow>;
+const QueryAnswer = {
+  type: 'answer',
+  ...converted(
+    record({ id: count, answer: Answer }),
+    ({ id, answer }) => ({ type: 'answer' as const, id, ...answer }),
+    (answer) => ({ id: answer.id, answer }),
+  ),
+};
 
 /** An error code: the session has too many questions without an answer, so this one was ignored. Ask again later. */
 export const TOO_MANY_QUESTIONS = 'too-many-questions';
@@ -270,14 +250,17 @@ export const ServerMessage = union(
    * is that of `through`.
    */
   typed('page', { after: count, through: count, live: flag, epoch: Name, runs: WireRuns }),
-  /** The answer to `history`. `more`: whether there are earlier events. */
-  typed('history', { id: count, room: text, runs: WireRuns, more: flag }),
+  /**
+   * The answer to `history`. `more`: whether there are earlier events. `later`: the events that have one of these lines as their
+   * target, up to now.
+   */
+  typed('history', { id: count, room: text, runs: WireRuns, more: flag, later: WireRuns }),
   /**
    * The answer to `search`. Lines from index `before` on have been searched; ask again for those before it. 0: all have been
    * searched.
    */
   typed('found', { id: count, runs: WireRuns, before: count }),
-  typed('answer', { id: count, rows: listOf(QueryRow) }),
+  QueryAnswer,
   typed('why', { id: count, agreement: Agreement }),
   /** All servers in order of their ids, as far as the answering one knows. */
   typed('cluster', {

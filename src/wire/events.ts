@@ -1,9 +1,12 @@
 /**
  * How events are sent and stored. Consecutive lines of one speaker in the same room and round are one run: it has the common
- * fields once, and one text for each line. So a hundred lines in a row need little more space than their texts.
+ * fields once, and one text for each line. So a hundred lines in a row need little more space than their texts. No feature is known
+ * here: a kind is a number, and its details are a text.
  */
-import { SessionId } from '../chat/commands';
-import { type ChatEvent, EventKind, LINES } from '../chat/events';
+
+import type { ChatEvent } from '../chat/events';
+import { SessionId } from '../chat/ids';
+import { EventKind, LINES } from '../chat/kinds';
 import { Texts, textsTo } from '../chat/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../lib/schema';
 
@@ -18,6 +21,18 @@ const NOT_LINES = 'several events that are not lines in one run';
 
 /** An event as one reader sees it. The room of a conversation is `@` + the other person's nick. */
 export type WireEvent = ChatEvent;
+
+/** Most runs have none of these. In a row, 0 or '' stands for none. */
+const maybeCount = converted(
+  count,
+  (value) => value || undefined,
+  (value) => value ?? 0,
+);
+const maybeText = converted(
+  text,
+  (value) => value || undefined,
+  (value) => value ?? '',
+);
 
 /**
  * Consecutive events that share all fields but their text. `seq`, `position` and `index` are those of the first event, and go
@@ -36,6 +51,9 @@ const WireRun = checked(
     index: runStart,
     texts: EventTexts,
     author: count,
+    target: maybeCount,
+    details: maybeText,
+    conversation: maybeCount,
   }),
   ({ kind, texts }) => texts.count === 1 || LINES.has(kind),
   NOT_LINES,
@@ -59,6 +77,9 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
     index: runStart.read(row, at + 8, 'index'),
     texts,
     author: count.read(row, at + 11, 'author'),
+    target: count.read(row, at + 12, 'target') || undefined,
+    details: text.read(row, at + 13, 'details') || undefined,
+    conversation: count.read(row, at + 14, 'conversation') || undefined,
   };
 }
 
@@ -100,6 +121,9 @@ function continues(last: WireRun, next: WireRun): boolean {
     next.kind === last.kind &&
     next.nick === last.nick &&
     next.author === last.author &&
+    next.target === last.target &&
+    next.details === last.details &&
+    next.conversation === last.conversation &&
     next.time === last.time
   );
 }

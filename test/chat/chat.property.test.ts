@@ -1,9 +1,10 @@
 /** Random logs, with repeated commands, gaps, reconnects and jumps in time. */
 
 import fc from 'fast-check';
-import { type Command, countOfAll, type Entry, type SessionId } from '../../src/chat/commands';
-import { LINES } from '../../src/chat/events';
+import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import { GUEST_MS } from '../../src/chat/forgetting';
+import type { SessionId } from '../../src/chat/ids';
+import { LINES } from '../../src/chat/kinds';
 import { keyFor } from '../people';
 import { CODES, deviceCommands, opens, personCommands, SPARE } from './person-commands';
 import { groupOf, id, LIMITS, World } from './world';

@@ -1,10 +1,11 @@
 /** People with several devices, each with a key of its own. */
-import type { Command, SessionId } from '../../src/chat/commands';
-import { listDevices, listMembers } from '../../src/chat/listings';
+import type { Command } from '../../src/chat/commands';
+import type { SessionId } from '../../src/chat/ids';
 import { MAX_DEVICES_EVER } from '../../src/chat/people';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
+import { listDevices, listMembers } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 
 const PHONE = id(0xa2);
@@ -39,7 +40,7 @@ describe('a device with a code', () => {
   test('is the person who made the code: same nick, rooms and conversations', () => {
     const world = withPhone();
     const { state } = world;
-    expect(listDevices(state, keyFor(ALICE)).map(({ name, text }) => [name, text])).toEqual([
+    expect(listDevices(state, keyFor(ALICE)).map(({ name, key }) => [name, key])).toEqual([
       ['laptop', keyFor(ALICE)],
       ['phone', keyFor(PHONE)],
     ]);
@@ -179,7 +180,7 @@ describe('a removed device', () => {
     // All keys of these tests begin with `AAAA`.
     const asked = ['phone', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map(remove);
     expect(verdicts(world.does(ALICE, ...asked))).toEqual([...Array(4).fill('no-such-device'), 'ok']);
-    expect(listDevices(world.state, keyFor(ALICE)).map(({ text }) => text)).toEqual([ALICE, PHONE].map(keyFor));
+    expect(listDevices(world.state, keyFor(ALICE)).map(({ key }) => key)).toEqual([ALICE, PHONE].map(keyFor));
   });
 
   test('stays out however many follow it, and a person can have had only so many', () => {

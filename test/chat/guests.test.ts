@@ -1,11 +1,12 @@
 /** What is left of a guest who was forgotten. */
-import type { Command, SessionId } from '../../src/chat/commands';
+import type { Command } from '../../src/chat/commands';
 import { GUEST_MS, MAX_ORPHANED } from '../../src/chat/forgetting';
-import { listConversations } from '../../src/chat/listings';
+import type { SessionId } from '../../src/chat/ids';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { backupOf, linesIn } from '../backup/folders';
 import { keyFor } from '../people';
+import { ask } from './queries';
 import { ALICE, BOB, id, say, verdicts, World } from './world';
 
 const GUEST = id(1);
@@ -50,7 +51,7 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   expect([state.conversations(now), state.readableRanges(now, 0)]).toEqual([[], []]);
   expect(verdicts(world.join(GUEST, room))).toEqual(['invite-only']);
   // Bob can still read what was written to him.
-  expect(listConversations(state, keyFor(BOB))).toEqual([{ name: `@${state.nickOf(before)}`, text: '', count: 1 }]);
+  expect(ask(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, lines: 1 }]);
   expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
 });
 

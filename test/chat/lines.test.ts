@@ -1,6 +1,6 @@
 /** Several lines in one command have the same effect as one by one. */
 import fc from 'fast-check';
-import type { Lines } from '../../src/chat/commands';
+import type { Lines } from '../../src/chat/features/lines';
 import type { ChatState } from '../../src/chat/state';
 import { Texts } from '../../src/chat/text';
 import { ALICE, BOB, type Done, say, verdicts, World } from './world';

@@ -1,10 +1,11 @@
 /** Who owns a nick, who may connect, and what operators can do. */
 
-import type { Command, OperatorCommand, RulingKind } from '../../src/chat/commands';
-import { listMembers, listNicks, listRooms, listRulings, whois } from '../../src/chat/listings';
+import type { Command } from '../../src/chat/commands';
+import type { RulingKind } from '../../src/chat/permissions';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
+import { askInWords, listMembers, listRooms } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
@@ -206,9 +207,9 @@ describe('who may connect', () => {
     const world = governed();
     world.does(ALICE, { type: 'access', mode: 'listed' });
     expect(refused(world, BOB, 'bob')).toBe('not-listed');
-    expect(listMembers(world.state, 'lobby').map(({ name, text }) => [name, text])).toEqual([
-      ['alice', ''],
-      ['bob', 'offline'],
+    expect(listMembers(world.state, 'lobby').map(({ name, online }) => [name, online])).toEqual([
+      ['alice', true],
+      ['bob', false],
     ]);
   });
 });
@@ -242,7 +243,7 @@ describe('a guest', () => {
 });
 
 describe('operators', () => {
-  const commands: readonly OperatorCommand[] = [
+  const commands: readonly Command[] = [
     { type: 'rule', ruling: 'ban', who: 'alice', text: '' },
     { type: 'pardon', ruling: 'ban', who: 'alice', text: '' },
     { type: 'shut', room: 'lobby', text: '' },
@@ -347,7 +348,7 @@ describe('operators', () => {
     world.open(CAROL, '', { key: keyFor(BOB) });
     world.does(ALICE, { type: 'appoint', room: 'lobby', who: 'bob', on: true });
     const applied = world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 10_000 });
-    expect(told(applied)[0]).toBe('slow lobby alice: once in 10 s');
+    expect(told(applied)[0]).toBe('slow lobby alice: 10000');
     expect(verdicts(world.does(ALICE, say('lobby', 'x'), say('lobby', 'y')))).toEqual(['ok', 'ok']);
     expect(verdicts(world.does(BOB, say('lobby', 'x'), say('lobby', 'y')))).toEqual(['ok', 'slow-mode']);
     world.timeMs += 4000;
@@ -510,17 +511,18 @@ test('people can look up their nicks and who owns a nick, and operators all ruli
   const world = governed();
   world.does(BOB, { type: 'nick', nick: 'robert' });
   world.does(BOB, { type: 'give', nick: 'bob', to: 'alice' });
-  const shown = (rows: readonly { name: string; text: string }[] = []) =>
-    rows.map(({ name, text }) => `${name} ${text}`);
-  expect(shown(listNicks(world.state, keyFor(BOB)))).toEqual(['robert ', `bob offered to ${keyFor(ALICE)}`]);
-  expect(shown(listNicks(world.state, keyFor(ALICE)))).toEqual(['alice ', 'bob offered to you: /nick takes it']);
-  expect(shown(whois(world.state, keyFor(ALICE), 'BOB')).slice(0, 2)).toEqual(['nick robert', `key ${keyFor(BOB)}`]);
+  const shown = (who: string, what: 'nicks' | 'whois' | 'rulings', name = '') =>
+    askInWords(world.state, keyFor(who), what, name);
+  expect(shown(BOB, 'nicks')).toEqual(['robert', `bob: offered to ${keyFor(ALICE)}`]);
+  expect(shown(ALICE, 'nicks')).toEqual(['alice', 'bob: offered to you: /nick takes it']);
+  expect(shown(ALICE, 'whois', 'BOB').slice(0, 2)).toEqual(['nick: robert', `key: ${keyFor(BOB)}`]);
   world.does(ALICE, rule('mute', 'robert', 'why'), { type: 'access', mode: 'listed' });
-  expect(shown(listRulings(world.state))).toEqual([
-    'access listed',
-    `operator ${keyFor(ALICE)}`,
-    `mute robert, bob (${keyFor(BOB)}), by alice: why`,
+  expect(shown(ALICE, 'rulings')).toEqual([
+    'access: listed',
+    `operator: ${keyFor(ALICE)}`,
+    `mute: robert, bob (${keyFor(BOB)}), by alice: why`,
   ]);
+  expect(shown(BOB, 'rulings')).toEqual([]);
 });
 
 describe('the author of an event', () => {

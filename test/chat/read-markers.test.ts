@@ -1,12 +1,12 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
 import { type Command, toGroupCommands } from '../../src/chat/commands';
-import { listReadMarkers } from '../../src/chat/listings';
 import { MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/read-markers';
 import { conversationKey } from '../../src/chat/rooms';
 import { ChatState } from '../../src/chat/state';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
+import { ask } from './queries';
 import { ALICE, BOB, id, say, verdicts, World } from './world';
 
 const LAPTOP = id(0xa2);
@@ -14,7 +14,7 @@ const LAPTOP = id(0xa2);
 const read = (room: string, index: number): Command => ({ type: 'read', room, index });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
 const known = (state: ChatState, session = ALICE) =>
-  listReadMarkers(state, state.sessions.get(session)?.person ?? '').map(({ name, count }) => [name, count]);
+  ask(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 
 /** Alice with a second client, three lines in the lobby, one in a conversation with Bob. */
 function talked(): World {

@@ -35,7 +35,7 @@ function linesOf(events: readonly ChatEvent[]): number {
 }
 
 function bytesOf(events: readonly ChatEvent[]): number {
-  return events.reduce((sum, { text }) => sum + EVENT_BYTES + utf8Length(text), 0);
+  return events.reduce((sum, { text, details = '' }) => sum + EVENT_BYTES + utf8Length(text + details), 0);
 }
 
 function talk(world: World, lines: number, text = 'x', everyMs = 0): void {

@@ -1,11 +1,11 @@
 /** What operators of a room may do there, and others may not. */
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { listInvited, listMembers, listPeople, listRooms, whois } from '../../src/chat/listings';
 import { matches } from '../../src/chat/names';
 import { ONGOING } from '../../src/chat/people';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { keyFor } from '../people';
+import { ask, askInWords, listInvited, listMembers, listRooms } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
@@ -25,10 +25,10 @@ function three(): World {
 
 test('whoever creates a room is its operator, and others may not change or moderate it', () => {
   const world = three();
-  expect(listMembers(world.state, 'lobby').map(({ name, count }) => [name, count])).toEqual([
-    ['alice', 1],
-    ['bob', 0],
-    ['carol', 0],
+  expect(listMembers(world.state, 'lobby').map(({ name, operator }) => [name, operator])).toEqual([
+    ['alice', true],
+    ['bob', false],
+    ['carol', false],
   ]);
   const commands = [topic, keep, op('bob'), quiet('alice'), kick('carol')];
   expect(verdicts(world.does(BOB, ...commands))).toEqual(commands.map(() => 'not-operator'));
@@ -102,7 +102,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
   world.open(CAROL, 'carol');
   const seenBy = (session: string) => {
     const key = keyFor(session);
-    const rooms = whois(world.state, key, 'alice')?.find(({ name }) => name === 'rooms')?.text;
+    const rooms = ask(world.state, key, 'whois', 'alice')?.[0]?.rooms.join();
     return [listRooms(world.state, key).length, rooms, world.state.canRead(key, 'lobby')];
   };
   expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['not-operator']);
@@ -131,7 +131,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
 
 describe('a private room', () => {
   const leave: Command = { type: 'leave', room: 'lobby', text: '' };
-  const invitedOf = ({ state }: World) => listInvited(state, 'lobby').map(({ name, count }) => `${name} ${count}`);
+  const invitedOf = ({ state }: World) => askInWords(state, keyFor(ALICE), 'invited', 'lobby');
 
   test('lists who may join, and an operator can withdraw that', () => {
     const world = three();
@@ -139,7 +139,7 @@ describe('a private room', () => {
     for (const who of [BOB, CAROL]) world.does(who, leave);
     expect(verdicts(world.does(BOB, joinLobby))).toEqual(['invite-only']);
     world.does(ALICE, askIn('bob'));
-    expect(invitedOf(world)).toEqual(['carol 1', 'bob 0']);
+    expect(invitedOf(world)).toEqual(['@carol', 'bob']);
     expect(told(world.does(ALICE, kick('bob'), kick('carol')))).toEqual([
       expect.stringMatching(/^uninvited lobby bob: alice/),
       expect.stringMatching(/^uninvited lobby carol: alice/),
@@ -210,29 +210,33 @@ test('a guest who departs is gone at once, and everybody else only closes the se
 
 test('tags are events and no lines, in rooms and in conversations', () => {
   const world = World.withTwo();
-  const tags = (room: string, next: boolean): Command => ({ type: 'tags', room, text: '+x=1', next });
-  const { events } = world.does(ALICE, tags('lobby', true), say('lobby', 'a'), tags('@bob', false));
-  expect(events.map(({ kind, index }) => `${kind} ${index}`)).toEqual(['tags-next 0', 'message 1', 'tags 0']);
-  expect(verdicts(world.does(ALICE, tags('attic', false), tags('@nobody', false)))).toEqual([
-    'not-in-room',
-    'no-such-nick',
+  const tags = (room: string): Command => ({ type: 'tags', room, text: '+x=1' });
+  const tagged = (text: string, written = '+x=1'): Command => ({
+    type: 'say',
+    room: 'lobby',
+    text,
+    kind: 'message',
+    tags: written,
+  });
+  const done = world.does(ALICE, tagged('a'), say('lobby', 'b'), tags('@bob'));
+  expect(done.events.map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 1', 'message 2', 'tags 0']);
+  expect(told(done).slice(0, 2)).toEqual(['message lobby alice: +x=1: a', 'message lobby alice: b']);
+  expect(verdicts(world.does(ALICE, tagged('c', 'x'.repeat(101)), tagged('d', '\u001b')))).toEqual([
+    'text-too-long',
+    'bad-text',
   ]);
+  expect(verdicts(world.does(ALICE, tags('attic'), tags('@nobody')))).toEqual(['not-in-room', 'no-such-nick']);
   world.governedBy(BOB).does(BOB, { type: 'slow', room: 'lobby', pauseMs: 5000 });
-  // The tags of a line do not count as a post of their own.
-  expect(verdicts(world.does(ALICE, tags('lobby', true), say('lobby', 'b'), tags('lobby', false)))).toEqual([
-    'ok',
-    'ok',
-    'slow-mode',
-  ]);
+  expect(verdicts(world.does(ALICE, tagged('b'), tags('lobby')))).toEqual(['ok', 'slow-mode']);
 });
 
 test('people are found by a mask of their nicks while they are here', () => {
   const world = World.withTwo();
   world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
   world.open(CAROL, 'carol', { guest: true });
-  const found = (mask: string) => listPeople(world.state, mask).map(({ name, count }) => `${name} ${count}`);
-  expect(found('')).toEqual(['alice 0', 'bob 0', 'carol 2']);
-  expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice 0', 'carol 2'], ['bob 0'], []]);
+  const found = (mask: string) => askInWords(world.state, keyFor(BOB), 'people', mask);
+  expect(found('')).toEqual(['alice', 'bob', 'carol (guest)']);
+  expect([found('*L*'), found('?ob'), found('o*')]).toEqual([['alice', 'carol (guest)'], ['bob'], []]);
   world.detach(ALICE);
   expect(found('alice')).toEqual([]);
 });
@@ -254,7 +258,11 @@ test('in a moderated room only operators and speakers post', () => {
   expect(told(world.does(ALICE, speaks('bob')))).toEqual(['speaker lobby bob: alice']);
   const all = () => [ALICE, BOB, CAROL].flatMap((one) => verdicts(world.say(one, 'lobby', 'x')));
   expect(all()).toEqual(['ok', 'ok', 'muted']);
-  expect(listMembers(world.state, 'lobby').map(({ count }) => count)).toEqual([1, 4, 0]);
+  expect(listMembers(world.state, 'lobby').map(({ operator, speaker }) => [operator, speaker])).toEqual([
+    [true, false],
+    [false, true],
+    [false, false],
+  ]);
   world.does(ALICE, speaks('bob', false));
   expect(all()).toEqual(['ok', 'muted', 'muted']);
 });

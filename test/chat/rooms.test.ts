@@ -1,6 +1,6 @@
 import type { Command } from '../../src/chat/commands';
-import { listMembers, listRooms, whois } from '../../src/chat/listings';
 import { keyFor } from '../people';
+import { ask, askInWords, listMembers, listRooms } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';
 
 const action = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'action' });
@@ -13,7 +13,7 @@ describe('a room', () => {
     const world = World.withTwo();
     expect(told(world.join(ALICE, '#Garden'))).toEqual(['join garden alice']);
     expect(told(world.join(BOB, 'GARDEN'))).toEqual(['join garden bob']);
-    expect(listRooms(world.state, keyFor(ALICE)).map(({ name, count }) => [name, count])).toEqual([
+    expect(listRooms(world.state, keyFor(ALICE)).map(({ name, members }) => [name, members])).toEqual([
       ['lobby', 2],
       ['Garden', 2],
     ]);
@@ -53,7 +53,7 @@ describe('a room', () => {
     world.does(BOB, leave('lobby', 'bye'));
     expect(listRooms(world.state, keyFor(ALICE), 'LOBBY')).toEqual(listRooms(world.state, keyFor(ALICE)));
     expect(listRooms(world.state, keyFor(ALICE), 'other')).toEqual([]);
-    expect(listRooms(world.state, keyFor(ALICE))).toEqual([{ name: 'lobby', text: 'tea', count: 0 }]);
+    expect(listRooms(world.state, keyFor(ALICE))).toEqual([{ name: 'lobby', topic: 'tea', members: 0 }]);
     world.join(ALICE, 'lobby');
     expect(world.say(ALICE, 'lobby', 'b').events[0]?.index).toBe(2);
   });
@@ -131,7 +131,7 @@ describe('a person', () => {
     const world = World.withTwo();
     const away = (text: string) => {
       const { events, changed } = world.does(ALICE, { type: 'away', text });
-      return [events.length, changed.size, listMembers(world.state, 'lobby')[0]?.text];
+      return [events.length, changed.size, listMembers(world.state, 'lobby')[0]?.away];
     };
     expect(['lunch', 'lunch', '', ''].map(away)).toEqual([
       [0, 1, 'lunch'],
@@ -201,22 +201,30 @@ describe('people can look up', () => {
     const world = World.withTwo();
     world.detach(ALICE);
     expect(listMembers(world.state, 'lobby')).toEqual([
-      { name: 'alice', text: 'offline', count: 1, person: 1 },
-      { name: 'bob', text: '', count: 0, person: 2 },
+      { name: 'alice', online: false, away: '', operator: true, guest: false, speaker: false, person: 1 },
+      { name: 'bob', online: true, away: '', operator: false, guest: false, speaker: false, person: 2 },
     ]);
     expect(listMembers(world.state, 'nowhere')).toEqual([]);
   });
 
+  test('somebody whose away text is "offline" is not taken for somebody who is', () => {
+    const world = World.withTwo();
+    world.detach(ALICE);
+    world.does(BOB, { type: 'away', text: 'offline' });
+    expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([false, true]);
+    expect(askInWords(world.state, keyFor(BOB), 'names', 'lobby')).toEqual(['@alice (offline)', 'bob: offline']);
+  });
+
   test('a nick', () => {
     const world = World.withTwo();
-    expect(whois(world.state, keyFor(ALICE), 'BOB')?.map(({ name, text }) => [name, text])).toEqual([
-      ['nick', 'bob'],
-      ['key', keyFor(BOB)],
-      ['operator', 'no'],
-      ['state', 'here'],
-      ['rooms', 'lobby'],
+    expect(askInWords(world.state, keyFor(ALICE), 'whois', 'BOB')).toEqual([
+      'nick: bob',
+      `key: ${keyFor(BOB)}`,
+      'operator: no',
+      'state: here',
+      'rooms: lobby',
     ]);
-    expect(whois(world.state, keyFor(ALICE), 'carol')).toBeUndefined();
+    expect(ask(world.state, keyFor(ALICE), 'whois', 'carol')).toBeUndefined();
   });
 
   test('a room by its name', () => {

@@ -1,6 +1,6 @@
 import { toGroupCommands } from '../../src/chat/commands';
-import { listMembers } from '../../src/chat/listings';
 import { keyFor } from '../people';
+import { listMembers } from './queries';
 import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, told, verdicts, World } from './world';
 
 /** Which of Alice and Bob came or went. */
@@ -100,7 +100,13 @@ describe('opening a session', () => {
     const { events, changed } = world.open(ALICE, 'whatever', { resume: true, attachment: 'other' });
     expect([events, [...changed.keys()]]).toEqual([[], [keyFor(ALICE)]]);
     expect(world.state.sessions.get(ALICE)).toMatchObject({ attachment: 'other', lastSeq: 2, online: true });
-    expect(listMembers(world.state, 'lobby')[0]).toEqual({ name: 'alice', text: '', count: 1, person: 1 });
+    expect(listMembers(world.state, 'lobby')[0]).toMatchObject({
+      name: 'alice',
+      online: true,
+      away: '',
+      operator: true,
+      person: 1,
+    });
   });
 
   test('forgets rooms that the person left before the position that all their clients have seen', () => {
@@ -303,9 +309,9 @@ describe('commands of a session', () => {
     expect([verdicts(applied), applied.events]).toEqual([['ok', 'session-gone'], []]);
     expect(applied.closed.map(({ session }) => session)).toEqual([ALICE]);
     // The person stays in the room.
-    expect(listMembers(world.state, 'lobby').map(({ name, text }) => [name, text])).toEqual([
-      ['alice', 'offline'],
-      ['bob', ''],
+    expect(listMembers(world.state, 'lobby').map(({ name, online }) => [name, online])).toEqual([
+      ['alice', false],
+      ['bob', true],
     ]);
   });
 });
@@ -337,7 +343,7 @@ describe('time', () => {
     expect(goers(world.sweep(200))).toEqual([ALICE, BOB]);
     expect(goers(world.apply({ type: 'touch', server: 2, sessions: [ALICE] }))).toEqual([]);
     expect(goers(world.apply({ type: 'touch', server: 1, sessions: [ALICE] }))).toEqual([ALICE]);
-    expect(listMembers(world.state, 'lobby').map(({ text }) => text)).toEqual(['', 'offline']);
+    expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([true, false]);
     expect(goers(world.say(BOB, 'lobby', 'I was here'))).toEqual([BOB]);
   });
 

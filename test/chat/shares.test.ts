@@ -77,7 +77,7 @@ describe('rooms and conversations', () => {
   test('end if they have neither people nor lines, and give the share back', () => {
     const world = World.withTwo({ ...LASTING, foundedPerPerson: 4 });
     world.does(ALICE, join('empty'), leave('empty'), join('used'), say('used', 'stays'), leave('used'));
-    world.does(ALICE, { type: 'tags', room: '@bob', text: '+typing=active', next: false });
+    world.does(ALICE, { type: 'tags', room: '@bob', text: '+typing=active' });
     expect(verdicts(world.join(ALICE, 'more'))).toEqual(['too-many-rooms']);
     world.sweep(TEN_MINUTES);
     expect(world.state.roomsByKey.size).toBe(4);

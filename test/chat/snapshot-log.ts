@@ -3,9 +3,10 @@
  */
 
 import fc from 'fast-check';
-import { type Batch, type Command, type Entry, type SessionId, toGroupCommands } from '../../src/chat/commands';
+import { type Batch, type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
 import type { Applied } from '../../src/chat/events';
 import { GUEST_MS } from '../../src/chat/forgetting';
+import type { SessionId } from '../../src/chat/ids';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor, NOTHING_SEEN } from '../people';

@@ -1,11 +1,11 @@
 import { type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
-import { listMembers } from '../../src/chat/listings';
 import { conversationKey } from '../../src/chat/rooms';
 import { Session } from '../../src/chat/sessions';
 import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
 import { ChatState } from '../../src/chat/state';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor, NOTHING_SEEN } from '../people';
+import { listMembers } from './queries';
 import { everything } from './snapshot-log';
 import { ALICE, BOB, id, say, verdicts, World } from './world';
 

@@ -1,18 +1,13 @@
 /** A chat state for tests. Each call applies one round and returns its results. */
-import {
-  type Command,
-  type Entry,
-  type Group,
-  type Open,
-  type PersonKey,
-  type Seen,
-  type SessionId,
-  toGroupCommands,
-} from '../../src/chat/commands';
+
+import { type Command, type Entry, type Group, type Open, type Seen, toGroupCommands } from '../../src/chat/commands';
 import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
 import { eventsOf } from '../../src/chat/events';
+import type { PersonKey, SessionId } from '../../src/chat/ids';
+import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { type Retention, retentionText } from '../../src/chat/retention';
 import { ChatState } from '../../src/chat/state';
 import { keyFor, NOTHING_SEEN } from '../people';
 
@@ -161,7 +156,13 @@ export function verdicts({ outcomes }: Pick<Done, 'outcomes'>): readonly string[
   return outcomes.flatMap(({ count, refusal }: Outcome) => Array.from({ length: count }, () => refusal?.code ?? 'ok'));
 }
 
-/** The events as short texts. */
+/** The events as short texts: kind, room and nick, then details and text. */
 export function told({ events }: Pick<Done, 'events'>): readonly string[] {
-  return events.map(({ kind, room, nick, text }) => `${kind} ${room} ${nick}${text && `: ${text}`}`);
+  return events.map(({ kind, room, nick, text, details }) => {
+    const all = decodeDetails(kind, details) ?? {};
+    const values = Object.entries(kind === 'retain' ? [retentionText(all as Retention)] : all).map(([name, value]) =>
+      value === true ? name : value,
+    );
+    return [`${kind} ${room} ${nick}`, ...values, ...(text ? [text] : [])].join(': ');
+  });
 }

@@ -29,7 +29,7 @@ test('a new device joins with a code, hears and says everything that the first o
   await again.until((event) => event.type === 'error' && event.code === 'bad-code', 'the refusal of a used code');
   laptop.write('{"type":"command","id":"list","text":"/devices"}');
   const list = await laptop.until((event) => event.type === 'answer' && event.id === 'list', 'the devices');
-  const keys = (list as unknown as AnswerEvent).rows.map(({ text }) => text);
+  const keys = (list as unknown as AnswerEvent<'devices'>).rows.map(({ key }) => key);
   expect(keys).toHaveLength(2);
   laptop.write(JSON.stringify({ type: 'command', text: `/devices remove ${keys[1]}` }));
   const removed = await phone.until(

@@ -1,8 +1,9 @@
 /**
  * What a greedy member sends: the largest and the most of every valid command. The commands come from their descriptions in
- * chat/commands.ts, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
+ * chat/features, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
  */
-import { type Command, GroupCommand, type PersonKey } from '../../src/chat/commands';
+import { type Command, GroupCommand } from '../../src/chat/commands';
+import type { PersonKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';
@@ -102,6 +103,14 @@ export class Greed {
       case 'custom':
         if (holds.name !== 'texts') break;
         return this.textMaker(field, this.options.mostBytes, fresh);
+      case 'checked':
+        return this.makerOf({ ...schema, holds: holds.inner.holds }, field, fresh);
+      case 'converted': {
+        // Half of what is optional is left out.
+        const make = this.makerOf(holds.inner, field, fresh);
+        const isLeftOut = holds.inner.holds.kind === 'list' && this.options.random.next() < 0.5;
+        return (nth) => holds.from(isLeftOut ? [] : make(nth));
+      }
       case 'list': {
         const make = this.makerOf(holds.item, field, fresh);
         return () => Array.from({ length: holds.most }, (_, nth) => make(nth));
@@ -150,7 +159,8 @@ export class Greed {
 /** A client posts lines one by one. */
 function singleOf(command: GroupCommand): Command {
   if (command.type !== 'lines') return command;
-  return { type: 'say', room: command.room, text: command.texts as unknown as string, kind: command.kind };
+  const { texts, ...rest } = command;
+  return { ...rest, type: 'say', text: texts as unknown as string };
 }
 
 /** What a person holds, by the state. */

@@ -1,6 +1,7 @@
 /** Greedy members, guests and operators against the state machine, with all that they send in a moment in one round. */
 import fc from 'fast-check';
-import { type Command, type Entry, GroupCommand, type PersonKey } from '../../src/chat/commands';
+import { type Command, type Entry, GroupCommand } from '../../src/chat/commands';
+import type { PersonKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import type { ChatState } from '../../src/chat/state';

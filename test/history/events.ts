@@ -1,14 +1,7 @@
 /** Events as the chat would number them, at random. */
 import fc from 'fast-check';
-import {
-  type ChatEvent,
-  type EventKind,
-  type EventRun,
-  eventsOf,
-  LINES,
-  lastPositionOf,
-  runOf,
-} from '../../src/chat/events';
+import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../src/chat/events';
+import { type EventKind, LINES } from '../../src/chat/kinds';
 import { Texts } from '../../src/chat/text';
 import type { Page } from '../../src/history/reading';
 

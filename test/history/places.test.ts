@@ -1,7 +1,7 @@
 /** Places of a room, wherever its lines lie. */
 import fc from 'fast-check';
 import type { ChatEvent } from '../../src/chat/events';
-import { LINES } from '../../src/chat/events';
+import { LINES } from '../../src/chat/kinds';
 import { firstLine, positionOf, type RoomSpan } from '../../src/history/places';
 import { eventsFrom, happenings } from './events';
 import { filled, forget } from './store';

@@ -1,20 +1,25 @@
-import { added, count, fromRow, record, SchemaError, toRow } from '../../src/lib/schema';
+import { count, flag, fromJson, oneOf, optional, textTo, withDefault } from '../../src/lib/schema';
 
-const Before = record({ a: count });
-const After = record({ a: count, b: added(record({ c: count, d: count })) });
+const FIELDS = {
+  name: textTo(3),
+  size: optional(count),
+  on: withDefault(flag, true),
+  mode: optional(oneOf(['a', 'b'])),
+};
 
-test('without its added field a row is that of the version before', () => {
-  const row = toRow(Before, { a: 1 });
-  expect(toRow(After, { a: 1, b: undefined })).toStrictEqual(row);
-  expect(fromRow(After, row, 'row')).toEqual({ a: 1 });
+test('JSON may leave out what is optional or has a default, and may have other fields', () => {
+  expect(fromJson(FIELDS, { name: 'x', other: 1 })).toStrictEqual({ name: 'x', on: true });
+  const all = { name: 'x', size: 0, on: false, mode: 'b' };
+  expect(fromJson(FIELDS, all)).toStrictEqual(all);
 });
 
-test('with it, only the new version reads the row', () => {
-  const value = { a: 1, b: { c: 2, d: 3 } };
-  expect(fromRow(After, toRow(After, value), 'row')).toEqual(value);
-  expect(() => fromRow(Before, toRow(After, value), 'row')).toThrow(SchemaError);
-});
-
-test('no other field may be missing, and none may follow', () => {
-  for (const row of [[], [1, [2, 3], 4]]) expect(() => fromRow(After, row, 'row')).toThrow(/values, not 2/);
+test.each([
+  [{}, 'name is missing'],
+  [{ name: 1 }, 'name has to be a text'],
+  [{ name: 'long' }, 'name: not a text of at most 3 characters'],
+  [{ name: '', size: -1 }, 'size has to be a whole number, 0 or more'],
+  [{ name: '', on: null }, 'on has to be true or false'],
+  [{ name: '', mode: 0 }, 'mode has to be one of a, b'],
+])('%j is refused', (object, message) => {
+  expect(() => fromJson(FIELDS, object)).toThrow(message);
 });

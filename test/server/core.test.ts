@@ -409,10 +409,10 @@ test('only operators see who has access and what was decided, and everybody sees
     server.request(attachment, { type: 'query', id: 2, what: 'nicks', name: '' });
   }
   const answered = (attachment: number) =>
-    server.toldTo(attachment, 'answer').map(({ id, rows }) => [id, rows[0]?.name]);
+    server.toldTo(attachment, 'answer').map(({ id, what, rows }) => [id, what === 'nicks' ? rows[0]?.name : what]);
   expect([answered(1), answered(2)]).toEqual([
     [
-      [1, 'access'],
+      [1, 'rulings'],
       [2, 'alice'],
     ],
     [[2, 'bob']],

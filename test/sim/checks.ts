@@ -4,7 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { eventsOf, LINES } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/events';
+import { LINES } from '../../src/chat/kinds';
 import { ChatState } from '../../src/chat/state';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';

@@ -3,7 +3,8 @@
  * and every line that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
-import { eventsOf, LINES } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/events';
+import { LINES } from '../../src/chat/kinds';
 import type { ChatState } from '../../src/chat/state';
 import type { History } from '../../src/history/history';
 import { readPage } from '../../src/history/reading';

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { type Command, type Entry, type Group, type Lines, toGroupCommands } from '../../src/chat/commands';
+import { type Command, type Entry, type Group, toGroupCommands } from '../../src/chat/commands';
+import type { Lines } from '../../src/chat/features/lines';
 import {
   CHAT_BOUNDS,
   type ChatLimits,

@@ -160,7 +160,10 @@ describe('runs of events', () => {
     expect(change(line(0), 10, 'line 0')).toHaveProperty('bad');
     for (const field of [6, 7, 8]) expect(change(line(0), field, Number.MAX_SAFE_INTEGER)).toHaveProperty('bad');
     expect(change(line(0), 2, 'not a session')).toHaveProperty('bad');
-    expect(change(line(0), 0, 99)).toHaveProperty('bad');
+    expect(change(line(0), 0, -1)).toHaveProperty('bad');
+    // Kinds of a later version: a line, and another event.
+    expect(change(line(0), 0, 9999)).toMatchObject({ runs: [{ kind: 'message' }] });
+    expect(change(line(0), 0, 9998)).toMatchObject({ runs: [{ kind: 'unknown' }] });
   });
 });
 

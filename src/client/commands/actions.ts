@@ -1,5 +1,6 @@
 /** What a line of input asks for, and the helpers with which commands make that. */
-import type { Command, LineKind } from '../../chat/commands';
+import type { Command } from '../../chat/commands';
+import type { LineKind } from '../../chat/features/lines';
 import { isConversation } from '../../chat/names';
 import type { Question } from '../session/questions';
 

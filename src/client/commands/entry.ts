@@ -1,4 +1,5 @@
 /** How a command is described: how it is typed, its object in `--json`, its help, and what it does. */
+import type { Fields, ValuesOf } from '../../lib/schema';
 import type { Action } from './actions';
 
 export type Mode = 'window' | 'plain' | 'json';
@@ -20,31 +21,35 @@ export interface CommandEntry {
    * @param room the current room, '' for none
    */
   action(first: string, second: string, room: string): Action;
-  /** The command as an object of `--json`. If it has none, `{"type":"command","text":"/…"}` runs it. */
+  /** Its object in `--json`, unless that follows from a command of the chat. */
   readonly json?: JsonForm;
+  readonly onLine?: LineAction;
 }
 
-/** What a field of a JSON object may be. A field with a question mark may be left out. */
-type FieldKind = 'text' | 'flag' | 'count' | 'text?' | 'flag?' | 'count?';
-type ValueOf<Kind> = Kind extends `text${string}` ? string : Kind extends `flag${string}` ? boolean : number;
-export type FieldsOf<Kinds> = {
-  readonly [Name in keyof Kinds]: Kinds[Name] extends `${string}?`
-    ? ValueOf<Kinds[Name]> | undefined
-    : ValueOf<Kinds[Name]>;
-};
+/** How a command about one line is offered in windows. Its `index` 0 stands for the line that was picked. */
+export interface LineAction {
+  /** What its button says. */
+  readonly title: string;
+  /** Alt and this letter begin it. */
+  readonly key: string;
+  /** What is typed for the person then. */
+  readonly start: string;
+  /** Arguments that one click can choose. */
+  readonly choices: readonly string[];
+}
 
 export interface JsonForm {
   readonly type: string;
-  readonly fields: Readonly<Record<string, FieldKind>>;
+  readonly fields: Fields;
   /** @param fields checked fields @param room the room that the fields name, or else the current one */
   action(fields: Readonly<Record<string, unknown>>, room: string): Action;
 }
 
 /** Describes a JSON object. `action` gets its fields with their types. */
-export function jsonForm<const Kinds extends JsonForm['fields']>(
+export function jsonForm<const Described extends Fields>(
   type: string,
-  fields: Kinds,
-  action: (fields: FieldsOf<Kinds>, room: string) => Action,
+  fields: Described,
+  action: (fields: ValuesOf<Described>, room: string) => Action,
 ): JsonForm {
   return { type, fields, action: action as JsonForm['action'] };
 }

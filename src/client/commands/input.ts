@@ -1,5 +1,8 @@
 /** Reads lines of input, typed ones and JSON, and writes the text of `/help`. */
-import { type Action, ask, needs, problem, say } from './actions';
+
+import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
+import { count, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
+import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { COMMANDS, findCommand, helpOf, OPERATORS, unknown } from './table';
 
@@ -61,12 +64,19 @@ export const MAX_ID_UNITS = 256;
 const MAX_QUOTED_UNITS = 32;
 
 const JSON_FORMS: readonly JsonForm[] = [
-  jsonForm('post', { text: 'text', room: 'text?', action: 'flag?', notice: 'flag?' }, ({ text, ...how }, room) => {
-    return say(room, text, how.action ? 'action' : how.notice ? 'notice' : 'message');
-  }),
-  jsonForm('command', { text: 'text', room: 'text?' }, ({ text }, room) => parseInput(text, room, 'json')),
+  jsonForm(
+    'post',
+    { text, room: optional(text), action: optional(flag), notice: optional(flag) },
+    ({ text, ...how }, room) => {
+      return say(room, text, how.action ? 'action' : how.notice ? 'notice' : 'message');
+    },
+  ),
+  jsonForm('command', { text, room: optional(text) }, ({ text }, room) => parseInput(text, room, 'json')),
+  ...PUBLIC_COMMANDS.map(({ type, fields }) =>
+    jsonForm(type, fields, (values) => post({ type, ...values } as Command)),
+  ),
   ...COMMANDS.flatMap(({ json }) => json ?? []),
-  jsonForm('place', { time: 'count', room: 'text?' }, ({ time }, room) =>
+  jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     ask({ type: 'place', room, time, position: 0 }),
   ),
 ];
@@ -89,25 +99,16 @@ export function parseJsonInput(line: string, room: string): JsonRequest {
     const found = type === undefined ? 'missing' : quote(JSON.stringify(type));
     return refuse(`type is ${found}; allowed: ${JSON_FORMS.map((each) => each.type).join(', ')}`, id);
   }
-  const wrong = wrongField(fields, form);
-  if (wrong !== undefined) return refuse(wrong, id);
-  return { action: form.action(fields, typeof fields.room === 'string' ? fields.room : room), id };
-}
-
-/** What is wrong with the fields; undefined if nothing is. */
-function wrongField(found: Readonly<Record<string, unknown>>, { fields }: JsonForm): string | undefined {
-  const missing = Object.keys(fields).find((name) => found[name] === undefined && !fields[name]?.endsWith('?'));
-  if (missing !== undefined) return `${missing} is missing`;
-  for (const [name, value] of Object.entries(found)) {
-    const kind = Object.hasOwn(fields, name) ? fields[name] : undefined;
-    if (!kind) return `unknown field ${quote(name)}; allowed: ${['type', 'id', ...Object.keys(fields)].join(', ')}`;
-    if (kind.startsWith('text') && typeof value !== 'string') return `${name} has to be a text`;
-    if (kind.startsWith('flag') && typeof value !== 'boolean') return `${name} has to be true or false`;
-    if (kind.startsWith('count') && !(Number.isSafeInteger(value) && Number(value) >= 0)) {
-      return `${name} has to be a whole number, 0 or more`;
-    }
+  const allowed = ['type', 'id', ...Object.keys(form.fields)];
+  const other = Object.keys(fields).find((name) => !allowed.includes(name));
+  try {
+    const values = fromJson(form.fields, fields);
+    if (other !== undefined) return refuse(`unknown field ${quote(other)}; allowed: ${allowed.join(', ')}`, id);
+    return { action: form.action(values, typeof fields.room === 'string' ? fields.room : room), id };
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    return refuse(error.message, id);
   }
-  return undefined;
 }
 
 function quote(found: string): string {

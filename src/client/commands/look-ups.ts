@@ -1,6 +1,7 @@
 /** Commands that ask the servers: about people and rooms, for earlier lines, and about the log itself. */
+import { count, optional, text } from '../../lib/schema';
 import { type Action, ask, bareNick, inRoom, ofRoom, problem, window } from './actions';
-import { type CommandEntry, type FieldsOf, jsonForm } from './entry';
+import { type CommandEntry, jsonForm } from './entry';
 
 /** The most lines that can be asked for at once. */
 export const MAX_HISTORY = 500;
@@ -15,14 +16,16 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     help: 'list who is in a room',
     action: (other, _, room) =>
       ofRoom('list of people', other || room, (name) => ask({ type: 'query', what: 'names', name })),
-    json: jsonForm('names', { room: 'text?' }, (_, name) => ask({ type: 'query', what: 'names', name })),
+    json: jsonForm('names', { room: optional(text) }, (_, name) => ask({ type: 'query', what: 'names', name })),
   },
   {
     name: 'people',
     usage: '[MASK]',
     help: 'list who is here, in any room; MASK: only nicks like al*',
     action: (mask) => ask({ type: 'query', what: 'people', name: mask }),
-    json: jsonForm('people', { mask: 'text?' }, ({ mask = '' }) => ask({ type: 'query', what: 'people', name: mask })),
+    json: jsonForm('people', { mask: optional(text) }, ({ mask = '' }) =>
+      ask({ type: 'query', what: 'people', name: mask }),
+    ),
   },
   {
     name: 'rooms',
@@ -36,15 +39,17 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     usage: 'NICK',
     help: 'show who somebody is',
     action: (nick) => ask({ type: 'query', what: 'whois', name: bareNick(nick) }),
-    json: jsonForm('whois', { nick: 'text' }, ({ nick }) => ask({ type: 'query', what: 'whois', name: nick })),
+    json: jsonForm('whois', { nick: text }, ({ nick }) => ask({ type: 'query', what: 'whois', name: nick })),
   },
   {
     name: 'history',
     usage: '[COUNT]',
     help: 'show earlier lines of this room',
     action: (count, _, room) => inRoom(room, (name) => askHistory('history', name, count)),
-    json: jsonForm('history', { room: 'text?', before: 'count?', limit: 'count?' }, (fields, room) =>
-      ask({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
+    json: jsonForm(
+      'history',
+      { room: optional(text), before: optional(count), limit: optional(count) },
+      (fields, room) => ask({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
     ),
   },
   {
@@ -58,7 +63,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     },
     json: jsonForm(
       'search',
-      { text: 'text', room: 'text?', before: 'count?', limit: 'count?' },
+      { text, room: optional(text), before: optional(count), limit: optional(count) },
       ({ text, ...fields }, room) => ask({ type: 'search', room, text, ...pageOf(fields, DEFAULT_FOUND) }),
     ),
   },
@@ -67,8 +72,10 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     usage: '[POSITION|#INDEX]',
     help: 'show how the servers agreed on a line: this one, the one that /goto found, or the last one',
     action: (place, _, room) => askWhy(place, room),
-    json: jsonForm('why', { room: 'text?', index: 'count?', position: 'count?' }, ({ index = 0, position = 0 }, room) =>
-      ask({ type: 'why', room, index, position }),
+    json: jsonForm(
+      'why',
+      { room: optional(text), index: optional(count), position: optional(count) },
+      ({ index = 0, position = 0 }, room) => ask({ type: 'why', room, index, position }),
     ),
   },
   {
@@ -97,6 +104,9 @@ function askWhy(place: string, room: string): Action {
 }
 
 /** @param lines how many lines to ask for if `limit` is missing */
-function pageOf({ before = 0, limit }: FieldsOf<{ before: 'count?'; limit: 'count?' }>, lines: number) {
+function pageOf(
+  { before = 0, limit }: { readonly before?: number | undefined; readonly limit?: number | undefined },
+  lines: number,
+) {
   return { before, limit: Math.min(Math.max(1, limit ?? lines), MAX_HISTORY) };
 }

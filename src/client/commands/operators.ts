@@ -1,7 +1,8 @@
 /** Commands for the operators of the whole cluster. */
-import type { OperatorCommand, RulingKind } from '../../chat/commands';
+
 import { MAX_PAUSE_MS } from '../../chat/limits';
 import { AUDIT_ROOM } from '../../chat/names';
+import type { RulingKind } from '../../chat/permissions';
 import { ask, bareNick, bareRoom, inRoom, needs, post } from './actions';
 import type { CommandEntry } from './entry';
 import { askHistory } from './look-ups';
@@ -69,7 +70,7 @@ function ruling(name: string, type: 'rule' | 'pardon', kind: RulingKind, help: s
   };
 }
 
-function closing(type: Extract<OperatorCommand['type'], 'shut' | 'reopen'>, help: string): CommandEntry {
+function closing(type: 'shut' | 'reopen', help: string): CommandEntry {
   return {
     name: type,
     usage: 'ROOM [WHY]',

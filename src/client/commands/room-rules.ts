@@ -1,6 +1,8 @@
 /** Commands that say who may come into a room, and who may do what there. */
-import type { RoomRule } from '../../chat/commands';
+
 import { isConversation } from '../../chat/names';
+import type { RoomRule } from '../../chat/rooms';
+import { text } from '../../lib/schema';
 import { ask, bareNick, inRoom, needs, ofRoom, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
@@ -13,7 +15,7 @@ export const ROOM_RULES: readonly CommandEntry[] = [
       isConversation(room)
         ? problem('you cannot invite somebody into a direct conversation')
         : inRoom(room, (name) => post({ type: 'ask-in', room: name, nick: bareNick(nick) })),
-    json: jsonForm('invite', { room: 'text', nick: 'text' }, ({ room, nick }) => post({ type: 'ask-in', room, nick })),
+    json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) => post({ type: 'ask-in', room, nick })),
   },
   {
     name: 'invited',

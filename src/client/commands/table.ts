@@ -1,4 +1,5 @@
 /** All commands, in the order of `/help`, and their other names. `input.ts` reads lines by this table. */
+import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
 import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
@@ -30,9 +31,12 @@ export const COMMANDS: readonly CommandEntry[] = [
     usage: '[TEXT]',
     help: 'leave the window; you stay in your rooms',
     action: () => ({ type: 'quit' }),
-    json: jsonForm('quit', { text: 'text?' }, () => ({ type: 'quit' })),
+    json: jsonForm('quit', { text: optional(text) }, () => ({ type: 'quit' })),
   },
 ];
+
+/** The commands that windows offer for a line. */
+export const LINE_COMMANDS = COMMANDS.flatMap(({ onLine, action }) => (onLine ? [{ ...onLine, action }] : []));
 
 /** The topic of `/help` about the commands for operators. No command has this name. */
 export const OPERATORS = 'operators';

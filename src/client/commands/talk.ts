@@ -1,6 +1,8 @@
 /** Everyday commands: go to rooms, say something, and look after own posts. */
+
 import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
+import { text } from '../../lib/schema';
 import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, say } from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
@@ -10,16 +12,12 @@ export const TALK: readonly CommandEntry[] = [
     usage: 'ROOM',
     help: 'join a room and switch to it',
     action: (room) => post({ type: 'join', room: bareRoom(room) }),
-    json: jsonForm('join', { room: 'text' }, ({ room }) => post({ type: 'join', room })),
   },
   {
     name: 'leave',
     usage: '[ROOM]',
     help: 'leave this room, or another one',
     action: (other, _, room) => inRoom(other || room, (name) => post({ type: 'leave', room: name, text: '' })),
-    json: jsonForm('leave', { room: 'text', text: 'text?' }, ({ room, text = '' }) =>
-      post({ type: 'leave', room, text }),
-    ),
   },
   {
     name: 'room',
@@ -56,7 +54,6 @@ export const TALK: readonly CommandEntry[] = [
     usage: 'NAME',
     help: 'change your nick',
     action: (nick) => post({ type: 'nick', nick }),
-    json: jsonForm('nick', { nick: 'text' }, ({ nick }) => post({ type: 'nick', nick })),
   },
   {
     name: 'topic',
@@ -66,21 +63,19 @@ export const TALK: readonly CommandEntry[] = [
       if (text !== '') return setTopic(room, text === '-' ? '' : text);
       return ofRoom('topic', room, (name) => ask({ type: 'query', what: 'rooms', name }));
     },
-    json: jsonForm('topic', { room: 'text', text: 'text' }, ({ room, text }) => setTopic(room, text)),
   },
   {
     name: 'retain',
     usage: '30d|1000 lines|10MB|forever',
     help: 'set how long or how much of this room is kept; limits can be combined',
     action: (limits, _, room) => setRetention(room, limits),
-    json: jsonForm('retain', { room: 'text', keep: 'text' }, ({ room, keep }) => setRetention(room, keep)),
+    json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),
   },
   {
     name: 'away',
     usage: '[TEXT]',
     help: 'mark yourself away; without a text: back',
     action: (text) => post({ type: 'away', text }),
-    json: jsonForm('away', { text: 'text' }, ({ text }) => post({ type: 'away', text })),
   },
 ];
 

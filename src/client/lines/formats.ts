@@ -1,20 +1,11 @@
 /** How `--plain` and `--json` read and print lines. */
-import { AUDIT_ROOM } from '../../chat/names';
+import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import type { Action, WindowCommand } from '../commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { ClientEvent } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { dayInWords, isSameDay } from '../text/dates';
-import {
-  answerLines,
-  auditLines,
-  foundLines,
-  invitation,
-  logLine,
-  missingText,
-  outageText,
-  roomLabel,
-} from '../text/events';
+import { answerLines, auditLines, foundLines, invitation, logLine, missingText, outageText } from '../text/events';
 import { inertLine } from '../text/inert';
 import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 

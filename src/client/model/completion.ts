@@ -104,8 +104,8 @@ function askRooms(before: ChatModel, model: ChatModel): Updated {
 }
 
 /** Shows all rooms, unless the person typed or chose something meanwhile. @returns undefined if the question was another one */
-export function onAllRooms(model: ChatModel, { rows, id }: AnswerEvent): ChatModel | undefined {
-  if (id !== ROOMS_ID) return undefined;
+export function onAllRooms(model: ChatModel, { what, rows, id }: AnswerEvent): ChatModel | undefined {
+  if (id !== ROOMS_ID || what !== 'rooms') return undefined;
   const known = { ...model, allRooms: rows.map(({ name }) => name) };
   const typed = cancelCompletion(known);
   return model.current.draft === model.completing && isJoining(typed) ? openMenu(typed) : known;

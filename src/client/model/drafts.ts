@@ -1,7 +1,6 @@
 /** Unsent text: each room has its draft. Drafts are saved for the next time, and kept when a room is closed. Pure. */
-import { isConversation } from '../../chat/names';
+import { isConversation, roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../session/limits';
-import { roomLabel } from '../text/events';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, NO_ROOM, notice, replaceRoom, roomsOf } from './rooms';

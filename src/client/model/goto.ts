@@ -2,11 +2,10 @@
  * `/goto` and similar commands: show a message of a room, wherever it is in the log. The server is asked where a position or a
  * time is, and for the lines around the message if they are not loaded. Pure.
  */
-import { fold, isConversation } from '../../chat/names';
+import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
-import { roomLabel } from '../text/events';
 import { ask, joinRoom, noEffects, type Updated } from './effects';
 import { findAfter, findMessage, lastLogLine, scrollToEnd } from './lines';
 import type { ChatModel } from './model';

@@ -1,7 +1,6 @@
 /** Which rooms the person is in, and which one is shown at the start and after a join. Pure. */
-import { fold, isConversation } from '../../chat/names';
-import type { PresenceEvent, WelcomeEvent } from '../session/events';
-import { roomLabel } from '../text/events';
+import { fold, isConversation, roomLabel } from '../../chat/names';
+import type { RoomEvent, WelcomeEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
 import { takeDraftAlong } from './drafts';
 import { ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
@@ -29,7 +28,7 @@ export function askAbout(name: string): readonly Effect[] {
 }
 
 /** The person has joined a room, here or on another device. */
-export function onEntered(model: ChatModel, event: PresenceEvent): ChatModel {
+export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
   const { room } = event;
   return showJoined(model, event) ?? notice(model, `you joined ${roomLabel(room)}: /room ${room} shows it`);
 }
@@ -38,7 +37,7 @@ export function onEntered(model: ChatModel, event: PresenceEvent): ChatModel {
  * Shows a room that was joined here. If the person is typing or went elsewhere, it is not shown, because they would post their
  * next line there.
  */
-export function showJoined(model: ChatModel, { room, session }: PresenceEvent): ChatModel | undefined {
+export function showJoined(model: ChatModel, { room, session }: RoomEvent): ChatModel | undefined {
   const { current, joinedFrom } = model;
   const key = fold(room);
   const isThere = current.key === NO_ROOM || current.key === key;
@@ -47,10 +46,10 @@ export function showJoined(model: ChatModel, { room, session }: PresenceEvent): 
   return isThere || isWanted ? takeDraftAlong(showRoom({ ...model, joinedFrom: key }, key), room) : undefined;
 }
 
-export function onWelcome(model: ChatModel, { nick, session, position, rooms }: WelcomeEvent): Updated {
+export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
   // The page has no nick until the servers name it.
   const told = nick === model.nick || model.nick === '' ? model : notice(model, `your nick here is ${nick}`);
-  const next = { ...told, nick, session, position: Math.max(model.position, position) };
+  const next = { ...told, nick, person, session, position: Math.max(model.position, position) };
   const wanted = rooms.filter((name) => !isConversation(name) || !isIgnored(model.preferences.ignored, name.slice(1)));
   const opened = wanted.reduce(openOwnRoom, next);
   return orDefaultRoom(model.session === '' ? inJoinedOrder(withoutWrongRooms(opened, rooms), rooms) : opened);

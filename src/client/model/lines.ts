@@ -3,7 +3,7 @@
  * Lines are never changed in place, so a view sees what to draw again by comparing them. Pure.
  */
 import type { Preferences } from '../../config/preferences';
-import type { MessageEvent, OutageEvent, PresenceEvent } from '../session/events';
+import type { MessageEvent, OutageEvent, RoomEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
 import type { List } from './list';
 import type { RoomModel } from './room';
@@ -11,7 +11,7 @@ import type { RoomModel } from './room';
 export type Line = LogLine | NoticeLine | OutageLine | FailedLine | PastLine;
 
 /** A line of the log: a message, or a presence line (somebody joined, left, changed their nick …). */
-export type LogLine = MessageEvent | PresenceEvent;
+export type LogLine = MessageEvent | RoomEvent;
 
 /** A line from the client itself. */
 export interface NoticeLine {

@@ -16,6 +16,8 @@ import type { SearchInAll } from './search-all';
 /** Each part is described in the file that changes it. */
 export interface ChatModel extends Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
   readonly nick: string;
+  /** The number of the person; 0 until the servers name it. */
+  readonly person: number;
   readonly session: string;
   /** The open rooms by key, in the order in which they are listed. Only `rooms.ts` changes them. */
   readonly rooms: ReadonlyMap<string, RoomModel>;

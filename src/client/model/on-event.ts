@@ -1,5 +1,5 @@
 /** What the session reports, and which part of the model takes it. Pure. */
-import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
   type AnswerEvent,
@@ -12,7 +12,7 @@ import {
 } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, foundLines, invitation, outageText, roomLabel } from '../text/events';
+import { answerLines, auditLines, foundLines, invitation, outageText } from '../text/events';
 import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
 import { leaveRoom } from './drafts';
@@ -167,8 +167,8 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
 }
 
 /** Who set the topic, and when, if that line is loaded. */
-function topicSetter(model: ChatModel, { name, rows }: AnswerEvent): string {
-  const topic = rows[0]?.text ?? '';
+function topicSetter(model: ChatModel, { name, rows }: AnswerEvent<'rooms'>): string {
+  const topic = rows[0]?.topic ?? '';
   const set = [...(findRoom(model, name)?.lines ?? [])].findLast((line) => {
     return line.type === 'presence' && line.event === 'topic' && line.text === topic;
   });

@@ -1,7 +1,8 @@
 /** A line of the log arrives. Its room is found once, changed, and put back once. Pure. */
+import { amended, changesTarget } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
-import type { MessageEvent, PresenceEvent } from '../session/events';
+import type { MessageEvent, RoomEvent } from '../session/events';
 import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers, isOwn } from '../text/relevance';
 import { leaveRoom } from './drafts';
@@ -10,7 +11,7 @@ import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-lines';
 import { goOnAfterJoin } from './goto';
 import { askAbout, onEntered, showJoined } from './joining';
-import { appendNotice, lastLogLine } from './lines';
+import { appendNotice, lastLogLine, replaceMessage } from './lines';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
 import {
@@ -101,11 +102,12 @@ export function followPost(model: ChatModel, position: number): ChatModel {
 }
 
 /** Something happened in a room. The person may have done it themselves, here or on another device. */
-export function onRoomEvent(before: ChatModel, event: PresenceEvent): Updated {
+export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') {
     const nick = event.event === 'nick' ? event.text : before.nick;
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
+  if (changesTarget(event.event)) return noEffects(changeTarget(before, event));
   if (event.again) return noEffects(showJoined(before, event) ?? before);
   const isOwnDeed = event.nick === before.nick;
   if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
@@ -125,7 +127,14 @@ export function onRoomEvent(before: ChatModel, event: PresenceEvent): Updated {
   return andThen({ model: onEntered(model, event), effects }, (next) => goOnAfterJoin(next, event.room));
 }
 
+/** The event is shown in its target. If that is not loaded, it will come with the event in it. */
+function changeTarget(model: ChatModel, event: RoomEvent): ChatModel {
+  const room = findRoom(model, event.room);
+  const changed = room && replaceMessage(room, event.target ?? 0, (line) => amended(line, event.event, event));
+  return room && changed ? replaceRoom(model, room, changed) : model;
+}
+
 /** A conversation is named after the other person, who may have another nick now. */
-function followNick(model: ChatModel, { nick, text, room }: PresenceEvent): ChatModel {
+function followNick(model: ChatModel, { nick, text, room }: RoomEvent): ChatModel {
   return nick === model.nick || text === model.nick ? model : renameConversation(model, `@${nick}`, room);
 }

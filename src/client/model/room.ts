@@ -1,10 +1,8 @@
 /** One room or conversation: its lines, its people, how far it was read, and its draft. And what each event changes in it. Pure. */
-import { IS_OPERATOR } from '../../chat/events';
 import { fold } from '../../chat/names';
-import type { QueryRow } from '../../wire/client';
-import type { AnswerEvent, HistoryEvent, MessageEvent, PresenceEvent } from '../session/events';
+import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
-import { presenceText } from '../text/events';
+import { eventText } from '../text/events';
 import type { Viewer } from '../text/relevance';
 import { type Echo, hasMessage, withoutEchoOf } from './echoes';
 import {
@@ -49,7 +47,7 @@ export interface RoomModel {
   readonly deletedThrough: number;
   /** While a gap is being filled: messages before this index were asked for. */
   readonly gapAsked: number | undefined;
-  /** The index of the message that the last `/goto` found. */
+  /** The index of the message that was picked, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
   /** undefined if the end of the room is shown. */
   readonly scrolled: Scrolled | undefined;
@@ -140,7 +138,7 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
 }
 
 /** Somebody joined, left, set the topic … */
-export function afterRoomEvent(before: RoomModel, event: PresenceEvent, viewer: RoomViewer): RoomModel {
+export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
   const room = withLogName(before, event.room);
   const isOwn = event.nick === viewer.nick;
   const next = {
@@ -172,9 +170,12 @@ export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent,
 
 /** Takes the people or the topic from an answer about this room. */
 export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
-  return event.what === 'names'
-    ? { ...room, people: peopleOf(event.rows), namesAsked: false }
-    : { ...room, topic: event.rows[0]?.text ?? '' };
+  if (event.what === 'rooms') return { ...room, topic: event.rows[0]?.topic ?? '' };
+  if (event.what !== 'names') return room;
+  const people = event.rows.map(({ name: nick, online, away, operator }) => {
+    return { nick, away: online && away !== '', offline: !online, operator };
+  });
+  return { ...room, people, namesAsked: false };
 }
 
 /** Adds what another room has of the same conversation. */
@@ -225,31 +226,19 @@ function asPast(line: Line): Line {
     case 'message':
       return { type: 'past', nick: line.nick, text: line.text, ...marksOf(kindOf(line)), time };
     case 'presence':
-      return { type: 'notice', text: presenceText(line), time };
+      return { type: 'notice', text: eventText(line), time };
     default:
       return line;
   }
 }
 
 /** Somebody came, went, or marked themselves away. */
-export function afterPresence(room: RoomModel, event: PresenceEvent): RoomModel {
+export function afterPresence(room: RoomModel, event: RoomEvent): RoomModel {
   const isHere = room.people.some(({ nick }) => nick === event.nick);
   return isHere ? { ...room, people: peopleAfter(room.people, event) } : room;
 }
 
-/** The text that a server gives for somebody without a connection, instead of an away message. */
-const OFFLINE = 'offline';
-
-function peopleOf(rows: readonly QueryRow[]): readonly Person[] {
-  return rows.map(({ name: nick, text, count }) => ({
-    nick,
-    away: text !== '' && text !== OFFLINE,
-    offline: text === OFFLINE,
-    operator: (count & IS_OPERATOR) > 0,
-  }));
-}
-
-function peopleAfter(people: readonly Person[], { event, nick, text }: PresenceEvent): readonly Person[] {
+function peopleAfter(people: readonly Person[], { event, nick, text }: RoomEvent): readonly Person[] {
   const others = () => people.filter((person) => person.nick !== nick);
   const changed = (change: Partial<Person>) =>
     people.map((person) => (person.nick === nick ? { ...person, ...change } : person));
@@ -272,19 +261,7 @@ function peopleAfter(people: readonly Person[], { event, nick, text }: PresenceE
     case 'operator':
     case 'no-operator':
       return changed({ operator: event === 'operator' });
-    case 'topic':
-    case 'retain':
-    case 'mute':
-    case 'unmute':
-    case 'reopen':
-    case 'slow':
-    case 'rule':
-    case 'no-rule':
-    case 'speaker':
-    case 'no-speaker':
-    case 'uninvited':
-    case 'tags':
-    case 'tags-next':
+    default:
       return people;
   }
 }

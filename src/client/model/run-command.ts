@@ -1,13 +1,15 @@
 /** Runs the line that the person entered: posts a text, asks the servers, or changes the model. Pure. */
+
 import type { Command } from '../../chat/commands';
-import { fold, isConversation } from '../../chat/names';
+import { fold, isConversation, roomLabel } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
 import { type Action, say, type WindowCommand } from '../commands/actions';
+import type { LineAction } from '../commands/entry';
 import { helpLines, parseInput } from '../commands/input';
 import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
 import { withEmoji } from '../text/emoji';
-import { presenceText, roomLabel } from '../text/events';
+import { eventText } from '../text/events';
 import { linksIn } from '../text/links';
 import { ignoredAfter, isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
@@ -15,7 +17,7 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { fetchHistory } from './fetch-lines';
 import { goToFirstUnread, goToPlace } from './goto';
-import { scrollToEnd } from './lines';
+import { logLineBefore, scrollToEnd } from './lines';
 import { List } from './list';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
@@ -116,10 +118,30 @@ function runCommand(model: ChatModel, command: Command): Updated {
   // The servers do not know a conversation as a room, so closing it here is enough.
   if (command.type === 'leave' && isConversation(command.room))
     return noEffects(closeConversation(model, command.room));
+  if ('index' in command && command.index === 0) return postAboutLine(model, command);
   const done = post(model, command);
   if (command.type !== 'leave') return done;
   const leaving = { room: command.room, id: String(done.model.posts) };
   return { ...done, model: { ...done.model, leaving } };
+}
+
+/** A command that names no line means the one that was picked, or else the last one in view. */
+function postAboutLine(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
+  const { highlighted, lines, scrolled } = model.current;
+  const index = highlighted ?? logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index;
+  if (!index) return noEffects(notice(model, 'there is no line here yet'));
+  return post(pick(model, undefined), { ...command, index });
+}
+
+/** Marks the message that the next command is about. */
+export function pick(model: ChatModel, index: number | undefined): ChatModel {
+  return changeCurrent(model, (room) => ({ ...room, highlighted: index }));
+}
+
+/** Begins to type a command about a line, unless that would replace a draft. */
+export function beginCommand(model: ChatModel, { start }: LineAction): ChatModel {
+  if (model.current.draft !== '') return notice(model, 'send or delete your draft first');
+  return setDraft(model, start, start.length);
 }
 
 /** Posts a command. A message is shown at once, as an echo. */
@@ -264,7 +286,7 @@ function openLink(model: ChatModel, back: number): Updated {
   for (let at = lines.length - 1; at >= 0; at -= 1) {
     const line = lines.at(at);
     if (!line || !('nick' in line) || isIgnored(model.preferences.ignored, line.nick)) continue;
-    const links = linksIn(line.type === 'presence' ? presenceText(line) : line.text);
+    const links = linksIn(line.type === 'presence' ? eventText(line) : line.text);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);
     left -= links.length;

@@ -71,6 +71,7 @@ function emptyModel(how: Opening, time: number): ChatModel {
     ...NO_MARKERS,
     ...NO_COMPLETION,
     nick,
+    person: 0,
     session: '',
     rooms: new Map(),
     current: newRoom(NO_ROOM, 0),

@@ -1,5 +1,7 @@
 /** A client with promises: each command and question gives one of its outcome. The library, the doors and the commands use it. */
+
 import type { Command } from '../../chat/commands';
+import type { QueryKind, RowOf } from '../../chat/queries';
 import type { Client, ConnectOptions } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent, MessageEvent, WelcomeEvent } from './events';
 import type { Question } from './questions';
@@ -7,7 +9,7 @@ import type { SavedSession } from './saved-session';
 
 export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
 
-type AnswerType<Type> = Type extends 'query' ? 'answer' | 'markers' : Type extends 'search' ? 'found' : Type;
+type AnswerType<Type> = Type extends 'search' ? 'found' : Type;
 export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;
 
 type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
@@ -107,7 +109,16 @@ export class ChatSession {
     return this.withId((id) => this.client.invite({ id, line: 0 }));
   }
 
-  ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked> | ErrorEvent> {
+  /** @param name the room or person that is asked about @returns undefined: there is none, or no answer */
+  async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
+    const answer = await this.withId((id) => this.client.ask({ type: 'query', what, name }, { id, line: 0 }));
+    const rows = answer.type === 'answer' ? answer.rows : answer.type === 'markers' ? answer.markers : undefined;
+    return rows as readonly RowOf<What>[] | undefined;
+  }
+
+  ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(
+    question: Asked,
+  ): Promise<AnswerTo<Asked> | ErrorEvent> {
     return this.withId((id) => this.client.ask(question, { id, line: 0 }));
   }
 

@@ -2,15 +2,18 @@
  * The events of a client. `--json` prints them as they are, so their fields are a contract: docs/CLIENT.md has them all. Times
  * are milliseconds since the epoch.
  */
-import type { Command, LineKind, PersonKey } from '../../chat/commands';
-import type { EventKind } from '../../chat/events';
-import type { QueryKind, QueryRow, ServerGlance, StepKind } from '../../wire/client';
+import type { Command } from '../../chat/commands';
+import type { DetailedOther, LineMarks } from '../../chat/kinds';
+import type { Answer, QueryKind } from '../../chat/queries';
+import type { ServerGlance, StepKind } from '../../wire/client';
 
 export interface WelcomeEvent {
   readonly type: 'welcome';
   readonly session: string;
   readonly server: number;
   readonly nick: string;
+  /** The number of the person: the `author` of what they do. */
+  readonly person: number;
   readonly position: number;
   /** The rooms that the person is in, and conversations with lines that they have not read. */
   readonly rooms: readonly string[];
@@ -31,8 +34,8 @@ export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
   return id === '' ? {} : { id };
 }
 
-/** Somebody posted a line. */
-export interface MessageEvent {
+/** Somebody posted a line. One from the history comes with what later events have made of it. */
+export interface MessageEvent extends LineMarks {
   readonly type: 'message';
   /** The line's place in the log, which orders everything that happens in the cluster. */
   readonly position: number;
@@ -54,6 +57,10 @@ export interface MessageEvent {
   readonly notice?: true;
   /** The room into which the line invites. Its text says so in words. */
   readonly invitation?: string;
+  /** The tags with which an IRC client posted it, as that wrote them. */
+  readonly tags?: string;
+  /** Names a conversation of two for both of them, whatever they are called. */
+  readonly conversation?: number;
   /** Posted before this client joined the room. */
   readonly earlier?: true;
 }
@@ -134,22 +141,32 @@ export interface OutageEvent {
 }
 
 /** Whether somebody is here. Such events are not in the log, and their `room` is ''. */
-export type Attendance = 'online' | 'offline' | 'away';
+export type Presence = 'online' | 'offline' | 'away';
 
-/** Somebody joined or left a room, or changed something in it; or came, went, or marked themselves away. */
-export interface PresenceEvent {
+type Named<One> = One extends { readonly kind: infer Kind } ? { readonly event: Kind } & Omit<One, 'kind'> : never;
+
+/**
+ * Something else happened in a room, with the details that its feature describes (chat/features). Or somebody came, went, or marked
+ * themselves away.
+ */
+export type RoomEvent = RoomEventBase & (Named<DetailedOther> | { readonly event: Presence });
+
+interface RoomEventBase {
   readonly type: 'presence';
   readonly position: number;
   readonly room: string;
   readonly nick: string;
   /** The number of the person who did it: for a kick, that of the operator. Missing if it is not known. */
   readonly author?: number | undefined;
-  readonly event: Exclude<EventKind, LineKind | 'audit' | 'lost' | 'invitation'> | Attendance;
   /** The new nick, the topic, or a reason. */
   readonly text: string;
   readonly time: number;
   readonly session: string;
   readonly index: number;
+  /** The index of the line that it is about. */
+  readonly target?: number;
+  /** As in a message. */
+  readonly conversation?: number;
   /** The nick before, if somebody comes, goes or is away with another one than before. */
   readonly before?: string;
   /** The client enters a room that the person was in already. */
@@ -188,7 +205,7 @@ export function isOtherLog(code: string): boolean {
 export interface HistoryEvent {
   readonly type: 'history';
   readonly room: string;
-  readonly lines: readonly (MessageEvent | PresenceEvent)[];
+  readonly lines: readonly (MessageEvent | RoomEvent)[];
   /** Whether the room has even earlier lines. */
   readonly more: boolean;
   /** The id of the question. */
@@ -207,17 +224,14 @@ export interface FoundEvent {
   readonly id?: string;
 }
 
-export interface AnswerEvent {
+/** The rows that its feature describes for each `what` (chat/features). */
+export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<Answer, { readonly what: What }> & {
   readonly type: 'answer';
-  readonly what: Exclude<QueryKind, 'markers'>;
-  /** For `devices`: the key of this one. */
-  readonly device?: PersonKey;
   /** The room or person that was asked about; '' for all. */
   readonly name: string;
-  readonly rows: readonly QueryRow[];
   /** The id of the question. */
   readonly id?: string;
-}
+};
 
 /** How a line was agreed on, as the server of this client saw it. */
 export interface WhyEvent {
@@ -330,7 +344,7 @@ export type ClientEvent =
   | CancelledEvent
   | StatusEvent
   | OutageEvent
-  | PresenceEvent
+  | RoomEvent
   | ErrorEvent
   | HistoryEvent
   | FoundEvent

@@ -2,7 +2,7 @@
  * Checks that lines arrive without gaps and without duplicates. When lines are missing, it asks the server for them: the room
  * may have deleted them, but if they exist, they should have been delivered.
  */
-import { isPostedLine } from '../../chat/events';
+import { isPostedLine } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import type { WireEvent } from '../../wire/client';
 import type { DiscontinuityEvent } from './events';

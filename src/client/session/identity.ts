@@ -1,5 +1,5 @@
 /** Who the session is to the servers: its id, its device, its person's nick. */
-import type { PersonKey, SessionId } from '../../chat/commands';
+import type { PersonKey, SessionId } from '../../chat/ids';
 import { keyText, type Signer } from '../../lib/signer';
 import type { ClientRequest, ServerMessage } from '../../wire/client';
 import { proofOf, sessionOf } from '../../wire/proof';

@@ -2,7 +2,8 @@
  * The commands of a session that have no outcome yet, in the order of their sequence numbers: those that were sent, and those
  * that wait because too many others have no outcome.
  */
-import type { Command, SessionId } from '../../chat/commands';
+import type { Command } from '../../chat/commands';
+import type { SessionId } from '../../chat/ids';
 import { NO_ORIGIN, type Origin } from './events';
 import type { SavedSession } from './saved-session';
 

@@ -5,12 +5,15 @@
  * If the session ends meanwhile, another one takes over its commands. The log is read up to the end of the old session first:
  * that shows which of them it has.
  */
-import type { Command, CommandOf, SessionId } from '../../chat/commands';
-import { isPostedLine } from '../../chat/events';
+
+import { Command, type CommandOf } from '../../chat/commands';
+import type { SessionId } from '../../chat/ids';
+import { isPostedLine } from '../../chat/kinds';
 import { isService } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
+import { fromRow, SchemaError, toRow } from '../../lib/schema';
 import type { AckRun, WireEvent, WireRun } from '../../wire/client';
 import { countedFrames } from '../../wire/frames';
 import type { EffectQueue } from './effects';
@@ -447,14 +450,25 @@ export function refusalOf(
   }
   // It may have a password, and the servers keep even those commands in their log that they refuse.
   if (command.type === 'direct' && isService(command.nick)) return NO_SERVICES;
-  const text = 'text' in command ? command.text : '';
-  if (isLongerThan(text, textBytes)) {
-    return {
-      code: 'text-too-long',
-      message: `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed`,
-    };
+  for (const text of textsIn(command)) {
+    if (isLongerThan(text, textBytes)) {
+      const message = `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed`;
+      return { code: 'text-too-long', message };
+    }
+    if (!text.isWellFormed()) return { code: 'bad-text', message: 'the text is not valid Unicode' };
   }
-  return text.isWellFormed() ? undefined : { code: 'bad-text', message: 'the text is not valid Unicode' };
+  return isPlainLine(command) ? undefined : refuseMalformed(command);
+}
+
+/** A server would refuse all commands that are sent together with one that does not match its description. */
+function refuseMalformed(command: Command): { readonly code: string; readonly message: string } | undefined {
+  try {
+    fromRow(Command, toRow(Command, command), 'command');
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    return { code: 'bad-text', message: error.message };
+  }
 }
 
 const NO_SERVICES = {
@@ -463,8 +477,21 @@ const NO_SERVICES = {
 };
 
 function bytesOf(command: Command): number {
-  const text = 'text' in command ? utf8Length(command.text) : 0;
-  return namesIn(command).reduce((sum, name) => sum + utf8Length(name), text + COMMAND_OVERHEAD_BYTES);
+  return [...namesIn(command), ...textsIn(command)].reduce(
+    (sum, text) => sum + utf8Length(text),
+    COMMAND_OVERHEAD_BYTES,
+  );
+}
+
+function isPlainLine(command: Command): command is CommandOf<'say'> {
+  return command.type === 'say' && command.tags === undefined;
+}
+
+/** All strings of a command besides its type and its names. */
+function textsIn(command: Command): readonly string[] {
+  if (isPlainLine(command)) return [command.text];
+  const others = Object.entries(command).filter(([field]) => !['type', 'room', 'nick', 'who', 'to'].includes(field));
+  return others.flatMap(([, value]) => (typeof value === 'string' ? [value] : []));
 }
 
 function namesIn(command: Command): readonly string[] {

@@ -6,17 +6,16 @@
  * An answer becomes an event, unless a part of the session asked: then that part gets the answer.
  */
 
-import type { PersonKey } from '../../chat/commands';
 import { eventsOf } from '../../chat/events';
 import { utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import { type ClientRequest, type ServerMessage, TOO_MANY_QUESTIONS, type WireEvent } from '../../wire/client';
 import type { EffectQueue } from './effects';
-import { type ClientEvent, type FoundEvent, idOf, NO_ORIGIN, type Origin } from './events';
+import { type AnswerEvent, type ClientEvent, type FoundEvent, idOf, NO_ORIGIN, type Origin } from './events';
 import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
 import { Retry } from './retry';
-import { eventOf } from './rooms';
+import { eventOf, withLater } from './rooms';
 
 type SentQuestion = Extract<
   ClientRequest,
@@ -44,7 +43,9 @@ export type HistoryPage = Omit<Extract<Question, { readonly type: 'history' }>, 
  * @param onEvents gets the events, oldest first; an empty list if there are none, or if the server refuses
  * @returns the question's id; undefined if it could not be asked
  */
-export type AskHistory = (page: HistoryPage, onEvents: (events: readonly WireEvent[]) => void) => number | undefined;
+export type AskHistory = (page: HistoryPage, onEvents: OnEvents) => number | undefined;
+/** @param later the events that have one of the lines as their target */
+type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
 /** How a question is asked. */
 interface Asking {
@@ -67,12 +68,10 @@ interface Pending extends Asking {
 
 /** What this client itself knows of a line. It is added to the server's answer. */
 export interface OwnKnowledge {
-  /** Whether this client shows such events. */
+  /** Whether this client shows such events in a page. */
   shows(event: WireEvent): boolean;
   /** How an own post got into the log. */
   deliveryOf(position: number): { readonly resends: number; readonly afterMs: number } | undefined;
-  /** The key of this device. */
-  device(): PersonKey;
 }
 
 export class Questions {
@@ -118,9 +117,10 @@ export class Questions {
   }
 
   /** Asks for earlier lines on behalf of a part of the session. */
-  askHistory(page: HistoryPage, onEvents: (events: readonly WireEvent[]) => void, after = 0): number | undefined {
-    const onAnswer = (answer: Answer) => onEvents(answer.type === 'history' ? eventsOf(answer.runs) : []);
-    return this.ask({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([]) });
+  askHistory(page: HistoryPage, onEvents: OnEvents, after = 0): number | undefined {
+    const onAnswer = (answer: Answer) =>
+      answer.type === 'history' ? onEvents(eventsOf(answer.runs), eventsOf(answer.later)) : onEvents([], []);
+    return this.ask({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([], []) });
   }
 
   /** A server searches only a part of the room for each question, so one search may take several questions. */
@@ -133,7 +133,7 @@ export class Questions {
     const onAnswer = (answer: Answer) => {
       if (answer.type !== 'found') return;
       const found = eventsOf(answer.runs).map(eventOf);
-      const lines = [...found.filter((event) => event.type === 'message'), ...later];
+      const lines = [...found.filter((event) => event?.type === 'message'), ...later];
       const { before } = answer;
       if (before > 0 && lines.length < limit && !once) this.search({ ...question, before }, asking, lines);
       else this.out.emit({ type: 'found', room, text, lines, before, ...idOf(asking.origin) });
@@ -234,15 +234,17 @@ export class Questions {
     switch (answer.type) {
       case 'history': {
         if (question.type !== 'history') return undefined;
-        const lines = eventsOf(answer.runs).filter(this.own.shows).map(eventOf);
+        const later = eventsOf(answer.later);
+        const lines = eventsOf(answer.runs)
+          .filter(this.own.shows)
+          .flatMap((event) => eventOf(event) ?? [])
+          .map((line) => (line.type === 'message' ? withLater(line, later) : line));
         return { type: 'history', room: question.room, lines, more: answer.more };
       }
       case 'answer': {
         if (question.type !== 'query') return undefined;
-        const { what, name } = question;
-        const own = what === 'devices' && { device: this.own.device() };
-        if (what !== 'markers') return { type: 'answer', what, name, rows: answer.rows, ...own };
-        return { type: 'markers', markers: answer.rows.map((row) => ({ room: row.name, index: row.count })) };
+        if (answer.what === 'markers') return { type: 'markers', markers: answer.rows };
+        return { type: 'answer', what: answer.what, name: question.name, rows: answer.rows } as AnswerEvent;
       }
       case 'why': {
         if (question.type !== 'why') return undefined;

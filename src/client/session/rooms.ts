@@ -2,11 +2,13 @@
  * The rooms of a person. Turns the events of the log into events for the client, in order. A joined room shows its last lines
  * first. Until the server has sent them, all events after the join wait, also those of other rooms.
  */
-import type { Command, LineKind } from '../../chat/commands';
-import { type EventKind, isPostedLine } from '../../chat/events';
+
+import type { Command } from '../../chat/commands';
+import type { LineKind } from '../../chat/features/lines';
+import { amended, decodeDetails, type EventKind, isPostedLine, LINES } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
 import type { RoomState, WireEvent } from '../../wire/client';
-import type { MessageEvent, PresenceEvent } from './events';
+import type { MessageEvent, RoomEvent } from './events';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_LINES } from './limits';
 import type { AskHistory } from './questions';
 
@@ -26,6 +28,8 @@ interface DelayedEvent {
   question: number | undefined;
   /** The lines before a join; undefined until they have come. */
   earlier: readonly WireEvent[] | undefined;
+  /** The events that have one of those lines as their target. */
+  later?: readonly WireEvent[];
 }
 
 export interface RoomsOptions {
@@ -33,13 +37,8 @@ export interface RoomsOptions {
   readonly history: number;
   /** Whether to show only rooms that this client has joined, instead of all that the person is in. */
   readonly onlyJoined?: boolean;
-  /** Whether to show tags of IRC clients. */
+  /** Whether to show tags of IRC clients, and in pages also the events that are folded into their target. */
   readonly tags?: boolean;
-}
-
-/** Whether an event is only for IRC clients. */
-export function isTags({ kind }: Pick<WireEvent, 'kind'>): boolean {
-  return kind === 'tags' || kind === 'tags-next';
 }
 
 export class Rooms {
@@ -75,7 +74,7 @@ export class Rooms {
     private readonly options: RoomsOptions,
     private readonly askHistory: AskHistory,
     private readonly forget: (question: number) => void,
-    private readonly emit: (event: MessageEvent | PresenceEvent) => void,
+    private readonly emit: (event: MessageEvent | RoomEvent) => void,
     private readonly me: () => { readonly session: string; readonly nick: string },
   ) {}
 
@@ -161,7 +160,9 @@ export class Rooms {
     const delayed: DelayedEvent = { event, question: undefined, earlier: [] };
     if (wanted > 0) {
       const page = { room: event.room, before: event.index + 1, limit: wanted };
-      delayed.question = this.askHistory(page, (lines) => this.onEarlier(delayed, lines));
+      delayed.question = this.askHistory(page, (lines, later) =>
+        this.onEarlier(Object.assign(delayed, { later }), lines),
+      );
       if (delayed.question !== undefined) delayed.earlier = undefined;
       else if (this.delayed.length === 0) return this.show(event);
     }
@@ -218,11 +219,11 @@ export class Rooms {
     return Math.min(unseen, most);
   }
 
-  private showDelayed({ event, earlier }: DelayedEvent): void {
+  private showDelayed({ event, earlier, later = [] }: DelayedEvent): void {
     for (const line of earlier ?? []) {
       const isNew = line.position <= event.position && line.index > (this.shown.get(event.room) ?? 0);
       const isWanted = line.time > this.seenTime || line.index > event.index - this.options.history;
-      if (isNew && isWanted && isPostedLine(line)) this.show(line, true);
+      if (isNew && isWanted && isPostedLine(line)) this.show(line, later);
     }
     this.show(event);
   }
@@ -233,14 +234,15 @@ export class Rooms {
     this.emit({ type: 'presence', position, room, nick, index, ...entered });
   }
 
-  private show(event: WireEvent | Entry, earlier = false): void {
+  /** @param later for a line from before the join: the events that have a line of its page as their target */
+  private show(event: WireEvent | Entry, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showEntry(event);
-    if (isTags(event) && !this.options.tags) return;
+    const shown = eventOf(event);
+    if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Conversations are left out, because strangers may begin as many as they like.
     if (!isConversation(event.room)) this.shown.set(event.room, event.index);
     this.lastTime = Math.max(this.lastTime, event.time);
-    const shown = eventOf(event);
-    this.emit(earlier && shown.type === 'message' ? { ...shown, earlier } : shown);
+    this.emit(later && shown.type === 'message' ? { ...withLater(shown, later), earlier: true } : shown);
   }
 }
 
@@ -249,36 +251,28 @@ function keyOf(room: string): string {
   return fold(room.replace(/^#/, ''));
 }
 
-/** An event of the log as an event of the client. */
-export function eventOf(event: WireEvent): MessageEvent | PresenceEvent {
-  const { kind, position, room, index, round, nick, text, time, session, seq } = event;
+/** An event of the log as an event of the client; undefined: it is of a later version, and no line. */
+export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
+  const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation } = event;
   const author = event.author || undefined;
-  const message: MessageEvent = {
-    type: 'message',
-    position,
-    room,
-    index,
-    round,
-    nick,
-    author,
-    text,
-    time,
-    session,
-    seq,
-  };
-  switch (kind) {
-    case 'message':
-      return message;
-    case 'action':
-    case 'notice':
-    case 'audit':
-    case 'lost':
-      return { ...message, ...marksOf(kind) };
-    case 'invitation':
-      return { ...message, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
-    default:
-      return { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
+  const line: MessageEvent = { type: 'message', position, room, index, round, nick, author, text, time, session, seq };
+  if (kind === 'message' && event.details === undefined && !target && !conversation) return line;
+  const details = decodeDetails(kind, event.details);
+  const more = { ...details, ...(target && { target }), ...(conversation && { conversation }) };
+  if (kind === 'invitation') {
+    return { ...line, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }
+  if (LINES.has(kind)) return { ...line, ...more, ...marksOf(kind) };
+  const happened = { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
+  return details && ({ ...happened, ...more } as RoomEvent);
+}
+
+/** A line with what the events that have it as their target make of it. */
+export function withLater(line: MessageEvent, later: readonly WireEvent[]): MessageEvent {
+  return later.reduce((sofar, one) => {
+    const event = one.target === line.index ? eventOf(one) : undefined;
+    return event ? amended(sofar, one.kind, event) : sofar;
+  }, line);
 }
 
 /** What an event has for a line of this kind. */

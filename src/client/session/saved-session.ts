@@ -3,10 +3,11 @@
  * keep commands from being posted twice.
  */
 import { BirthId } from '../../chat/birth';
-import { type Command, GroupCommand, LineKind, Name, PersonKey, SessionId } from '../../chat/commands';
+import { Command } from '../../chat/commands';
+import { Name, PersonKey, SessionId } from '../../chat/ids';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { hexOf } from '../../lib/format';
-import { checked, converted, count, listOf, type Of, record, text, textLike, typed, union } from '../../lib/schema';
+import { checked, converted, count, listOf, type Of, record, textLike } from '../../lib/schema';
 import { SALT_BYTES } from '../../wire/proof';
 import type { EffectQueue } from './effects';
 import type { Identity } from './identity';
@@ -18,10 +19,7 @@ import type { Rooms } from './rooms';
 const MAX_ROOMS = 4096;
 
 const isSendable = (command: Command) => refusalOf(command, MAX_STRING_BYTES) === undefined;
-/** Commands as on the wire, but with a separate `say` for each line. */
-const [, Direct, ...others] = GroupCommand.members;
-const Say = typed('say', { room: text, text, kind: LineKind });
-const SavedCommand = checked(union(Say, Direct, ...others), isSendable, 'cannot be sent');
+const SavedCommand = checked(Command, isSendable, 'cannot be sent');
 
 const hex = textLike(new RegExp(`^[0-9a-f]{${2 * SALT_BYTES}}$`), 'a salt');
 

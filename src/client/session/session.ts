@@ -10,7 +10,9 @@
  * This file decides what happens at which stage. The parts each have one job: `Link` finds a server, `Posts` sends
  * commands, `LogReader` reads the log, `Rooms` makes events of it, `Questions` asks the server.
  */
+
 import { type Command, toGroupCommands } from '../../chat/commands';
+import { changesTarget } from '../../chat/kinds';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../transport/security';
@@ -30,7 +32,7 @@ import { type AskHistory, type Question, Questions } from './questions';
 import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
 import { Retry } from './retry';
-import { isTags, Rooms, type RoomsOptions } from './rooms';
+import { Rooms, type RoomsOptions } from './rooms';
 import { type Outbox, type SavedSession, SessionSaver } from './saved-session';
 
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
@@ -111,8 +113,7 @@ export class ClientSession {
       },
       {
         deliveryOf: (position) => this.posts.deliveryOf(position),
-        device: () => this.identity.device,
-        shows: (event) => options.tags === true || !isTags(event),
+        shows: (event) => options.tags === true || (event.kind !== 'tags' && !changesTarget(event.kind)),
       },
     );
     this.rooms = new Rooms(
@@ -394,7 +395,15 @@ export class ClientSession {
     this.link.onMajority(true, '');
     this.stage = 'reading';
     this.openAgain.disarm();
-    this.out.emit({ type: 'welcome', session, server, nick, position, rooms: rooms.map(({ name }) => name) });
+    this.out.emit({
+      type: 'welcome',
+      session,
+      server,
+      nick,
+      person: welcome.person,
+      position,
+      rooms: rooms.map(({ name }) => name),
+    });
     this.isRestored = false;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));

@@ -1,10 +1,14 @@
 /** How the window changes the chat's model, and answers its questions about rows. Pure. */
-import { noEffects, type Updated } from '../model/effects';
+
+import { andThen, noEffects, type Updated } from '../model/effects';
 import { scrollTo } from '../model/fetch-lines';
-import { findMessage } from '../model/lines';
+import { findMessage, isHidden, type Line } from '../model/lines';
 import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
+import type { Scrolled } from '../model/room';
 import { changeRoom, notice } from '../model/rooms';
+import { pick } from '../model/run-command';
+import type { MessageEvent } from '../session/events';
 import { addKill } from './input/editor';
 import { editorOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
 import { paneOf } from './view/layout';
@@ -46,6 +50,31 @@ function reveal(state: WindowState, key: string): WindowState {
     return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };
   });
   return { ...state, chat };
+}
+
+/** Picks the message before or after the one that is picked, and keeps it in view. After the last one none is. */
+export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
+  const { chat } = state;
+  const { lines, highlighted, scrolled = { below: 0, hidden: 0, notices: [] } } = chat.current;
+  const pane = paneOf(state);
+  const canBePicked = (line?: Line) => line === undefined || (line.type === 'message' && !isHidden(line, pane));
+  let at = (findMessage(lines, highlighted ?? 0) ?? lines.length - scrolled.below) + by;
+  while (at >= 0 && !canBePicked(lines.at(at))) at += by;
+  if (at < 0) return scroll(state, 1);
+  const index = (lines.at(at) as MessageEvent | undefined)?.index;
+  if (index === undefined) return scroll(state, Number.NEGATIVE_INFINITY);
+  const picked = pick(chat, index);
+  const showAt = (place: Scrolled | undefined) =>
+    withChat(
+      state,
+      andThen(scrollTo(chat, place, 3 * pane.height), (next) => noEffects(pick(next, index))),
+    );
+  if (index <= firstVisible(picked.current, scrolled, pane)) {
+    return showAt(scrolledTo(picked.current, at, pane));
+  }
+  const below = lines.length - 1 - at;
+  if (index <= lastVisible(picked.current, scrolled, pane)) return withChat(state, picked);
+  return showAt(below === 0 ? undefined : { below, hidden: 0, notices: [] });
 }
 
 /** Scrolls the room that is shown. @param rows positive: up */

@@ -1,7 +1,8 @@
 /** Events in words, for the window and for `--plain`. Text of others is made harmless for a terminal. */
-import type { RoomRule } from '../../chat/commands';
-import { IS_GUEST, IS_OPERATOR } from '../../chat/events';
-import { isConversation } from '../../chat/names';
+
+import { badgesOf, wordsOf } from '../../chat/kinds';
+import { isConversation, roomLabel } from '../../chat/names';
+import { answerWords } from '../../chat/queries';
 import { counted } from '../../lib/format';
 import type {
   AnswerEvent,
@@ -10,19 +11,11 @@ import type {
   HistoryEvent,
   MessageEvent,
   OutageEvent,
-  PresenceEvent,
+  RoomEvent,
 } from '../session/events';
 import { clockOf, dateOf } from './dates';
 import { inertLine } from './inert';
 import { withoutIgnored } from './relevance';
-
-/** How much of a key is shown: enough to tell one's devices apart. */
-const KEY_CHARS = 8;
-
-/** `#room`, and `@nick` for a conversation; '' for none. */
-export function roomLabel(name: string): string {
-  return isConversation(name) || name === '' ? name : `#${name}`;
-}
 
 /** The summary of an outage. */
 export function outageText({ reason, from, to, afterMs, lost, resent, doubled }: OutageEvent): string {
@@ -42,87 +35,29 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
 }
 
 /** What happened in a room, on one line with the time of day. */
-export function logLine(event: MessageEvent | PresenceEvent): string {
+export function logLine(event: MessageEvent | RoomEvent): string {
   if (event.type === 'message') return messageLine(event);
-  return `${clockOf(event.time)} ${whereOf(event)} ${presenceText(event)}`;
+  return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
 }
 
 function whereOf({ room }: { readonly room: string }): string {
   return isConversation(room) ? `(${inertLine(room)})` : `#${inertLine(room)}`;
 }
 
-function messageLine({ time, room, nick, text, action, notice }: MessageEvent): string {
-  const where = whereOf({ room });
+function messageLine(line: MessageEvent): string {
+  const { time, nick, text, action, notice } = line;
   const who = inertLine(nick);
-  return `${clockOf(time)} ${where} ${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${inertLine(text)}`;
+  const badges = badgesOf(line, 0).map(({ label }) => ` [${inertLine(label)}]`);
+  const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${inertLine(text)}`;
+  return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
 }
 
-const RULES: Readonly<Record<RoomRule, Readonly<Record<'rule' | 'no-rule', string>>>> = {
-  'invite-only': {
-    rule: 'made this room private: only people who are invited can join and see it',
-    'no-rule': 'opened this room to everybody',
-  },
-  moderated: {
-    rule: 'moderates this room: only its operators and those whom they let speak may post',
-    'no-rule': 'lets everybody here post again',
-  },
-  'free-topic': {
-    rule: 'lets everybody here set the topic',
-    'no-rule': 'lets only operators of this room set the topic',
-  },
-};
-
 /** What somebody did, such as joining a room, in words. */
-export function presenceText({ nick, event, text }: PresenceEvent): string {
-  const who = inertLine(nick);
-  const what = inertLine(text);
-  switch (event) {
-    case 'join':
-      return `${who} has joined${what === 'guest' ? ' as a guest' : ''}`;
-    case 'leave':
-    case 'quit':
-      return `${who} has left${what && `: ${what}`}`;
-    case 'nick':
-      return `${who} is now called ${what}`;
-    case 'topic':
-      return what === '' ? `${who} removed the topic` : `${who} set the topic: ${what}`;
-    case 'away':
-      return `${who} is away: ${what}`;
-    case 'offline':
-      return `${who} is offline`;
-    case 'online':
-      return `${who} is here`;
-    case 'retain':
-      return `${who} set how much of this room is kept: ${what}`;
-    case 'kick':
-      return `${who} was removed from the room by ${what}`;
-    case 'uninvited':
-      return `the invitation of ${who} was withdrawn by ${what}`;
-    case 'mute':
-      return `${who} was muted by ${what}`;
-    case 'unmute':
-      return `${who} was unmuted by ${what}`;
-    case 'operator':
-      return `${who} was made an operator here by ${what}`;
-    case 'no-operator':
-      return `${what} took back that ${who} is an operator here`;
-    case 'shut':
-      return `${who} has closed this room${what && `: ${what}`}`;
-    case 'reopen':
-      return `${who} has opened this room again${what && `: ${what}`}`;
-    case 'slow':
-      return `${who} limited how often people may post here: ${what}`;
-    case 'rule':
-    case 'no-rule':
-      return `${who} ${RULES[text as RoomRule]?.[event] ?? `changed a rule of this room: ${what}`}`;
-    case 'speaker':
-      return `${who} may post while this room is moderated, says ${what}`;
-    case 'no-speaker':
-      return `${who} may no longer post while this room is moderated, says ${what}`;
-    case 'tags':
-    case 'tags-next':
-      return `${who} marked a line: ${what}`;
-  }
+export function eventText(event: RoomEvent): string {
+  const { event: kind, nick, text } = event;
+  if (kind === 'away') return inertLine(`${nick} is away: ${text}`);
+  if (kind === 'online' || kind === 'offline') return inertLine(`${nick} is ${kind === 'online' ? 'here' : kind}`);
+  return inertLine(wordsOf(kind, event));
 }
 
 /** What to do with the code for a new device. */
@@ -166,36 +101,9 @@ export function datedLine(line: MessageEvent): string {
   return `${dateOf(line.time)} ${messageLine(line)}`;
 }
 
-function topicLine(room: string, topic: string): string {
-  return inertLine(topic === '' ? `${roomLabel(room)} has no topic` : `the topic of ${roomLabel(room)}: ${topic}`);
-}
-
-/** The answer to `/names`, `/rooms`, `/whois`, `/topic`, `/nicks`, `/devices` or `/rulings`. */
-export function answerLines({ what, name, rows, device }: AnswerEvent): readonly string[] {
-  if (what === 'rooms' && name !== '') return [topicLine(name, rows[0]?.text ?? '')];
-  const about = {
-    names: `in ${roomLabel(name)}`,
-    rooms: 'rooms',
-    whois: `whois ${name}`,
-    nicks: 'your nicks',
-    devices: 'your devices',
-    rulings: 'access, bans and mutes',
-    people: 'who is here',
-    conversations: 'your conversations',
-    rules: `rules of ${roomLabel(name)}`,
-    invited: `invited into ${roomLabel(name)}`,
-  }[what];
-  const row = ({ name: label, text, count }: AnswerEvent['rows'][number]) => {
-    if (what === 'devices') {
-      const which = text === device ? `${label} (this one)` : label;
-      return `${which}: since ${dateOf(count)}, key ${text.slice(0, KEY_CHARS)}…`;
-    }
-    const isPerson = what === 'names' || what === 'people' || what === 'invited';
-    const person = `${count & IS_OPERATOR ? '@' : ''}${label}${count & IS_GUEST ? ' (guest)' : ''}`;
-    const named = what === 'rooms' ? `${label} (${count})` : isPerson ? person : label;
-    return `${named}${text && `: ${text}`}`;
-  };
-  return [inertLine(rows.length === 0 ? `${about}: none` : about), ...rows.map((each) => `  ${inertLine(row(each))}`)];
+/** The answer to a query, such as `/names`. */
+export function answerLines(answer: AnswerEvent): readonly string[] {
+  return answerWords(answer, answer.name, dateOf).map(inertLine);
 }
 
 /** Views choose the colour of a nick by this number. */

@@ -4,10 +4,10 @@
  */
 
 import { sha256 } from '#crypto';
+import type { PersonRow } from '../../chat/features/membership';
 import { fold } from '../../chat/names';
-import type { PresenceEvent } from '../../client/session/events';
+import type { RoomEvent } from '../../client/session/events';
 import { flag, type Of, record, text } from '../../lib/schema';
-import type { QueryRow } from '../../wire/client';
 import { remember } from '../remember';
 
 /** What a client says about its person. */
@@ -49,7 +49,7 @@ export interface Who {
 }
 
 /** Whom a row of an answer names. */
-export function whoOf({ name, person }: QueryRow): Who {
+export function whoOf({ name, person }: PersonRow): Who {
   return { nick: name, author: person };
 }
 
@@ -151,11 +151,12 @@ export class DoorCache {
   }
 
   /** Several connections may report the same event. That does no harm. */
-  onPresence({ event, room, nick, author, text, time, before }: PresenceEvent): void {
+  onPresence(happened: RoomEvent): void {
+    const { event, room, nick, author, text, time, before } = happened;
     switch (event) {
       case 'join':
         this.members.get(fold(room))?.add(fold(nick));
-        this.setGuest({ nick, author }, text === 'guest');
+        this.setGuest({ nick, author }, happened.guest === true);
         return;
       case 'leave':
       case 'kick':

@@ -4,7 +4,8 @@
  *
  *   new ── NICK, USER, CAP END ──▶ entering ── the chat's session is open ──▶ in ──▶ gone
  */
-import type { CommandOf } from '../../chat/commands';
+
+import type { Command } from '../../chat/commands';
 import type { ChatLimits } from '../../chat/limits';
 import { badNick, fold, isConversation } from '../../chat/names';
 import type {
@@ -12,7 +13,7 @@ import type {
   ClientEvent,
   ErrorEvent,
   MessageEvent,
-  PresenceEvent,
+  RoomEvent,
   WelcomeEvent,
 } from '../../client/session/events';
 import type { SavedSession } from '../../client/session/saved-session';
@@ -34,9 +35,10 @@ import { isTagMessage, readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
-import { linesOfMessage, linesOfPresence, type Recipient, Sequence, targetOf, timeText } from './relay';
+import { linesOfEvent, linesOfMessage, type Recipient, Repeats, targetOf, timeText } from './relay';
 import { Reply } from './reply';
 import { type OpenBatch, readState, writeState } from './saved-connection';
+import { tagsOf } from './tag-messages';
 import { joinWithin } from './text';
 
 /** What all connections share. */
@@ -132,7 +134,7 @@ export class Connection implements Handler, Recipient {
   /** Changes of the nick, and tags, that this client has posted and that it has not seen in the log yet. */
   private readonly expected: Expected[] = [];
   /** Lines of a room that wait until the client has got those that it missed. */
-  private readonly held = new Map<string, (MessageEvent | PresenceEvent)[]>();
+  private readonly held = new Map<string, (MessageEvent | RoomEvent)[]>();
 
   private stage: 'new' | 'entering' | 'in' | 'gone' = 'new';
   /** What is to be done for the client, one thing after the other. */
@@ -153,7 +155,7 @@ export class Connection implements Handler, Recipient {
   private canResume = true;
   /** Posts without an outcome. */
   private readonly posts = new Map<Reply, Promise<void>>();
-  private readonly sequence = new Sequence();
+  private readonly repeats = new Repeats();
   private batches = 0;
   /** From when on the time to say who it is counts. */
   private sinceMs: number;
@@ -340,16 +342,13 @@ export class Connection implements Handler, Recipient {
     this.posts.set(reply, ended);
   }
 
-  /** Posts a command whose event is the answer to it. */
-  async postExpecting(
-    command: CommandOf<'nick' | 'tags' | 'leave' | 'topic'>,
-    reply: Reply,
-  ): Promise<AckEvent | ErrorEvent> {
+  /** Posts a command whose event is the answer to it. @param what the kind of that event; `tags` for any TAGMSG */
+  async postExpecting(command: Command, reply: Reply, what: string = command.type): Promise<AckEvent | ErrorEvent> {
     let onSeen = () => {};
     const seen = new Promise<void>((resolve) => {
       onSeen = resolve;
     });
-    const expected: Expected = { what: command.type, reply, onSeen };
+    const expected: Expected = { what, reply, onSeen };
     this.expected.push(expected);
     const outcome = await this.session.post(command);
     if (outcome.type === 'ack') await settledWithin(GOODBYE_MS, seen, this.door.machine);
@@ -359,7 +358,9 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Takes the reply that an own event belongs to. */
-  private takeExpected({ event, session, room }: PresenceEvent): Expected | undefined {
+  private takeExpected(happened: RoomEvent): Expected | undefined {
+    const { session, room } = happened;
+    const event = tagsOf(happened) ? 'tags' : happened.event;
     const isOwn = session === this.session.id || (event === 'nick' && room === '');
     const at = isOwn ? this.expected.findIndex(({ what }) => what === event) : -1;
     return at < 0 ? undefined : this.expected.splice(at, 1)[0];
@@ -501,9 +502,8 @@ export class Connection implements Handler, Recipient {
   private async takeNick(): Promise<void> {
     const { account, wantedNick, session } = this;
     if (account === '' || wantedNick === '' || fold(wantedNick) === fold(session.nick)) return;
-    const self = await session.ask({ type: 'query', what: 'whois', name: session.nick });
-    const devices = self.type === 'answer' ? self.rows.find(({ name }) => name === 'state')?.count : undefined;
-    if (devices !== 1) return;
+    const self = await session.query('whois', session.nick);
+    if (self?.[0]?.sessions !== 1) return;
     const called = new Promise<void>((resolve) => {
       this.onCalled = resolve;
     });
@@ -582,16 +582,13 @@ export class Connection implements Handler, Recipient {
 
   /** Sends a line of the chat. */
   private tell(line: MessageEvent): void {
-    const tags = this.sequence.tagsFor(line);
-    for (const answer of linesOfMessage(line, this, tags)) this.write(answer);
+    for (const answer of linesOfMessage(line, this)) this.write(answer);
     this.onSent(line);
   }
 
   /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
   echo(line: MessageEvent, reply: Reply, resends = 0): void {
-    const tags = new Map(this.sequence.tagsFor(line));
-    if (resends > 0) tags.set('synod/resent', String(resends));
-    const answers = linesOfMessage(line, this, tags);
+    const answers = linesOfMessage(line, this, { resends });
     if (this.capabilities.has('echo-message')) reply.only(answers);
     // Whoever writes to themselves gets it, too.
     if (isConversation(line.room) && fold(line.room.slice(1)) === fold(this.nick)) {
@@ -607,19 +604,19 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Read markers count lines only. So the door notes which reactions after the last line a person has got. */
-  private onTagsSent({ room, position }: PresenceEvent): void {
+  private onTagsSent({ room, position }: RoomEvent): void {
     const { cache, me, capabilities } = this;
     if (capabilities.has('message-tags')) this.output.afterWritten(() => cache.onTagsGot(me, room, position));
   }
 
-  private onPresence(event: PresenceEvent): void {
+  private onPresence(event: RoomEvent): void {
     const { event: what, nick, room } = event;
     const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
     if (what === 'join' || room === '') this.cache.onPresence(event);
-    if (room === '' && what !== 'nick') return this.onAttendance(event);
-    const isNew = this.sequence.isNew(event);
+    if (room === '' && what !== 'nick') return this.onPersonChanged(event);
+    const isNew = this.repeats.isNew(event);
     // Before the nick changes or is forgotten.
-    const answers = isNew ? linesOfPresence(event, this) : [];
+    const answers = isNew ? linesOfEvent(event, this) : [];
     this.cache.onPresence(event);
     if (!isNew) return;
     if (what === 'join' && isOwn) {
@@ -637,7 +634,7 @@ export class Connection implements Handler, Recipient {
     }
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
-    if (what === 'tags') this.onTagsSent(event);
+    if (tagsOf(event)) this.onTagsSent(event);
     if (what === 'join' && this.cache.awayOf(nick) !== '') this.tellAway(event, this.cache.awayOf(nick));
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
@@ -648,7 +645,7 @@ export class Connection implements Handler, Recipient {
   }
 
   /** The client joins a room, or another device of the person does. */
-  private onOwnJoin({ room, time, session }: PresenceEvent): void {
+  private onOwnJoin({ room, time, session }: RoomEvent): void {
     const isAwaited = this.joining.has(fold(room));
     // The last worker may have posted it.
     this.enterRoom(room, time, isAwaited || session === this.session.id);
@@ -656,7 +653,7 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Somebody came, went, or marked themselves away. */
-  private onAttendance({ event, nick, author, text, before }: PresenceEvent): void {
+  private onPersonChanged({ event, nick, author, text, before }: RoomEvent): void {
     const who = { nick, author };
     if (before !== undefined) return this.onMonitored(before, who);
     const isMonitored = this.monitored.has(fold(nick));

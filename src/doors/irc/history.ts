@@ -1,9 +1,10 @@
 /** Reads parts of a room's history, as CHATHISTORY wants them. */
 
 import type { ChatSession } from '../../client/session/chat-session';
-import type { MessageEvent, PresenceEvent } from '../../client/session/events';
+import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import { tagsOf } from './tag-messages';
 
-type Line = MessageEvent | PresenceEvent;
+type Line = MessageEvent | RoomEvent;
 
 /** The most lines that a server sends at once. */
 const PAGE_LINES = 500;
@@ -49,23 +50,23 @@ function countOf(lines: readonly Line[]): number {
 const MAX_MISSED = 2000;
 
 /**
- * What a person has not read in a room, for clients that cannot ask for it: lines, their tags, and reactions.
+ * What a person has not read in a room, for clients that cannot ask for it: lines and reactions.
  * @param tagsGot the position of the last reaction that they are known to have got
  */
 export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readLines> {
-  const known = await session.ask({ type: 'query', what: 'markers', name: '' });
+  const known = await session.query('markers');
   // Whoever joins a room has read what was there. So without a marker, all of it is new.
-  const read = (known.type === 'markers' && known.markers.find((marker) => marker.room === room)?.index) || 0;
+  const read = known?.find((marker) => marker.room === room)?.index ?? 0;
   // What follows the last line that was read has the index of that line.
   const found = await readLines(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
   const isMissed = (line: Line) => {
     if (line.type === 'message') return line.index > read;
-    return line.event === 'tags-next' || (line.event === 'tags' && (line.index > read || line.position > tagsGot));
+    return isTagMessage(line) && (line.index > read || line.position > tagsGot);
   };
   return { ...found, lines: found.lines.filter(isMissed) };
 }
 
 /** Whether it is tags without a line, such as a reaction. */
-export function isTagMessage(line: Line): line is PresenceEvent {
-  return line.type === 'presence' && line.event === 'tags';
+export function isTagMessage(line: Line): line is RoomEvent {
+  return line.type === 'presence' && tagsOf(line) !== undefined;
 }

@@ -1,12 +1,14 @@
 /** What happens in the chat, as lines for an IRC client. */
 
 import { fold, isConversation } from '../../chat/names';
-import type { MessageEvent, PresenceEvent } from '../../client/session/events';
+import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
-import { presenceText } from '../../client/text/events';
+import { eventText } from '../../client/text/events';
 import { toDate } from '../../lib/format';
 import type { DoorCache, Who } from './cache';
+import { idOfEvent, idOfLine } from './ids';
 import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
+import { clientTags, tagsOf } from './tag-messages';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
@@ -31,54 +33,43 @@ export function timeText(time: number): string {
   return toDate(time).toISOString();
 }
 
-/** Identifies a line. Positions and indexes are in it, so that it leads back to the line. */
-export function idOfLine({ position, index }: Pick<MessageEvent, 'position' | 'index'>): string {
-  return `${position.toString(36)}-${index.toString(36)}`;
-}
-
-/** @returns undefined: no such id */
-export function parseLineId(id: string): { readonly position: number; readonly index: number } | undefined {
-  const [, position, index] = /^([\da-z]{1,10})-([\da-z]{1,10})$/.exec(id) ?? [];
-  if (position === undefined || index === undefined) return undefined;
-  return { position: Number.parseInt(position, 36), index: Number.parseInt(index, 36) };
-}
-
 /** `#lobby`; the nick of the other person for a conversation. */
 export function targetOf(room: string): string {
   return isConversation(room) ? room.slice(1) : `#${room}`;
 }
 
 /** To whom a line goes: the room, the recipient, or the one to whom the recipient has written. */
-function addresseeOf({ room, author }: MessageEvent | PresenceEvent, { me }: Recipient): string {
+function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipient): string {
   return isConversation(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
 /**
  * A line of the chat. If it is long or has several lines, it becomes several: in a batch for clients that put them together again.
- * @param marks tags that the author's client added @param late whether it is from before: without a time tag, the text has the time
+ * @param how `isLate`: it is from before, so without a time tag the text has the time. `resends`: how often its author sent it again
  */
 export function linesOfMessage(
   line: MessageEvent,
   recipient: Recipient,
-  marks = NO_TAGS,
-  late = false,
+  { isLate = false, resends = 0 } = {},
 ): readonly Answer[] {
+  const marks = line.tags === undefined ? NO_TAGS : clientTags(parseTags(line.tags));
   const { text, action, notice, time, invitation } = line;
   const tags = new Map([...marks].filter(([name]) => name !== JOINTS));
+  if (resends > 0) tags.set('synod/resent', String(resends));
   const { cache, capabilities } = recipient;
   const source = cache.sourceOf(line);
   const isOwn = line.author === recipient.me.author;
   const target = addresseeOf(line, recipient);
   const { account } = cache.profileOf(line);
   const shared: Tags = new Map([['time', timeText(time)], ...(account === '' ? [] : [['account', account] as const])]);
-  const first: Tags = new Map([['msgid', idOfLine(line)], ...shared, ...tags]);
+  const first: Tags = new Map([['msgid', idOfLine(line, line.index)], ...shared, ...tags]);
   if (invitation !== undefined) {
     // Whoever invites somebody has got a reply to that.
     if (isOwn) return [];
     return [{ tags: first, source, command: 'INVITE', params: [target, `#${invitation}`] }];
   }
   const command = notice ? 'NOTICE' : 'PRIVMSG';
-  const clock = late && !capabilities.has('server-time') ? `[${dateOf(time)} ${clockOf(time)}] ` : '';
+  const clock = isLate && !capabilities.has('server-time') ? `[${dateOf(time)} ${clockOf(time)}] ` : '';
   const params = (part: string) => [target, action ? `\u0001ACTION ${clock}${part}\u0001` : `${clock}${part}`];
   const overhead = Buffer.byteLength(formatMessage({ source, command, params: params('') }));
   const bytes = LINE_BYTES - 2 - overhead;
@@ -139,25 +130,22 @@ function batchOf(
 }
 
 /** Something that somebody else did in a room, or that happened to them. */
-export function linesOfPresence(event: PresenceEvent, recipient: Recipient): readonly Answer[] {
-  const { event: what, room, nick, text, time } = event;
+export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly Answer[] {
+  const { room, nick, text, time } = event;
   const { cache, capabilities, server } = recipient;
   const source = cache.sourceOf(event);
   const tags: Tags = new Map([
-    ['msgid', idOfLine(event)],
+    ['msgid', idOfEvent(event)],
     ['time', timeText(time)],
   ]);
   const target = targetOf(room);
   const line = (command: string, ...params: string[]): Answer => ({ tags, source, command, params });
-  /** What an operator did: the text names them, and maybe a reason. */
-  const [, by = '', reason = ''] = /^([^:]*)(?:: (.*))?$/s.exec(text) ?? [];
-  const byOperator = (command: string, ...params: string[]): Answer => ({
-    tags,
-    source: cache.sourceOf({ nick: by, author: event.author }),
-    command,
-    params,
-  });
-  switch (what) {
+  const byOperator = (by: string, command: string, ...params: string[]): Answer => {
+    return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
+  };
+  const own = tagsOf(event);
+  if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: new Map([...tags, ...own]) }];
+  switch (event.event) {
     case 'join': {
       const { account, realName } = cache.profileOf(event);
       const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
@@ -172,34 +160,31 @@ export function linesOfPresence(event: PresenceEvent, recipient: Recipient): rea
     case 'topic':
       return [line('TOPIC', target, text)];
     case 'kick':
-      return [byOperator('KICK', target, nick, reason || by)];
+      return [byOperator(event.by, 'KICK', target, nick, text || event.by)];
     case 'operator':
-      return [byOperator('MODE', target, '+o', nick)];
     case 'no-operator':
-      return [byOperator('MODE', target, '-o', nick)];
+      return [byOperator(event.by, 'MODE', target, event.event === 'operator' ? '+o' : '-o', nick)];
     case 'speaker':
-      return [byOperator('MODE', target, '+v', nick)];
     case 'no-speaker':
-      return [byOperator('MODE', target, '-v', nick)];
+      return [byOperator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
     case 'rule':
     case 'no-rule':
-      return [line('MODE', target, modeOf(text, what === 'rule'))];
-    case 'tags':
-      return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: tagsOf(event) }];
+      return [line('MODE', target, modeOf(event.rule, event.event === 'rule'))];
     case 'shut':
-      return [line('KICK', target, recipient.nick, presenceText(event))];
-    case 'tags-next':
+      return [line('KICK', target, recipient.nick, eventText(event))];
     case 'online':
     case 'offline':
     case 'away':
       return [];
-    case 'reopen':
-    case 'slow':
-    case 'retain':
-    case 'uninvited':
-    case 'mute':
-    case 'unmute':
-      return [{ tags, source: server, command: 'NOTICE', params: [target, presenceText(event)] }];
+    default:
+      return [
+        {
+          tags,
+          source: server,
+          command: 'NOTICE',
+          params: [isConversation(room) ? recipient.nick : target, eventText(event)],
+        },
+      ];
   }
 }
 
@@ -215,37 +200,12 @@ function modeOf(rule: string, on: boolean): string {
   return `${on === when ? '+' : '-'}${mode}`;
 }
 
-function tagsOf(event: PresenceEvent): Tags {
-  return new Map([['msgid', idOfLine(event)], ['time', timeText(event.time)], ...clientTags(parseTags(event.text))]);
-}
-
-/** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */
-export function clientTags(tags: Tags): Tags {
-  return new Map([...tags].filter(([name]) => /^\+[\w./-]+$/.test(name)));
-}
-
-/**
- * Puts together what the log has as two events: tags of a client, and the line that they are for. Also leaves out what reaches an IRC
- * client once, though each room has an event of it.
- */
-export class Sequence {
-  private tags: PresenceEvent | undefined;
+/** Leaves out what reaches an IRC client once, though each room has an event of it. */
+export class Repeats {
   private last = '';
 
-  /** The tags of a line; none for most. */
-  tagsFor({ session, position }: MessageEvent): Tags {
-    const { tags } = this;
-    this.tags = undefined;
-    return tags?.session === session && tags.position === position - 1 ? clientTags(parseTags(tags.text)) : NO_TAGS;
-  }
-
-  /** @returns false if the client knows it already, or if it is for the next line */
-  isNew(event: PresenceEvent): boolean {
-    const { event: what, nick, text, time } = event;
-    if (what === 'tags-next') {
-      this.tags = event;
-      return false;
-    }
+  /** @returns false if the client knows it already */
+  isNew({ event: what, nick, text, time }: RoomEvent): boolean {
     if (what !== 'nick' && what !== 'quit') return true;
     const same = JSON.stringify([what, fold(nick), text, time]);
     const isNew = same !== this.last;

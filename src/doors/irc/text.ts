@@ -1,5 +1,5 @@
 /** Texts of the chat as IRC has them: one line each, with other marks for bold letters and for `/me`. */
-import type { LineKind } from '../../chat/commands';
+import type { LineKind } from '../../chat/features/lines';
 import { shorten } from './message';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters

@@ -1,12 +1,12 @@
 /** The frame of the page: rooms, the heading, people, search, and the state of the connection. */
 
 import { Component } from 'preact';
+import { roomLabel } from '../../chat/names';
 import { linkTo } from '../../client/commands/place';
 import type { ChatModel } from '../../client/model/model';
 import { NO_ROOM, roomsOf, showNeighbour } from '../../client/model/rooms';
 import { searchAll } from '../../client/model/search-all';
 import { dateOf } from '../../client/text/dates';
-import { roomLabel } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
 import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';

@@ -1,12 +1,12 @@
 /** The input. The browser edits the text; the model completes it, keeps it as a draft, and runs it. */
 
 import { Component, createRef } from 'preact';
+import { roomLabel } from '../../chat/names';
 import { accept, cancelCompletion, complete, menuFor } from '../../client/model/completion';
 import { setDraft } from '../../client/model/drafts';
 import type { Updated } from '../../client/model/effects';
 import type { ChatModel } from '../../client/model/model';
 import { enter } from '../../client/model/run-command';
-import { roomLabel } from '../../client/text/events';
 import type { Chat } from '../chat';
 
 const MAX_SHOWN = 6;

@@ -5,20 +5,29 @@ import { linkTo } from '../../client/commands/place';
 import type { Echo } from '../../client/model/echoes';
 import type { Line, Said } from '../../client/model/lines';
 import { clockOf } from '../../client/text/dates';
-import { hashOfNick, outageText, presenceText } from '../../client/text/events';
+import { eventText, hashOfNick, outageText } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
 import { splitAtLinks } from '../../client/text/links';
+import type { Chat } from '../chat';
+import { Actions, Badges } from './line-actions';
 
 const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */
 const COLOURS = 6;
 
-export class LineView extends Component<{ line: Line; isOwn: boolean; ownNick: string }> {
-  override shouldComponentUpdate({ line, ownNick }: this['props']): boolean {
+interface LineProps {
+  readonly chat: Chat;
+  readonly line: Line;
+  readonly isOwn: boolean;
+  readonly ownNick: string;
+}
+
+export class LineView extends Component<LineProps> {
+  override shouldComponentUpdate({ line, ownNick }: LineProps): boolean {
     return line !== this.props.line || ownNick !== this.props.ownNick;
   }
 
-  render({ line, isOwn, ownNick }: this['props']) {
+  render({ chat, line, isOwn, ownNick }: LineProps) {
     const time = clockOf(line.time);
     return (
       <div class={`line ${line.type}`}>
@@ -29,7 +38,11 @@ export class LineView extends Component<{ line: Line; isOwn: boolean; ownNick: s
         ) : (
           <span class="time">{time}</span>
         )}
-        <p>{contentOf(line)}</p>
+        <p>
+          {contentOf(line)}
+          {line.type === 'message' && <Badges chat={chat} line={line} />}
+        </p>
+        {line.type === 'message' && <Actions chat={chat} line={line} />}
         {line.type === 'failed' ? <Mark state="failed" /> : isOwn && <Mark state="agreed" />}
       </div>
     );
@@ -43,7 +56,7 @@ function contentOf(line: Line) {
     case 'outage':
       return outageText(line.outage);
     case 'presence': {
-      const text = presenceText(line);
+      const text = eventText(line);
       return text.startsWith(line.nick)
         ? [<bdi key="nick">{line.nick}</bdi>, withLinks(text.slice(line.nick.length))]
         : withLinks(text);

@@ -1,5 +1,5 @@
 /** The clients that balancers attached to this server, by attachment, session and person. */
-import type { PersonKey, SessionId } from '../../chat/commands';
+import type { PersonKey, SessionId } from '../../chat/ids';
 import type { TokenBucket } from '../../lib/rate';
 import type { Addressee, Attachment } from '../../wire/frames';
 

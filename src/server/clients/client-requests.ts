@@ -3,26 +3,15 @@
  * Requests are already decoded and well-formed. This file checks whether they are allowed.
  */
 
-import { countOfAll, type PersonKey, type SessionId } from '../../chat/commands';
+import { countOfAll } from '../../chat/commands';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
-import {
-  listConversations,
-  listDevices,
-  listInvited,
-  listMembers,
-  listNicks,
-  listPeople,
-  listReadMarkers,
-  listRooms,
-  listRules,
-  listRulings,
-  whois,
-} from '../../chat/listings';
+import type { PersonKey, SessionId } from '../../chat/ids';
+import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
-import type { ChatState } from '../../chat/state';
+import { utf8Length } from '../../chat/text';
 import type { History } from '../../history/history';
 import { firstLine, positionOf, type RoomSpan } from '../../history/places';
-import { eventOfRoom, type Missed, type PageQuery, readMissed, readPage } from '../../history/reading';
+import { eventOfRoom, type Missed, type PageQuery, readMissed, readPageWithLater } from '../../history/reading';
 import { searchRoom } from '../../history/search';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
@@ -31,7 +20,6 @@ import { decodeGroup } from '../../wire/batch';
 import {
   type Agreement,
   type ClientRequest,
-  type QueryRow,
   type ServerMessage,
   TOO_MANY_QUESTIONS,
   type WireRun,
@@ -52,9 +40,8 @@ type Done = (bytes: number) => void;
 const RUN_BYTES = 512;
 /** … and the length of each text. */
 const LENGTH_BYTES = 5;
-const ROW_BYTES = 64;
-/** A room's list should show everybody who reads it. So many rows fit in a message, with the longest nicks and away texts. */
-const MAX_MEMBER_ROWS = 7000;
+/** What a query pays for each item that it looks at. */
+const SCAN_BYTES = 64;
 
 /**
  * The most commands in one request. They are proposed together, so this limits by how many a session can exceed its
@@ -247,14 +234,17 @@ export class ClientRequests {
     const { id, room } = request;
     const query = this.pageOf(client, request);
     if (!query) return done(0);
-    const reading = () => readPage(this.parts.history, query);
-    this.read(client, id, done, reading, ({ runs, more }) => {
+    const reading = () => readPageWithLater(this.parts.history, query);
+    this.read(client, id, done, reading, (page) => {
+      const { runs, more } = page;
       if (this.readable(client, id, room) === undefined) return 0;
       // Keeps the latest ones. The client can ask for what is before them.
       const fitting = this.fitting(runs.toReversed()).toReversed();
       const cut = fitting.length < runs.length;
-      this.tell(client, { type: 'history', id, room, runs: this.seenBy(client.person, fitting), more: more || cut });
-      return bytesOf(fitting);
+      const later = page.later.filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
+      const seen = { runs: this.seenBy(client.person, fitting), later: this.seenBy(client.person, later) };
+      this.tell(client, { type: 'history', id, room, ...seen, more: more || cut });
+      return bytesOf(fitting) + bytesOf(later);
     });
   }
 
@@ -336,52 +326,15 @@ export class ClientRequests {
     return isHere && client.session === session && !client.opening;
   }
 
-  private onQuery(client: AttachedClient, request: RequestOf<'query'>, done: Done): void {
-    const rows = this.rowsOf(client, request);
-    const { id } = request;
-    if (rows) this.tell(client, { type: 'answer', id, rows });
-    else {
-      const nobody = ['names', 'rules', 'invited'].includes(request.what)
-        ? `there is no room ${request.name}`
-        : `nobody is called ${request.name}`;
-      const message = request.what === 'rulings' ? 'only operators may see that' : nobody;
-      this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message });
-    }
-    const bytes = (rows ?? []).reduce((sum, { name, text }) => sum + ROW_BYTES + name.length + text.length, 0);
-    done(bytes + ROW_BYTES * scannedBy(request, this.parts.chat));
-  }
-
-  private rowsOf(client: AttachedClient, request: RequestOf<'query'>): readonly QueryRow[] | undefined {
-    const { chat } = this.parts;
-    const limit = this.parts.options.limits.server.pageEvents;
-    switch (request.what) {
-      case 'rooms':
-        return listRooms(chat, client.person, request.name).slice(0, limit);
-      case 'names':
-      case 'invited':
-      case 'rules': {
-        const room = chat.resolveRoom(client.person, request.name);
-        if (room === undefined || !chat.canRead(client.person, room)) return undefined;
-        const list = { names: listMembers, invited: listInvited, rules: listRules }[request.what];
-        return list(chat, room).slice(0, MAX_MEMBER_ROWS);
-      }
-      case 'whois':
-        return whois(chat, client.person, request.name);
-      case 'conversations':
-        return listConversations(chat, client.person).slice(-limit);
-      case 'people':
-        return listPeople(chat, request.name).slice(0, limit);
-      case 'nicks':
-        return listNicks(chat, client.person).slice(0, limit);
-      case 'rulings':
-        return chat.permissions.isOperator(client.person) ? listRulings(chat).slice(0, limit) : undefined;
-      case 'markers':
-        return listReadMarkers(chat, client.person).slice(-limit);
-      case 'devices':
-        return listDevices(chat, client.person);
-      default:
-        return unreachable(request.what);
-    }
+  private onQuery(client: AttachedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
+    const { chat: state, options } = this.parts;
+    const device = state.sessions.get(client.session)?.device ?? '';
+    const asking = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
+    const { answer, scanned } = answerQuery(what, asking);
+    if (typeof answer === 'string')
+      this.tell(client, { type: 'error', id, seq: 0, code: 'not-found', message: answer });
+    else this.tell(client, { type: 'answer', id, ...answer });
+    done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
   }
 
   /** Reads the event first, because only the event says which round it is from, and whether it is of this room. */
@@ -427,13 +380,6 @@ export class ClientRequests {
   }
 }
 
-/** How many items a query looks at, if that grows with the cluster. Each costs as much as a row of an answer. */
-function scannedBy({ what, name }: RequestOf<'query'>, { roomsByKey, people, claims }: ChatState): number {
-  if (what === 'rooms') return name === '' ? roomsByKey.size : 0;
-  if (what === 'people') return people.size;
-  return what === 'nicks' ? claims.size : 0;
-}
-
 function notThere({ room, index, position }: RequestOf<'why'>): string {
   if (index > 0) return `${room} has no line ${index}, or no longer keeps it`;
   return position === 0 ? `${room} has no lines yet` : `position ${position} is not in ${room}`;
@@ -444,8 +390,8 @@ function bytesOf(runs: readonly EventRun[]): number {
   return runs.reduce((bytes, run) => bytes + bytesOfOne(run), 0);
 }
 
-function bytesOfOne({ texts }: EventRun): number {
-  return texts.bytes.length + LENGTH_BYTES * texts.count + RUN_BYTES;
+function bytesOfOne({ texts, details = '' }: EventRun): number {
+  return texts.bytes.length + utf8Length(details) + LENGTH_BYTES * texts.count + RUN_BYTES;
 }
 
 function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: History): Work<ServerMessage> {

@@ -2,8 +2,9 @@
  * Decides which attached clients get which events of a round. Clients that get the same events share one message. Each
  * client gets all its events of a round in one message, in order of position.
  */
-import type { PersonKey } from '../../chat/commands';
+import { Digest } from '../../chat/digest';
 import type { Applied, EventRun, Outcome } from '../../chat/events';
+import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
 import type { ChatState } from '../../chat/state';
 import type { AckRun, ServerMessage, WireRun } from '../../wire/client';
@@ -43,8 +44,14 @@ export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireR
   const room = chat.nameFor(reader, run.room);
   // Most names equal their lookup key. Then the run needs no change.
   if (room === run.room) return run;
-  const { kind, position, round, time, index, session, nick, author, seq, texts } = run;
-  return { kind, position, round, time, room, index, session, nick, author, seq, texts };
+  const { kind, position, round, time, index, session, nick, author, seq, texts, target, details } = run;
+  const conversation = isConversation(room) ? numberOf(run.room) : undefined;
+  return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, conversation };
+}
+
+/** 52 bits of a hash of a conversation's key. */
+function numberOf(key: string): number {
+  return Number.parseInt(new Digest().text(key).hex().slice(-13), 16);
 }
 
 /** Handles rounds with several audiences. Clients that get the same stretches of runs form a group. */

@@ -5,7 +5,7 @@
  * Checking a signature takes time. When another server dies and its clients arrive all at once, each tick checks only a
  * few.
  */
-import { refuseAccess } from '../../chat/moderation';
+import { refuseAccess } from '../../chat/checks';
 import { fold } from '../../chat/names';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';

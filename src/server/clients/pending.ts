@@ -10,7 +10,7 @@
  * Sessions take turns, one group at a time, as long as the Paxos replica has room. A session that posts too fast has to
  * wait (rate-limiter.ts).
  */
-import type { PersonKey, SessionId } from '../../chat/commands';
+import type { PersonKey, SessionId } from '../../chat/ids';
 import type { RateLimiter } from './rate-limiter';
 
 /** The pause before the next attempt doubles at most this often. */

@@ -2,7 +2,7 @@
  * Tells all clients here who came, went, or changed their nick or away text. Such news is no event of the log. It is sent
  * together a few times a second, so that it costs little even if thousands of people return at once.
  */
-import type { PersonKey } from '../../chat/commands';
+import type { PersonKey } from '../../chat/ids';
 import type { ServerParts } from '../parts';
 import { address } from './attached';
 

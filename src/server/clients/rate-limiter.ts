@@ -5,7 +5,7 @@
  * Each session has a rate, and all sessions of a person share a larger one. That one also pays for long commands, and
  * afterwards for the fan-out of commands (chat/work.ts).
  */
-import type { PersonKey, SessionId } from '../../chat/commands';
+import type { PersonKey, SessionId } from '../../chat/ids';
 import { TokenBucket } from '../../lib/rate';
 
 export interface RateLimits {

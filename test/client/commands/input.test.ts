@@ -1,7 +1,8 @@
 import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import fc from 'fast-check';
-import type { LineKind } from '../../../src/chat/commands';
+import { PUBLIC_COMMANDS } from '../../../src/chat/commands';
+import type { LineKind } from '../../../src/chat/features/lines';
 import type { Mode } from '../../../src/client/commands/entry';
 import { helpLines, MAX_ID_UNITS, parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { COMMANDS } from '../../../src/client/commands/table';
@@ -19,8 +20,8 @@ function retain(limits: object) {
   return command({ type: 'retain', room: 'lobby', ageMs: 0, count: 0, bytes: 0, confirmed: true, ...limits });
 }
 
-const TYPES =
-  'post, command, join, leave, nick, topic, retain, away, names, people, rooms, whois, history, search, why, cluster, invite, quit, place';
+const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
+const TYPES = `post, command, ${OF_FEATURES}, retain, names, people, rooms, whois, history, search, why, cluster, invite, quit, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -280,10 +281,6 @@ describe('a JSON line', () => {
     [
       { type: 'whois', nick: 'bob' },
       { action: { type: 'ask', question: { type: 'query', what: 'whois', name: 'bob' } }, id: '' },
-    ],
-    [
-      { type: 'topic', room: '@bob', text: 't' },
-      { action: { type: 'problem', message: 'a conversation of two has no topic' }, id: '' },
     ],
     [
       { type: 'history' },

@@ -1,7 +1,8 @@
 import { AUDIT_ROOM } from '../../../src/chat/names';
 import { plainFormat } from '../../../src/client/lines/formats';
-import type { AnswerEvent, ClientEvent, MessageEvent } from '../../../src/client/session/events';
-import { presenceText } from '../../../src/client/text/events';
+import type { AnswerEvent, ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
+import { eventText } from '../../../src/client/text/events';
+import { personRow, whoisRow } from '../rows';
 import { NOBODY } from '../session/script';
 import { message, presence, TIME } from '../window/window-model';
 
@@ -15,10 +16,14 @@ test.each<[string, ClientEvent, string]>([
   ['a direct message', message({ room: '@bob', text: 'psst' }), '09:10 (@bob) <bob> psst\n'],
   ['two lines are one', message({ text: 'a\nb' }), '09:10 #lobby <bob> a ⏎ b\n'],
   ['a link', { type: 'status', state: 'waiting', server: 0, reason: '2 of 3' }, '-- waiting: 2 of 3\n'],
-  ['a nick that was asked for', { type: 'welcome', session: '', server: 1, nick: 'alice', position: 0, rooms: [] }, ''],
+  [
+    'a nick that was asked for',
+    { type: 'welcome', session: '', server: 1, person: 1, nick: 'alice', position: 0, rooms: [] },
+    '',
+  ],
   [
     'another nick',
-    { type: 'welcome', session: '', server: 1, nick: 'al', position: 0, rooms: [] },
+    { type: 'welcome', session: '', server: 1, person: 1, nick: 'al', position: 0, rooms: [] },
     '-- your nick here is al\n',
   ],
   ['an entry into a room that one is in', presence({ event: 'join', again: true }), ''],
@@ -45,16 +50,18 @@ test.each([
   ['away', 'tea', 'bob is away: tea'],
   ['offline', '', 'bob is offline'],
   ['online', '', 'bob is here'],
-  ['retain', '30 days', 'bob set how much of this room is kept: 30 days'],
-  ['kick', 'alice: spam', 'bob was removed from the room by alice: spam'],
-  ['mute', 'alice', 'bob was muted by alice'],
-  ['unmute', 'alice', 'bob was unmuted by alice'],
+  ['retain', { ageMs: 30 * 86_400_000, count: 0, bytes: 0 }, 'bob set how much of this room is kept: 30 days'],
+  ['kick', { by: 'alice', text: 'spam' }, 'bob was removed from the room by alice: spam'],
+  ['mute', { by: 'alice' }, 'bob was muted by alice'],
+  ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
   ['shut', 'off topic', 'bob has closed this room: off topic'],
   ['shut', '', 'bob has closed this room'],
   ['reopen', '', 'bob has opened this room again'],
-  ['slow', 'once in 10 s', 'bob limited how often people may post here: once in 10 s'],
-] as const)('%s %s', (event, text, expected) => {
-  expect(presenceText(presence({ event, text }))).toBe(expected);
+  ['slow', { pauseMs: 10_000 }, 'bob limited how often people may post here: once in 10 s'],
+] as const)('%s %j', (event, more, expected) => {
+  expect(eventText(presence({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
+    expected,
+  );
 });
 
 test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
@@ -62,20 +69,20 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
     {
       what: 'names',
       name: 'lobby',
-      rows: [
-        { name: 'bob', text: '', count: 0 },
-        { name: 'zoe', text: 'tea', count: 0 },
-      ],
+      rows: [personRow('bob'), personRow('zoe', { away: 'tea' })],
     },
     ['in #lobby', '  bob', '  zoe: tea'],
   ],
   [{ what: 'names', name: '@bob', rows: [] }, ['in @bob: none']],
-  [{ what: 'rooms', name: '', rows: [{ name: 'dev', text: 'tools', count: 3 }] }, ['rooms', '  dev (3): tools']],
-  [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', text: 'tools', count: 3 }] }, ['the topic of #dev: tools']],
-  [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', text: '', count: 3 }] }, ['#dev has no topic']],
-  [{ what: 'whois', name: 'bob', rows: [{ name: 'state', text: 'here', count: 0 }] }, ['whois bob', '  state: here']],
+  [{ what: 'rooms', name: '', rows: [{ name: 'dev', topic: 'tools', members: 3 }] }, ['rooms', '  dev (3): tools']],
+  [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: 'tools', members: 3 }] }, ['the topic of #dev: tools']],
+  [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: '', members: 3 }] }, ['#dev has no topic']],
+  [
+    { what: 'whois', name: 'bob', rows: [whoisRow('bob')] },
+    ['whois bob', '  nick: bob', '  key: key', '  operator: no', '  state: here', '  rooms'],
+  ],
 ])('an answer: %j', (answer, lines) => {
-  expect(shown({ type: 'answer', ...answer })).toBe(lines.map((line) => `-- ${line}\n`).join(''));
+  expect(shown({ type: 'answer', ...answer } as AnswerEvent)).toBe(lines.map((line) => `-- ${line}\n`).join(''));
 });
 
 test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001bE', '\u001b[E'])(
@@ -92,15 +99,15 @@ test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001b
 
 test('text of others cannot control a terminal or break a line', () => {
   const evil = '\u001b[2J\u202e\u0007x\n\u001b]0;t\u0007y\ud800';
-  const rows = [{ name: evil, text: evil, count: 1 }];
+  const rows = [{ ...whoisRow(evil, { away: evil, rooms: [evil] }), topic: evil, members: 1 }];
   const events: readonly ClientEvent[] = [
     message({ nick: evil, room: evil, text: evil }),
     message({ nick: evil, room: `@${evil}`, text: evil, action: true }),
     ...(['join', 'leave', 'nick', 'topic', 'kick'] as const).map((event) =>
-      presence({ nick: evil, room: evil, text: evil, event }),
+      presence({ nick: evil, room: evil, text: evil, event, by: evil } as RoomEvent),
     ),
     { type: 'status', state: 'waiting', server: 0, reason: evil },
-    { type: 'welcome', session: '', server: 1, nick: evil, position: 0, rooms: [] },
+    { type: 'welcome', session: '', server: 1, person: 1, nick: evil, position: 0, rooms: [] },
   ];
   for (const event of events) {
     const text = shown(event);
@@ -110,7 +117,7 @@ test('text of others cannot control a terminal or break a line', () => {
   }
   for (const what of ['names', 'rooms', 'whois'] as const) {
     const lines = shown({ type: 'answer', what, name: evil, rows }).split('\n');
-    expect(lines).toHaveLength(what === 'rooms' ? 2 : 3);
+    expect(lines).toHaveLength({ rooms: 2, names: 3, whois: 7 }[what]);
   }
 });
 

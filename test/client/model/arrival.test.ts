@@ -26,7 +26,7 @@ function hear(model: ChatModel, event: ClientEvent): Updated {
 function online(): ChatModel {
   const rooms = ['Lobby', 'Dev', ...Array.from({ length: 48 }, (_, at) => `room-${at}`), '@Bob'];
   const events: readonly ClientEvent[] = [
-    { type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms },
+    { type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms },
     { type: 'status', state: 'online', server: 1, reason: '' },
     { type: 'markers', markers: [] },
     ...rooms.map((room) => message({ room, index: 1 })),

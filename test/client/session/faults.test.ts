@@ -4,13 +4,7 @@
  */
 import fc from 'fast-check';
 import type { SessionEffect } from '../../../src/client/session/effects';
-import type {
-  AckEvent,
-  ClientEvent,
-  ErrorEvent,
-  MessageEvent,
-  PresenceEvent,
-} from '../../../src/client/session/events';
+import type { AckEvent, ClientEvent, ErrorEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { ClientSession } from '../../../src/client/session/session';
 import { type Random, randomInt, seededRandom } from '../../../src/lib/prng';
 import { person, personKey, salt } from '../../people';
@@ -78,7 +72,7 @@ class TestClient {
   }
 
   noteRooms(): void {
-    for (const { nick, room, event } of this.eventsOf<PresenceEvent>('presence'))
+    for (const { nick, room, event } of this.eventsOf<RoomEvent>('presence'))
       if (event === 'join' && nick === this.nick) this.enteredBefore.add(room);
   }
 
@@ -240,7 +234,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
         const rooms = [...(cluster.chat.people.get(personKey(client.nick === 'alice' ? 0 : 2))?.rooms.keys() ?? [])];
         expect(rooms).toEqual(expect.arrayContaining([...client.rooms]));
         // Whoever was not in a room yet is told what is said from the join on.
-        const own = client.eventsOf<PresenceEvent>('presence').filter(({ nick }) => nick === client.nick);
+        const own = client.eventsOf<RoomEvent>('presence').filter(({ nick }) => nick === client.nick);
         const isForIt = ({ room, position }: (typeof since)[number]) =>
           client.enteredBefore.has(room) || own.some((join) => join.room === room && join.position < position);
         expect(since.filter((line) => isForIt(line) && !seen.has(placeOf(line)))).toEqual([]);

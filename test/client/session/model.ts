@@ -3,10 +3,12 @@
  * network that loses frames, a leader that loses commands, and a balancer that moves clients whenever it likes.
  */
 
-import type { Entry, PersonKey } from '../../../src/chat/commands';
+import type { Entry } from '../../../src/chat/commands';
 import type { ChatEvent, EventRun, Opened, Outcome, Refusal } from '../../../src/chat/events';
-import { eventsOf, isPostedLine, runOf } from '../../../src/chat/events';
-import { listOwnRooms } from '../../../src/chat/listings';
+import { eventsOf, runOf } from '../../../src/chat/events';
+import { listOwnRooms } from '../../../src/chat/features/read-markers';
+import type { PersonKey } from '../../../src/chat/ids';
+import { isPostedLine } from '../../../src/chat/kinds';
 import type { Session } from '../../../src/chat/sessions';
 import type { Chunk } from '../../../src/chat/snapshot';
 import { ChatState } from '../../../src/chat/state';
@@ -240,7 +242,7 @@ export class ModelCluster {
       const ofRoom = this.events.filter((event) => event.room === room);
       const { runs, more } = lastLines(ofRoom.map(runOf), query);
       const seen = runs.map((run) => viewOf(run, line.person, this.chat));
-      this.answer(line, { type: 'history', id, room, runs: seen, more });
+      this.answer(line, { type: 'history', id, room, runs: seen, more, later: [] });
     }
   }
 

@@ -202,6 +202,7 @@ describe('lines are missing in a page', () => {
     const answer = (at: number, events: readonly WireEvent[]) => {
       script.says({
         type: 'history',
+        later: [],
         id: asked[at]?.id ?? 0,
         room: 'lobby',
         runs: events.map(runOf),
@@ -259,7 +260,7 @@ test('if more lines are missing than fit a page, those before it count as well',
   const [asked] = requestsIn(script.look(), 'history');
   expect(asked).toMatchObject({ before: 4 + lines, limit: MAX_PAGE_LINES });
   const page = Array.from({ length: MAX_PAGE_LINES }, (_, at) => runOf(line(54 + at, 54 + at)));
-  script.says({ type: 'history', id: asked?.id ?? 0, room: 'lobby', runs: page, more: true });
+  script.says({ type: 'history', id: asked?.id ?? 0, room: 'lobby', runs: page, more: true, later: [] });
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ after: 3, missing: lines }]);
 });
 
@@ -275,7 +276,14 @@ test('if the history cannot be asked, missing lines count as lost', () => {
 test('a line that is missing while online is reported at once', () => {
   const script = chatting().deliver(line(9, 5));
   const [asked] = requestsIn(script.look(), 'history');
-  script.says({ type: 'history', id: asked?.id ?? 0, room: 'lobby', runs: [runOf(line(8, 4))], more: false });
+  script.says({
+    type: 'history',
+    later: [],
+    id: asked?.id ?? 0,
+    room: 'lobby',
+    runs: [runOf(line(8, 4))],
+    more: false,
+  });
   expect(eventsIn(script.look(), 'discontinuity')).toMatchObject([{ room: 'lobby', after: 3, before: 5, missing: 1 }]);
 });
 

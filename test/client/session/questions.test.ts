@@ -71,9 +71,9 @@ describe('questions', () => {
     );
     script.look();
     const told = script
-      .says({ type: 'history', id: 1, room: 'one', runs: [], more: false })
+      .says({ type: 'history', id: 1, room: 'one', runs: [], more: false, later: [] })
       .says({ type: 'error', id: 2, seq: 0, code: 'no-such-room', message: 'no' })
-      .says({ type: 'answer', id: 3, rows: [] })
+      .says({ type: 'answer', id: 3, what: 'rooms', rows: [] })
       .says({ type: 'found', id: 4, runs: [], before: 0 })
       .look();
     expect(told.flatMap((effect) => (effect.type === 'event' ? [effect.event] : []))).toMatchObject([
@@ -89,7 +89,7 @@ describe('questions', () => {
     for (let room = 1; room <= 7; room += 1) names(script);
     const ids = () => requestsIn(script.look(), 'query').map(({ id }) => id);
     expect(ids()).toEqual([1, 2, 3, 4]);
-    script.says({ type: 'answer', id: 2, rows: [] });
+    script.says({ type: 'answer', id: 2, what: 'names', rows: [] });
     expect(ids()).toEqual([5]);
     script.says({ type: 'error', id: 1, seq: 0, code: 'not-found', message: 'no' });
     expect(ids()).toEqual([6]);

@@ -152,10 +152,10 @@ test('the markers that the servers know come as an event', () => {
   const [asked] = requestsIn(script.ask({ type: 'query', what: 'markers', name: '' }).look(), 'query');
   script.deliver(line(1, 1)).look();
   const rows = [
-    { name: 'lobby', text: '', count: 4 },
-    { name: '@bob', text: '', count: 1 },
+    { room: 'lobby', index: 4 },
+    { room: '@bob', index: 1 },
   ];
-  const told = script.says({ type: 'answer', id: asked?.id ?? 0, rows }).look();
+  const told = script.says({ type: 'answer', id: asked?.id ?? 0, what: 'markers', rows }).look();
   expect(told.filter(({ type }) => type === 'event')).toEqual([
     {
       type: 'event',

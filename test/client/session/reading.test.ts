@@ -116,7 +116,7 @@ describe('the past', () => {
     const [history] = requestsIn(joined, 'history');
     expect(history).toMatchObject({ room: 'lobby', before: 8, limit: 2 });
     expect(eventsIn(joined, 'message')).toEqual([]);
-    const answer = { type: 'history', id: history?.id ?? 0, room: 'lobby', more: true } as const;
+    const answer = { type: 'history', id: history?.id ?? 0, room: 'lobby', more: true, later: [] } as const;
     const events = [line(9, 6), line(10, 6, { kind: 'join' }), line(12, 7), line(20, 7, { kind: 'join' })];
     const shown = script.says({ ...answer, runs: events.map(runOf) }).look();
     expect(
@@ -133,7 +133,14 @@ describe('the past', () => {
     expect(requestsIn(ask(), 'history')).toEqual([{ type: 'history', id: 1, room: 'lobby', before: 5, limit: 10 }]);
     script.attached(2, 'moved');
     expect(requestsIn(script.welcome().look(), 'history')).toMatchObject([{ id: 1 }]);
-    const answer = { type: 'history', id: 1, room: 'lobby', runs: [runOf(line(3, 4))], more: false } as const;
+    const answer = {
+      type: 'history',
+      id: 1,
+      room: 'lobby',
+      runs: [runOf(line(3, 4))],
+      more: false,
+      later: [],
+    } as const;
     expect(eventsIn(script.says(answer).look(), 'history')).toMatchObject([
       { room: 'lobby', more: false, lines: [{ index: 4 }] },
     ]);

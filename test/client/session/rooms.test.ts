@@ -29,7 +29,9 @@ function joining(options: ConstructorParameters<typeof Script>[0]): Script {
 
 function answer(script: Script, ...events: readonly WireEvent[]): readonly string[] {
   const [{ id } = { id: 0 }] = requestsIn(script.look(), 'history');
-  return shownIn(script.says({ type: 'history', id, room: 'lobby', runs: events.map(runOf), more: true }).look());
+  return shownIn(
+    script.says({ type: 'history', id, room: 'lobby', runs: events.map(runOf), more: true, later: [] }).look(),
+  );
 }
 
 test('a client for joined rooms shows the last lines, the join and all lines after it, each once', () => {

@@ -26,7 +26,7 @@ describe('finding a server', () => {
     expect(open).toMatchObject({ nick: 'alice', resume: false, position: 0, birth: '' });
     const welcomed = script.welcome({ server: 2, position: 7 }).look();
     expect(eventsIn(welcomed, 'welcome')).toEqual([
-      { type: 'welcome', session: SESSION, server: 2, nick: 'alice', position: 7, rooms: [] },
+      { type: 'welcome', person: 0, session: SESSION, server: 2, nick: 'alice', position: 7, rooms: [] },
     ]);
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 7 }]);
     expect(statesIn(script.page({ after: 7, through: 9, live: false }).look())).toEqual([]);
@@ -401,7 +401,9 @@ describe('resuming', () => {
     const runs = [line(30, 8), { ...line(45, 9), time: 51_000 }, { ...line(50, 10), time: 52_000 }, line(60, 12)].map(
       runOf,
     );
-    const shown = script.says({ type: 'history', id: history?.id ?? 0, room: 'lobby', runs, more: true }).look();
+    const shown = script
+      .says({ type: 'history', id: history?.id ?? 0, room: 'lobby', runs, more: true, later: [] })
+      .look();
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9, 10, 12]);
   });
 
@@ -419,7 +421,9 @@ describe('resuming', () => {
     script.welcome({ position: 61 }).page({ after: 60, through: 61, live: true }).look();
     const [history] = requestsIn(script.deliver(ownJoin(62, 12, 'lobby', sessionId(1, 3))).look(), 'history');
     const runs = [line(30, 8), { ...line(45, 9), time: 51_000 }].map(runOf);
-    const shown = script.says({ type: 'history', id: history?.id ?? 0, room: 'lobby', runs, more: true }).look();
+    const shown = script
+      .says({ type: 'history', id: history?.id ?? 0, room: 'lobby', runs, more: true, later: [] })
+      .look();
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([9]);
   });
 

@@ -37,7 +37,7 @@ describe('a new window', () => {
   ])('counts what was said meanwhile in each room, with read markers %s the lines', (_, events) => {
     const story = new Story();
     const rooms = ['lobby', 'dev', '@bob'];
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms });
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, ...events);
     const again = presence({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
     story.hear(...lines('lobby', 4, 5, { earlier: true }), again);
@@ -49,7 +49,15 @@ describe('a new window', () => {
 
   test('shows a room that was asked for before the person was known to be in it', () => {
     const story = new Story().enter('/join dev');
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['lobby', 'dev'] });
+    story.hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 20,
+      rooms: ['lobby', 'dev'],
+    });
     const again = { nick: 'alice', session: OWN, again: true } as const;
     story.hear(presence(again), presence({ ...again, room: 'dev' }));
     expect(story.current).toBe('dev');
@@ -61,6 +69,7 @@ describe('a new window', () => {
       type: 'welcome',
       session: OWN,
       server: 1,
+      person: 1,
       nick: 'alice',
       position: 20,
       rooms: ['dev', 'lobby', '@bob'],
@@ -75,7 +84,7 @@ describe('a new window', () => {
     const { model, effects } = openWindow(how, story.state.size, 0);
     expect(effects).toMatchObject([{ command: { room: 'lobby' } }, { command: { room: 'dev' } }]);
     story.state = model;
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
     story.hear(...['lobby', 'dev'].map((room) => presence({ room, nick: 'alice', session: OWN })));
     expect([story.current, names(story)]).toEqual(['lobby', ['lobby', 'dev']]);
   });
@@ -84,7 +93,15 @@ describe('a new window', () => {
     const story = new Story();
     const preferences = { ...story.chat.preferences, ignored: ['Troll'] };
     story.change({ preferences });
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['@troll', '@bob'] });
+    story.hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 20,
+      rooms: ['@troll', '@bob'],
+    });
     expect(names(story)).toEqual(['lobby', '@bob']);
   });
 });
@@ -167,7 +184,15 @@ describe('a conversation', () => {
     const story = new Story();
     const drafts = [{ name: '@bob', text: '' }];
     story.state = openWindow({ nick: 'alice', room: 'lobby', greeting: [], drafts }, story.state.size, 0).model;
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms: ['lobby', '@rob'] });
+    story.hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 20,
+      rooms: ['lobby', '@rob'],
+    });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
     expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'earlier @bob' }));
     for (const room of ['@rob', '@bob']) {
@@ -210,7 +235,7 @@ test('/devices lists devices, adds and removes them', () => {
     expect(rows(Story.online().enter(typed)).at(-1)).toBe('09:10 -- /devices takes add, or remove NAME');
   }
   const name = 'laptop';
-  const devices = [{ name, text: 'abcdefghijklmnop', count: new Date(2026, 10, 23).getTime() }];
+  const devices = [{ name, key: 'abcdefghijklmnop', current: false, since: new Date(2026, 10, 23).getTime() }];
   const story = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'answer',
     what: 'devices',
@@ -244,7 +269,7 @@ describe('a window that was not told which room to open', () => {
     return story;
   };
   const welcome = (rooms: readonly string[]) =>
-    ({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 20, rooms }) as const;
+    ({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 20, rooms }) as const;
   const joins = (story: Story) =>
     story
       .effects()

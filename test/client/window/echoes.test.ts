@@ -111,7 +111,7 @@ describe('a window that continues an earlier one', () => {
     const story = new Story();
     story.effects();
     const rooms = ['Lobby', 'dev', '@bob'];
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 9, rooms });
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 9, rooms });
     expect(story.rooms.map(({ name }) => name)).toEqual(rooms);
     story.hear(message({ room: 'Lobby', index: 7 }));
     expect(story.effects()).toEqual([]);

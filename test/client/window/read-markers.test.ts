@@ -13,7 +13,15 @@ const earlier = (...indexes: readonly number[]) =>
 const join = presence({ nick: 'alice', session: OWN, index: 9 });
 
 function coming(): Story {
-  const story = new Story().hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+  const story = new Story().hear({
+    type: 'welcome',
+    session: OWN,
+    server: 1,
+    person: 1,
+    nick: 'alice',
+    position: 0,
+    rooms: [],
+  });
   story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
   return story;
 }

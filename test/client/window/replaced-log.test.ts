@@ -21,7 +21,7 @@ function renewed(code = 'other-birth'): Story {
     .press('M-2')
     .hear(
       { type: 'error', code, message: 'this is another log; starting a new session' },
-      { type: 'welcome', session: 'cc', server: 2, nick: 'alice', position: 5, rooms: [] },
+      { type: 'welcome', session: 'cc', server: 2, person: 1, nick: 'alice', position: 5, rooms: [] },
       presence({ nick: 'alice', session: 'cc', index: 2, position: 6 }),
     );
 }

@@ -301,7 +301,15 @@ describe('the divider before new lines', () => {
 
   /** A window of somebody who had read up to a line; nothing is known of the room yet. */
   function coming(index: number): Story {
-    const story = new Story().hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+    const story = new Story().hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice',
+      position: 0,
+      rooms: [],
+    });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
     return story.hear({ type: 'markers', markers: [{ room: 'lobby', index }] });
   }
@@ -343,7 +351,7 @@ describe('the divider before new lines', () => {
 
   test('is before lines that came while no window was open', () => {
     const story = new Story();
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 90, rooms: ['lobby'] });
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 90, rooms: ['lobby'] });
     story.hear(...lines(91, 93));
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 93 });

@@ -1,9 +1,10 @@
 import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/lines';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
-import type { PresenceEvent } from '../../../src/client/session/events';
+import type { RoomEvent } from '../../../src/client/session/events';
 import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
+import { personRow } from '../rows';
 import { message, OTHER, OWN, presence, Story, TIME } from './window-model';
 
 function room(story: Story, name = story.current): RoomModel {
@@ -33,7 +34,7 @@ function ack(id: string, seq: number) {
 }
 
 test('a room to which somebody switches before the servers answer is shown, if they are in it', () => {
-  const welcome = { type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 5 } as const;
+  const welcome = { type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 5 } as const;
   const story = new Story().enter('/room dev').enter('hi');
   expect(story.current).toBe('dev');
   story.hear({ ...welcome, rooms: ['lobby', 'dev'] });
@@ -53,17 +54,25 @@ test('the window first joins its room', () => {
 });
 
 test('after a join it asks for people and topic, and prints neither answer', () => {
-  const story = new Story().hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+  const story = new Story().hear({
+    type: 'welcome',
+    session: OWN,
+    server: 1,
+    person: 1,
+    nick: 'alice',
+    position: 0,
+    rooms: [],
+  });
   story.effects();
   story.hear(presence({ nick: 'alice', session: OWN }));
   expect(story.effects()).toEqual([
     { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
     { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
   ]);
-  const about = [{ name: 'lobby', text: 'the log', count: 1 }];
+  const about = [{ name: 'lobby', topic: 'the log', members: 1 }];
   story.hear({ type: 'answer', what: 'rooms', name: 'lobby', rows: about, id: 'topic' });
   expect(room(story).topic).toBe('the log');
-  const rows = ['bob', 'alice'].map((name) => ({ name, text: '', count: 0 }));
+  const rows = ['bob', 'alice'].map((name) => personRow(name));
   story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
   expect(nicks(story)).toEqual(['bob', 'alice']);
   expect(notices(story)).toEqual([]);
@@ -241,7 +250,7 @@ describe('people', () => {
   test('are shown as offline or away until they are back, in all rooms, without a line', () => {
     const story = Story.online().hear(presence({ nick: 'bob', index: 2 }), presence({ room: 'dev', index: 1 }));
     const { lines } = room(story);
-    const bob = (event: PresenceEvent['event'], nick = 'bob') => {
+    const bob = (event: RoomEvent['event'], nick = 'bob') => {
       story.hear(presence({ nick, event, room: '', text: 'x', index: 0 }));
       expect(nicks(story)).toEqual(['alice', 'bob']);
       expect(room(story, 'dev').people).toEqual([room(story).people[1]]);
@@ -252,7 +261,9 @@ describe('people', () => {
     expect(bob('online', 'zoe')).toMatchObject({ offline: true });
     expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, operator: false });
     expect(room(story).lines).toBe(lines);
-    const rows = ['', 'tea', 'offline'].map((text) => ({ name: `n${text}`, text, count: 0 }));
+    const rows = ['', 'tea', 'offline'].map((text) =>
+      personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
+    );
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
     expect(room(story).people).toEqual([
       { nick: 'n', away: false, offline: false, operator: false },
@@ -263,7 +274,7 @@ describe('people', () => {
 
   test('have an @ while they are operators of the room', () => {
     const story = Story.online({ columns: 120, rows: 24 });
-    const rows = [{ name: 'bob', text: '', count: 1 }];
+    const rows = [personRow('bob', { operator: true })];
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
     const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
     expect(shown()).toContain('@bob');
@@ -278,7 +289,7 @@ describe('people', () => {
 
   test('are hidden from somebody who was kicked out until they join again', () => {
     const story = Story.online().hear(presence({ nick: 'bob', index: 1 }));
-    story.hear(presence({ nick: 'alice', session: OWN, event: 'kick', text: 'op', index: 1 }));
+    story.hear(presence({ nick: 'alice', session: OWN, event: 'kick', by: 'op', index: 1 }));
     expect(nicks(story)).toEqual([]);
     story.effects();
     story.hear(presence({ nick: 'alice', session: OWN, index: 1, position: 9 }));
@@ -290,6 +301,7 @@ describe('people', () => {
       type: 'welcome',
       session: OWN,
       server: 1,
+      person: 1,
       nick: 'alice-2',
       position: 0,
       rooms: [],
@@ -306,7 +318,7 @@ describe('people', () => {
   });
 
   test('/names lists people, also of a room that is not open, without opening it', () => {
-    const rows = [{ name: 'zoe', text: 'away', count: 0 }];
+    const rows = [personRow('zoe', { away: 'away' })];
     const story = Story.online().enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows });
     expect(notices(story)).toEqual(['in #lobby\n  zoe: away']);
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
@@ -343,7 +355,7 @@ describe('rooms', () => {
 
   test('a room gets its name as the log spells it', () => {
     const story = new Story();
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
     story.hear(presence({ room: 'Lobby', nick: 'alice', session: OWN }));
     expect(names(story)).toEqual(['Lobby']);
     expect(story.current).toBe('Lobby');
@@ -434,7 +446,7 @@ describe('earlier lines', () => {
   /** The lobby from line 51 on. */
   function late(): Story {
     const story = new Story();
-    story.hear({ type: 'welcome', session: OWN, server: 1, nick: 'alice', position: 0, rooms: [] });
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
     for (let index = 51; index <= 60; index += 1) story.hear(message({ index }));
     story.effects();
     return story;
@@ -637,7 +649,7 @@ test('a message of another session with the same nick is not taken for an own po
 
 describe('the topic', () => {
   const answer = (topic: string) =>
-    ({ type: 'answer', what: 'rooms', name: 'lobby', rows: [{ name: 'lobby', text: topic, count: 2 }] }) as const;
+    ({ type: 'answer', what: 'rooms', name: 'lobby', rows: [{ name: 'lobby', topic, members: 2 }] }) as const;
   const lastWords = (story: Story) => [...room(story).lines].at(-1);
 
   test('is printed on request, with who set it and when, if that line is loaded', () => {

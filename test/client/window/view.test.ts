@@ -184,6 +184,7 @@ describe('the status line', () => {
       type: 'welcome',
       session: OWN,
       server: 2,
+      person: 1,
       nick: 'alice',
       position: 42,
       rooms: ['lobby'],

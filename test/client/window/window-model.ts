@@ -3,9 +3,10 @@
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
-import type { ClientEvent, MessageEvent, PresenceEvent } from '../../../src/client/session/events';
+import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
+import { personRow } from '../rows';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
@@ -29,7 +30,7 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
   };
 }
 
-export function presence(fields: Partial<PresenceEvent>): PresenceEvent {
+export function presence(fields: Partial<RoomEvent>): RoomEvent {
   const index = fields.index ?? 1;
   return {
     type: 'presence',
@@ -42,7 +43,7 @@ export function presence(fields: Partial<PresenceEvent>): PresenceEvent {
     session: OTHER,
     index,
     ...fields,
-  };
+  } as RoomEvent;
 }
 
 /** A window, and what happens to it. */
@@ -61,10 +62,10 @@ export class Story {
   static online(size?: Size): Story {
     const story = new Story(size);
     story.hear(
-      { type: 'welcome', session: OWN, server: 2, nick: 'alice', position: 0, rooms: [] },
+      { type: 'welcome', session: OWN, server: 2, person: 1, nick: 'alice', position: 0, rooms: [] },
       { type: 'status', state: 'online', server: 2, reason: 'served by server 2' },
       presence({ nick: 'alice', session: OWN, index: 1 }),
-      { type: 'answer', what: 'names', name: 'lobby', rows: [{ name: 'alice', text: '', count: 0 }] },
+      { type: 'answer', what: 'names', name: 'lobby', rows: [personRow('alice')] },
     );
     story.effects();
     return story;

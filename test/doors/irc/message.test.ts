@@ -1,8 +1,8 @@
 /** Lines of IRC as they are read and written, whatever they contain. */
 import fc from 'fast-check';
 import { formatMessage, LINE_BYTES, parseMessage, parseTags, shorten } from '../../../src/doors/irc/message';
-import { clientTags } from '../../../src/doors/irc/relay';
 import { LineReader } from '../../../src/doors/irc/sockets';
+import { clientTags } from '../../../src/doors/irc/tag-messages';
 
 test.each([
   ['PING', { command: 'PING', params: [] }],

@@ -1,5 +1,7 @@
 /** Names of keys, and the list of keys that F1 shows. */
+
 import type { HelpRow } from '../../commands/input';
+import { LINE_COMMANDS } from '../../commands/table';
 
 /** A key press as Node's readline reports it. */
 export interface Key {
@@ -43,6 +45,13 @@ export const KEYS: readonly HelpRow[] = [
   ['Tab Shift-Tab', 'complete a command, nick, room or :emoji:'],
   ['PgUp PgDn', 'scroll; earlier lines are loaded on the way'],
   ['Alt-Home Alt-End', 'go to the first loaded line, to the end'],
+  ['Shift-Up Shift-Down', 'pick a line for /why and the like; also with Ctrl. Esc picks none'],
+  ...LINE_COMMANDS.map(
+    ({ key, title }): HelpRow => [
+      `Alt-${key.toUpperCase()}`,
+      `${title.toLowerCase()}: the picked line, or the last one`,
+    ],
+  ),
   ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous; Alt-J 12 is room 12'],
   ['Alt-/', 'the room that you saw before'],
   ['Alt-T', 'what stands before lines: time, seconds, position'],

@@ -1,6 +1,8 @@
 /** What the person does: press keys, paste text, edit a draft in their own editor. Pure. */
+
 import type { Preferences } from '../../../config/preferences';
 import { type Action, say } from '../../commands/actions';
+import { LINE_COMMANDS } from '../../commands/table';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
 import { andThen, noEffects, type Updated } from '../../model/effects';
@@ -8,9 +10,9 @@ import { fetchNearestGap } from '../../model/fetch-lines';
 import { goToFirstUnread } from '../../model/goto';
 import type { ChatModel } from '../../model/model';
 import { findRoom, notice, roomsOf, showNeighbour, showRoom } from '../../model/rooms';
-import { enter, quit, run, tooLong } from '../../model/run-command';
+import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
 import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
-import { scroll, withChat, withNotice } from '../to-model';
+import { pickNext, scroll, withChat, withNotice } from '../to-model';
 import { inputWidth } from '../view/input-view';
 import { layoutOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
@@ -146,6 +148,10 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   if (/^M-[1-9]$/.test(chord)) {
     return withChat(state, showRoom(chat, (roomsOf(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
   }
+  const forLine = LINE_COMMANDS.find((one) => chord === `M-${one.key}`);
+  if (forLine) return withChat(state, beginCommand(chat, forLine));
+  if ((key.shift || key.ctrl) && (key.name === 'up' || key.name === 'down'))
+    return pickNext(state, key.name === 'up' ? -1 : 1);
   switch (chord) {
     case 'M-home':
       return scroll(state, Number.POSITIVE_INFINITY);
@@ -186,7 +192,8 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'pagedown':
       return scroll(state, -pageOf(state));
     case 'escape':
-      return isAlarmShown(chat) ? withChat(state, { ...chat, alarmHidden: true }) : undefined;
+      if (isAlarmShown(chat)) return withChat(state, { ...chat, alarmHidden: true });
+      return chat.current.highlighted === undefined ? undefined : withChat(state, pick(chat, undefined));
     case 'f1':
       return withChat(state, run(chat, { type: 'help', about: '' }));
     case 'f2':

@@ -46,7 +46,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
 
 /** The pane of the conversation, and everything that decides how lines are shown in it. */
 export function paneOf(state: WindowState, { conversation: width, height }: Layout = layoutOf(state)): Pane {
-  const { preferences, time: now, position } = state.chat;
+  const { preferences, time: now, position, person } = state.chat;
   const { timestamps, joins } = preferences;
-  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position };
+  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position, person };
 }

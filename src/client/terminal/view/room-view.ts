@@ -2,6 +2,8 @@
  * A room as rows of its pane: which rows are visible, and what scrolling changes. Rows are built from the last one upwards, and
  * no more of them than the pane can show. Pure.
  */
+import type { Badge } from '../../../chat/feature';
+import { badgesOf } from '../../../chat/kinds';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import type { Echo } from '../../model/echoes';
@@ -20,7 +22,7 @@ import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
-import { outageText, presenceText } from '../../text/events';
+import { eventText, outageText } from '../../text/events';
 import { inert, inertLine } from '../../text/inert';
 import { markLinks } from '../../text/links';
 import { isMention, isOwn, type Viewer } from '../../text/relevance';
@@ -36,6 +38,8 @@ export interface Appearance {
 
 /** The pane of the conversation, and everything that decides how many rows its lines take. */
 export interface Pane extends Viewer {
+  /** The number of the person who looks. */
+  readonly person: number;
   readonly width: number;
   readonly height: number;
   /** The present time, milliseconds since the epoch. Lines of today need no date. */
@@ -106,7 +110,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
       .map((text) => `${SGR.dim}${text}${SGR.reset}`);
   if (isHidden(line, pane)) return [];
   const before = timestampOf(line, pane);
-  if (line.type === 'presence') return [`${SGR.dim}${before}${presenceText(line)}${SGR.reset}`];
+  if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
   const who = `${start}${inertLine(line.nick)}${end}`;
   return `${SGR.bold}${before}${who}${SGR.reset} ${inert(line.text)}`.split('\n');
@@ -291,15 +295,16 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
     case 'outage':
       return textRows(`${before}${NOTICE_MARK}`, outageText(line.outage), appearance, width, outageStyle(line.outage));
     case 'presence':
-      return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(presenceText(line)), appearance, width);
+      return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(line)), appearance, width);
     case 'message': {
       const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;
       // Marks of own messages are brighter, because people look for them.
       const markStyle = isHighlighted || isOwn(pane, line) ? '' : SGR.dim;
-      return postRows({ before, mark, markStyle }, line, appearance, pane, {
+      const post = postRows({ before, mark, markStyle }, line, appearance, pane, {
         row: isHighlighted ? SGR.bold : '',
         nick: isMention(line, pane) ? SGR.reverse : '',
       });
+      return [...post, ...badgeRows(badgesOf(line, pane.person), appearance, pane, isHighlighted)];
     }
     case 'past':
       return postRows({ before, mark: ' ' }, line, appearance, pane);
@@ -309,6 +314,15 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
       return [...post, ...reason.map((row) => `${SGR.red}${row}${SGR.reset}`)];
     }
   }
+}
+
+/** What later events have added to a message. The person's own part is in brackets. A picked message has it in words. */
+function badgeRows(badges: readonly Badge[], appearance: Appearance, pane: Pane, isPicked: boolean): readonly string[] {
+  if (badges.length === 0) return [];
+  const short = ({ label, isOwn: own }: Badge) => (own ? `[${label}]` : label);
+  const text = isPicked ? badges.map(({ title }) => title).join('; ') : badges.map(short).join('  ');
+  const rows = wrapContinued(printableLine(text), pane.width, marginOf(appearance, pane));
+  return rows.map((row) => `${SGR.dim}${row}${SGR.reset}`);
 }
 
 /** Loud if lines were lost or posted twice, so that nobody overlooks it. */

@@ -32,7 +32,7 @@ export interface Glyphs {
   readonly failed: string;
   /** Stands before each further row of a line, so that no text can look like a line of somebody else. */
   readonly continued: string;
-  /** Marks the message that `/goto` found. */
+  /** Marks the message that was picked, or that `/goto` found. */
   readonly highlighted: string;
   /** Marks a room with an unsent draft. */
   readonly draft: string;

@@ -1,10 +1,9 @@
 /** The window's state as rows of text for each pane. Pure. Only the window adds colours; text of others is made safe. */
-import { isConversation } from '../../../chat/names';
+import { isConversation, roomLabel } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
 import type { ChatModel } from '../../model/model';
 import type { Person, RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
-import { roomLabel } from '../../text/events';
 import type { Place } from '../input/draft';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';

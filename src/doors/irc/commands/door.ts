@@ -1,6 +1,5 @@
 /** The door itself: its greeting, and what it tells about itself. */
 
-import { IS_OPERATOR } from '../../../chat/events';
 import { matches } from '../../../chat/names';
 import { toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
@@ -109,11 +108,8 @@ function showMotd(connection: Connection): void {
 
 async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
   const { session, door, cache } = connection;
-  const [people, rooms] = await Promise.all([
-    session.ask({ type: 'query', what: 'people', name: '' }),
-    session.ask({ type: 'query', what: 'rooms', name: '' }),
-  ]);
-  const rows = people.type === 'answer' ? people.rows : [];
+  const [people, rooms] = await Promise.all([session.query('people'), session.query('rooms')]);
+  const rows = people ?? [];
   const total = rows.length;
   const most = cache.mostPeople(total);
   const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
@@ -122,11 +118,11 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
   say(
     RPL.LUSEROP,
-    String(rows.filter((row) => row.count & IS_OPERATOR || cache.profileOf(whoOf(row)).isOperator).length),
+    String(rows.filter((row) => row.operator || cache.profileOf(whoOf(row)).isOperator).length),
     'operators online',
   );
   say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
-  say(RPL.LUSERCHANNELS, String(rooms.type === 'answer' ? rooms.rows.length : 0), 'rooms');
+  say(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
   say(RPL.LUSERME, `I have ${total} clients and 1 servers`);
   say(RPL.LOCALUSERS, String(total), String(most), `Current local users ${total}, max ${most}`);
   say(RPL.GLOBALUSERS, String(total), String(most), `Current global users ${total}, max ${most}`);
@@ -134,8 +130,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
 
 async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
   const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
-  const person = isMe ? undefined : await connection.session.ask({ type: 'query', what: 'whois', name: target });
-  if (person && person.type !== 'answer')
+  if (!isMe && !(await connection.session.query('whois', target)))
     return reply.send(connection.numeric(ERR.NOSUCHSERVER, target ?? '', 'There is no such server'));
   for (const line of ABOUT) reply.send(connection.numeric(RPL.INFO, line));
   reply.send(connection.numeric(RPL.ENDOFINFO, 'End of INFO'));

@@ -1,12 +1,13 @@
 /** The past: lines of a room or conversation, which conversations there are, and how far the person has read. */
 
 import { fold, isConversation } from '../../../chat/names';
-import type { MessageEvent, PresenceEvent } from '../../../client/session/events';
+import type { MessageEvent, RoomEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Range, readLines } from '../history';
+import { type LogPlace, parseId } from '../ids';
 import type { Answer, Tags } from '../message';
-import { linesOfMessage, linesOfPresence, parseLineId, Sequence, targetOf, timeText } from '../relay';
+import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { type Call, type Commands, roomIn } from './entry';
 
@@ -24,7 +25,7 @@ export const HISTORY_COMMANDS: Commands = {
   MARKREAD: { help: 'MARKREAD #room|nick [timestamp=…]: how far you have read', run: markRead },
 };
 
-type Line = MessageEvent | PresenceEvent;
+type Line = MessageEvent | RoomEvent;
 
 /** A place in the past, as a client names it. */
 type Place = { readonly position: number; readonly index: number } | { readonly time: number };
@@ -61,13 +62,12 @@ export function missedAnswers(connection: Connection, room: string, lines: reado
 }
 
 /** A line of the past, or something else that the client wants to see. */
-interface Entry {
-  readonly position: number;
+interface Entry extends LogPlace {
   readonly time: number;
   readonly answers: readonly Answer[];
 }
 
-/** The entries that a client asks for. Reads some lines more than that: the tags of a line have the index of the line before. */
+/** The entries that a client asks for. Reads some lines more than that: other events have the index of the line before. */
 async function select(
   connection: Connection,
   room: string,
@@ -113,15 +113,19 @@ function upFrom(index: number, limit: number): Range {
 
 function isEarlier(one: Place, other: Place): boolean {
   if ('time' in one) return !('time' in other) || one.time < other.time;
-  return 'time' in other || one.position < other.position;
+  return 'time' in other || compare(one, other) < 0;
+}
+
+function compare(one: LogPlace, other: LogPlace): number {
+  return one.index - other.index || one.position - other.position;
 }
 
 function isAfter(place: Place): (entry: Entry) => boolean {
-  return ({ position, time }) => ('time' in place ? time > place.time : position > place.position);
+  return (entry) => ('time' in place ? entry.time > place.time : compare(entry, place) > 0);
 }
 
 function isBefore(place: Place): (entry: Entry) => boolean {
-  return ({ position, time }) => ('time' in place ? time < place.time : position < place.position);
+  return (entry) => ('time' in place ? entry.time < place.time : compare(entry, place) < 0);
 }
 
 /** The index of the line at a place, or of the first one after it. */
@@ -141,7 +145,7 @@ function numberIn(text = ''): number {
 /** `msgid=…`, `timestamp=…` */
 function placeOf(text: string): Place | 'bad' {
   const [, kind, value = ''] = /^(msgid|timestamp)=(.+)$/.exec(text) ?? [];
-  if (kind === 'msgid') return parseLineId(value) ?? 'bad';
+  if (kind === 'msgid') return parseId(value) ?? 'bad';
   const time = kind === 'timestamp' ? toDate(value).getTime() : Number.NaN;
   return Number.isNaN(time) ? 'bad' : { time: Math.max(0, time) };
 }
@@ -155,14 +159,13 @@ function last(entries: readonly Entry[], limit: number): readonly Entry[] {
 }
 
 function entriesOf(connection: Connection, lines: readonly Line[], isWithEvents: boolean): readonly Entry[] {
-  const sequence = new Sequence();
+  const repeats = new Repeats();
   return lines.flatMap((line) => {
-    const { position, time } = line;
-    if (line.type === 'message') {
-      return [{ position, time, answers: linesOfMessage(line, connection, sequence.tagsFor(line), true) }];
-    }
-    const answers = sequence.isNew(line) && isWithEvents ? linesOfPresence(line, connection) : [];
-    return answers.length === 0 ? [] : [{ position, time, answers }];
+    const { index, position, time } = line;
+    if (line.type === 'message')
+      return [{ index, position: 0, time, answers: linesOfMessage(line, connection, { isLate: true }) }];
+    const answers = repeats.isNew(line) && isWithEvents ? linesOfEvent(line, connection) : [];
+    return answers.length === 0 ? [] : [{ index, position, time, answers }];
   });
 }
 
@@ -196,11 +199,8 @@ async function listTargets(
   }
   const [low, high] = one.time < other.time ? [one.time, other.time] : [other.time, one.time];
   const { session } = connection;
-  const found = await session.ask({ type: 'query', what: 'conversations', name: '' });
-  const rooms = [
-    ...connection.rooms.values(),
-    ...(found.type === 'answer' ? found.rows.slice(-MAX_TARGETS).map(({ name }) => name) : []),
-  ];
+  const found = await session.query('conversations');
+  const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
   const latest = await Promise.all(
     rooms.map(async (room) => {
       const { lines } = await readLines(session, room, { after: 0, limit: 1 });
@@ -254,8 +254,7 @@ export async function tellReadMarker(
   const { cache, nick, session, server } = connection;
   const room = roomIn(target) ?? `@${target}`;
   const tell = (text: string) => send({ source: server, command: 'MARKREAD', params: [target, text] });
-  const known = await session.ask({ type: 'query', what: 'markers', name: '' });
-  const markers = known.type === 'markers' ? known.markers : [];
+  const markers = (await session.query('markers')) ?? [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
   const named = cache.readTimeOf(nick, room);
   if (named && named.index >= index) return tell(`timestamp=${named.time}`);

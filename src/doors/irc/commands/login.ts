@@ -117,8 +117,8 @@ async function devices(connection: Connection, { params: [verb = '', ...name] }:
     const outcome = await session.post({ type: 'remove', device: name.join(' ') });
     return connection.notice(outcome.type === 'error' ? outcome.message : `${name.join(' ')} is removed`);
   }
-  const found = await session.ask({ type: 'query', what: 'devices', name: '' });
-  const lines = found.type === 'answer' ? answerLines(found) : found.type === 'error' ? [found.message] : [];
+  const found = await session.query('devices');
+  const lines = found ? answerLines({ type: 'answer', what: 'devices', name: '', rows: found }) : [];
   for (const line of lines) connection.notice(line);
 }
 
@@ -241,9 +241,8 @@ async function operator(connection: Connection, { params: [name = '', password =
   const session = login ? await openAccount(connection, login, name, password) : WRONG;
   if (typeof session === 'string') return reply.send(connection.numeric(ERR.PASSWDMISMATCH, session));
   if (connection.isGone) return void session.close();
-  const self = await session.ask({ type: 'query', what: 'whois', name: session.nick });
-  const isOperator = self.type === 'answer' && self.rows.some((row) => row.name === 'operator' && row.text === 'yes');
-  if (!isOperator) {
+  const self = await session.query('whois', session.nick);
+  if (!self?.[0]?.operator) {
     void session.close();
     return reply.send(connection.numeric(ERR.NOOPERHOST, `${name} is no operator of this cluster`));
   }

@@ -1,7 +1,8 @@
 /** People: who somebody is, who is here, and being away. */
-import { IS_GUEST, IS_OPERATOR } from '../../../chat/events';
+
+import type { PersonRow } from '../../../chat/features/membership';
 import { fold, isConversation } from '../../../chat/names';
-import type { QueryRow } from '../../../wire/client';
+import type { RowOf } from '../../../chat/queries';
 import { hostOf, type Who, whoOf } from '../cache';
 import type { Connection } from '../connection';
 import type { Answer } from '../message';
@@ -14,7 +15,6 @@ import { prefixOf } from './rooms';
 export const MAX_MONITORED = 100;
 /** How many nicks one command may name. */
 const MAX_NICKS = 8;
-const OFFLINE = 'offline';
 
 export const PEOPLE_COMMANDS: Commands = {
   WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
@@ -40,12 +40,12 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   const { session } = connection;
   const room = roomIn(mask);
   const found = await (room === undefined
-    ? session.ask({ type: 'query', what: 'people', name: mask === '*' ? '' : mask })
-    : session.ask({ type: 'query', what: 'names', name: room }));
-  const rows = found.type === 'answer' ? found.rows : [];
+    ? session.query('people', mask === '*' ? '' : mask)
+    : session.query('names', room));
+  const rows = found ?? [];
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
   for (const row of rows) {
-    connection.cache.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
+    connection.cache.setGuest(whoOf(row), row.guest);
     const person = describe(connection, row, room);
     reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
   }
@@ -56,13 +56,13 @@ type Described = Readonly<
   Record<'room' | 'user' | 'host' | 'server' | 'nick' | 'flags' | 'account' | 'realName', string>
 >;
 
-function describe(connection: Connection, row: QueryRow, room: string | undefined): Described {
-  const { name, text, count } = row;
+function describe(connection: Connection, row: PersonRow, room: string | undefined): Described {
+  const { name, online, away, operator } = row;
   const { cache, server, capabilities } = connection;
   const { user, account, realName, isOperator } = cache.profileOf(whoOf(row));
-  const isOfCluster = isOperator || (room === undefined && (count & IS_OPERATOR) > 0);
-  const prefix = room !== undefined ? prefixOf(count, capabilities.has('multi-prefix')) : '';
-  const flags = `${text === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
+  const isOfCluster = isOperator || (room === undefined && operator);
+  const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
+  const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
   const shown = room === undefined ? '*' : `#${connection.rooms.get(fold(room)) ?? room}`;
   return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
 }
@@ -99,40 +99,29 @@ function whoxReply(connection: Connection, person: Described, fields: string, to
 
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
   for (const nick of listOf(params.at(-1)).slice(0, MAX_NICKS)) {
-    const found = await connection.session.ask({ type: 'query', what: 'whois', name: nick });
-    if (found.type === 'answer') for (const answer of describeFully(connection, found.rows)) reply.send(answer);
+    const [found] = (await connection.session.query('whois', nick)) ?? [];
+    if (found) for (const answer of describeFully(connection, found)) reply.send(answer);
     else reply.send(connection.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick'));
     reply.send(connection.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS'));
   }
 }
 
-/** Whom the answer to `whois` is about. */
-function whoIn(rows: readonly QueryRow[]): Who {
-  const row = rows.find(({ name }) => name === 'nick');
-  return { nick: row?.text ?? '', author: row?.person };
-}
-
-function describeFully(connection: Connection, rows: readonly QueryRow[]): readonly Answer[] {
-  const factOf = (name: string) => rows.find((row) => row.name === name)?.text ?? '';
-  const who = whoIn(rows);
+function describeFully(connection: Connection, row: RowOf<'whois'>): readonly Answer[] {
+  const who = whoOf(row);
   const { nick } = who;
-  const isGuest = factOf('guest') === 'yes';
-  connection.cache.setGuest(who, isGuest);
+  connection.cache.setGuest(who, row.guest);
   const { user, account, realName, isInvisible, isOperator } = connection.cache.profileOf(who);
-  const runs = new Set(factOf('operator of').split(' '));
-  const rooms = factOf('rooms')
-    .split(' ')
-    .filter((room) => room !== '' && (!isInvisible || connection.rooms.has(fold(room))))
-    .map((room) => `${runs.has(room) ? '@' : ''}#${room}`);
-  const state = factOf('state');
+  const rooms = row.rooms
+    .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
+    .map((room) => `${row.operatorOf.includes(room) ? '@' : ''}#${room}`);
   const answers = [connection.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName)];
   answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
   answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
-  if (isOperator || factOf('operator') === 'yes')
-    answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
-  if (state === OFFLINE) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
-  else if (state !== 'here') answers.push(connection.numeric(RPL.AWAY, nick, state));
-  if (!isGuest && account !== '') answers.push(connection.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as'));
+  if (isOperator || row.operator) answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
+  if (!row.online) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
+  else if (row.away !== '') answers.push(connection.numeric(RPL.AWAY, nick, row.away));
+  if (!row.guest && account !== '')
+    answers.push(connection.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as'));
   return answers;
 }
 
@@ -219,10 +208,8 @@ async function stateOf(
   nick: string,
 ): Promise<(Who & { readonly isAway: boolean }) | undefined> {
   if (isConversation(nick)) return undefined;
-  const found = await connection.session.ask({ type: 'query', what: 'whois', name: nick });
-  if (found.type !== 'answer') return undefined;
-  const state = found.rows.find(({ name }) => name === 'state')?.text;
-  return state === OFFLINE ? undefined : { ...whoIn(found.rows), nick, isAway: state !== 'here' };
+  const [found] = (await connection.session.query('whois', nick)) ?? [];
+  return found?.online ? { ...whoOf(found), nick, isAway: found.away !== '' } : undefined;
 }
 
 async function userHost(connection: Connection, { params, reply }: Call): Promise<void> {

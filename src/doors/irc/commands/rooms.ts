@@ -1,8 +1,8 @@
 /** Rooms: joining and leaving, who is there, topic and modes, inviting and removing people. */
+
 import type { Command } from '../../../chat/commands';
-import { IS_GUEST, IS_OPERATOR, IS_SPEAKER } from '../../../chat/events';
+import type { PersonRow } from '../../../chat/features/membership';
 import { badRoom, fold, matches, roomName } from '../../../chat/names';
-import type { QueryRow } from '../../../wire/client';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import type { Answer } from '../message';
@@ -34,11 +34,8 @@ export const ROOM_COMMANDS: Commands = {
 
 /** The topic of a room and who is there, as a client gets it when it joins. */
 export async function showRoom(connection: Connection, room: string, send: (answer: Answer) => void): Promise<void> {
-  const [found, rows] = await Promise.all([
-    connection.session.ask({ type: 'query', what: 'rooms', name: room }),
-    learnMembers(connection, room),
-  ]);
-  const text = found.type === 'answer' ? (found.rows[0]?.text ?? '') : '';
+  const [found, rows] = await Promise.all([connection.session.query('rooms', room), learnMembers(connection, room)]);
+  const text = found?.[0]?.topic ?? '';
   if (text !== '') sendTopic(connection, `#${room}`, text, send);
   sendNames(connection, `#${room}`, rows, send);
   if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, `#${room}`, send);
@@ -47,19 +44,18 @@ export async function showRoom(connection: Connection, room: string, send: (answ
 }
 
 /** Asks who is in a room, and notes it for all connections. */
-export async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly QueryRow[]> {
+export async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly PersonRow[]> {
   // So that other connections know that somebody asks.
   if (!cache.knowsMembers(room)) cache.setMembers(room, []);
-  const members = await session.ask({ type: 'query', what: 'names', name: room });
-  if (members.type !== 'answer') return [];
-  const { rows } = members;
+  const rows = await session.query('names', room);
+  if (!rows) return [];
   cache.setMembers(
     room,
     rows.map(({ name }) => name),
   );
   for (const row of rows) {
-    cache.setGuest(whoOf(row), (row.count & IS_GUEST) > 0);
-    if (row.text !== 'offline') cache.setAway(row.name, row.text);
+    cache.setGuest(whoOf(row), row.guest);
+    if (row.online) cache.setAway(row.name, row.away);
   }
   return rows;
 }
@@ -73,20 +69,20 @@ function sendTopic(connection: Connection, target: string, text: string, send: (
 function sendNames(
   connection: Connection,
   target: string,
-  rows: readonly QueryRow[],
+  rows: readonly PersonRow[],
   send: (answer: Answer) => void,
 ): void {
   const { capabilities, cache } = connection;
   const entries = rows.map((row) => {
     const called = capabilities.has('userhost-in-names') ? cache.sourceOf(whoOf(row)) : row.name;
-    return prefixOf(row.count, capabilities.has('multi-prefix')) + called;
+    return prefixOf(row, capabilities.has('multi-prefix')) + called;
   });
   for (const answer of connection.numerics(RPL.NAMREPLY, ['=', target], entries)) send(answer);
 }
 
 /** `@` for operators of a room, `+` for speakers. @param all whether to show both */
-export function prefixOf(count: number, all: boolean): string {
-  const both = `${count & IS_OPERATOR ? '@' : ''}${count & IS_SPEAKER ? '+' : ''}`;
+export function prefixOf({ operator, speaker }: PersonRow, all: boolean): string {
+  const both = `${operator ? '@' : ''}${speaker ? '+' : ''}`;
   return all ? both : both.slice(0, 1);
 }
 
@@ -130,15 +126,14 @@ async function part(connection: Connection, { params: [targets = '', text = ''],
 async function names(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
   const { session } = connection;
   const send = (answer: Answer) => reply.send(answer);
-  const all = targets === '' ? await session.ask({ type: 'query', what: 'rooms', name: '' }) : undefined;
-  const listed =
-    all?.type === 'answer'
-      ? all.rows.slice(0, MAX_LISTED).map(({ name }) => `#${name}`)
-      : targetsIn(connection, reply, targets, MAX_ROOMS);
+  const all = targets === '' ? await session.query('rooms') : undefined;
+  const listed = all
+    ? all.slice(0, MAX_LISTED).map(({ name }) => `#${name}`)
+    : targetsIn(connection, reply, targets, MAX_ROOMS);
   for (const target of listed) {
     const room = roomIn(target);
-    const members = room && (await session.ask({ type: 'query', what: 'names', name: room }));
-    if (members && members.type === 'answer') sendNames(connection, target, members.rows, send);
+    const members = room && (await session.query('names', room));
+    if (members) sendNames(connection, target, members, send);
   }
   send(connection.numeric(RPL.ENDOFNAMES, targets || '*', 'End of /NAMES'));
 }
@@ -151,17 +146,17 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
     if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
     return;
   }
-  const found = await connection.session.ask({ type: 'query', what: 'rooms', name: room });
-  const row = found.type === 'answer' ? found.rows[0] : undefined;
+  const found = await connection.session.query('rooms', room);
+  const row = found?.[0];
   if (!row) return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
-  if (row.text === '') return reply.send(connection.numeric(RPL.NOTOPIC, target, 'No topic is set'));
-  sendTopic(connection, target, row.text, (answer) => reply.send(answer));
+  if (row.topic === '') return reply.send(connection.numeric(RPL.NOTOPIC, target, 'No topic is set'));
+  sendTopic(connection, target, row.topic, (answer) => reply.send(answer));
 }
 
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
-  const found = await connection.session.ask({ type: 'query', what: 'rooms', name: '' });
+  const found = await connection.session.query('rooms');
   const wishes = listOf(wanted);
-  for (const { name, text, count } of found.type === 'answer' ? found.rows : []) {
+  for (const { name, topic: text, members: count } of found ?? []) {
     const fits = wishes.length === 0 || wishes.some((wish) => isListed(wish, fold(`#${name}`), count));
     if (fits) reply.send(connection.numeric(RPL.LIST, `#${name}`, String(count), text));
   }
@@ -209,13 +204,13 @@ async function refusedIn(
   refusal: { readonly code: string; readonly message: string },
 ): Promise<Answer> {
   if (refusal.code === 'not-in-room') {
-    const found = await connection.session.ask({ type: 'query', what: 'rooms', name: roomIn(target) ?? target });
-    const isThere = found.type === 'answer' && found.rows.length > 0;
+    const found = await connection.session.query('rooms', roomIn(target) ?? target);
+    const isThere = found?.[0] !== undefined;
     return connection.numeric(isThere ? ERR.NOTONCHANNEL : ERR.NOSUCHCHANNEL, target, refusal.message);
   }
   if (refusal.code !== 'no-such-person') return refused(connection, refusal, target);
-  const person = await connection.session.ask({ type: 'query', what: 'whois', name: who });
-  if (person.type === 'error') return connection.numeric(ERR.NOSUCHNICK, who, refusal.message);
+  const person = await connection.session.query('whois', who);
+  if (!person) return connection.numeric(ERR.NOSUCHNICK, who, refusal.message);
   return connection.numeric(ERR.USERNOTINCHANNEL, who, target, refusal.message);
 }
 
@@ -260,9 +255,9 @@ async function mode(connection: Connection, { params, reply }: Call): Promise<vo
 async function refuseStranger(connection: Connection, target: string, who: string): Promise<Answer | undefined> {
   // Whoever is not there gets the reason from the chat.
   if (!connection.rooms.has(fold(target.slice(1)))) return undefined;
-  const found = await connection.session.ask({ type: 'query', what: 'whois', name: who });
-  if (found.type !== 'answer') return connection.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
-  const rooms = found.rows.find(({ name }) => name === 'rooms')?.text.split(' ') ?? [];
+  const found = await connection.session.query('whois', who);
+  if (!found) return connection.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
+  const rooms = found[0]?.rooms ?? [];
   if (rooms.some((room) => fold(`#${room}`) === fold(target))) return undefined;
   return connection.numeric(ERR.USERNOTINCHANNEL, who, target, 'They are not in this room');
 }
@@ -277,10 +272,9 @@ function commandOf(letter: string, on: boolean, room: string, who: string): Comm
 }
 
 async function showModes(connection: Connection, target: string, reply: Call['reply']): Promise<void> {
-  const found = await connection.session.ask({ type: 'query', what: 'rules', name: roomIn(target) ?? '' });
-  if (found.type !== 'answer')
-    return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
-  const rules = new Set(found.rows.map(({ name }) => name));
+  const found = await connection.session.query('rules', roomIn(target) ?? '');
+  if (!found) return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
+  const rules = new Set(found.map(({ name }): string => name));
   const signs = Object.entries(MODES).flatMap(([rule, { mode: sign, when }]) =>
     rules.has(rule) === when ? [sign] : [],
   );
@@ -289,10 +283,9 @@ async function showModes(connection: Connection, target: string, reply: Call['re
 }
 
 async function showInvited(connection: Connection, target: string, reply: Call['reply']): Promise<void> {
-  const found = await connection.session.ask({ type: 'query', what: 'invited', name: roomIn(target) ?? '' });
-  if (found.type !== 'answer')
-    return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
-  for (const { name } of found.rows) reply.send(connection.numeric(RPL.INVEXLIST, target, `${name}!*@*`));
+  const found = await connection.session.query('invited', roomIn(target) ?? '');
+  if (!found) return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
+  for (const { name } of found) reply.send(connection.numeric(RPL.INVEXLIST, target, `${name}!*@*`));
   reply.send(connection.numeric(RPL.ENDOFINVEXLIST, target, 'End of invitations; KICK withdraws one'));
 }
 

@@ -1,12 +1,15 @@
 /** Saying something: to rooms, to people, over several lines, and tags by themselves. */
-import type { Command, LineKind } from '../../../chat/commands';
+import type { Command } from '../../../chat/commands';
+import type { LineKind } from '../../../chat/features/lines';
+import { refuseTags } from '../../../chat/features/lines';
 import { fold, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
 import { type Answer, formatTags, parseTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
-import { clientTags, JOINTS } from '../relay';
+import { JOINTS } from '../relay';
+import { clientTags, commandOf } from '../tag-messages';
 import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 import { HOW_TO_LOG_IN } from './login';
@@ -59,20 +62,21 @@ function post(
   targets: readonly string[],
   { text, kind }: { readonly text: string; readonly kind: LineKind },
 ): void {
-  const marks = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
+  const marks = connection.capabilities.has('message-tags') ? formatTags(clientTags(tags)) : '';
+  // The line matters more than its tags.
+  const unfit = marks === '' ? undefined : refuseTags(marks, connection.door);
+  const line = { text, kind, tags: unfit ? undefined : marks || undefined };
   if (targets.length > 1) reply.begin();
   const outcomes = targets.map(async (target) => {
     const room = roomIn(target);
     const command: Command =
-      room === undefined ? { type: 'direct', nick: target, text, kind } : { type: 'say', room, text, kind };
-    const tagging =
-      marks.size > 0 &&
-      connection.session.post({ type: 'tags', room: room ?? `@${target}`, text: formatTags(marks), next: true });
-    const outcome = await connection.session.say(command, (line, { resends }) => connection.echo(line, reply, resends));
+      room === undefined ? { type: 'direct', nick: target, ...line } : { type: 'say', room, ...line };
+    const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
     if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
-    const tagged = await tagging;
-    if (tagged && tagged.type === 'error')
-      reply.send(refused(connection, { ...tagged, message: `posted without its tags: ${tagged.message}` }, target));
+    if (unfit) {
+      const message = `posted without its tags: ${unfit.message}`;
+      reply.send(refused(connection, { code: unfit.code, message }, target));
+    }
     const away = room === undefined && kind !== 'notice' ? connection.cache.awayOf(target) : '';
     if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
   });
@@ -91,7 +95,7 @@ function tagMessage(connection: Connection, { params: [targets = ''], tags, repl
   if (marks.size === 0) return reply.end();
   const outcomes = targetsIn(connection, reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomIn(target) ?? `@${target}`;
-    const outcome = await connection.postExpecting({ type: 'tags', room, text: formatTags(marks), next: false }, reply);
+    const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
     if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
   });
   connection.onPosted(reply, outcomes);
@@ -125,7 +129,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   const own = parseTags(openBatch.tags);
   const joined: Tags = new Map([...own, [JOINTS, joints.join('.')]]);
   // The tags of the client matter more than where it has split its lines.
-  const marks = joints.length > 0 && Buffer.byteLength(formatTags(joined)) <= connection.door.textBytes ? joined : own;
+  const marks = joints.length > 0 && !refuseTags(formatTags(joined), connection.door) ? joined : own;
   post(connection, { tags: marks, reply: label }, [to], { text, kind });
 }
 

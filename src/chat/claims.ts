@@ -6,8 +6,8 @@
 import { type Of, record, text } from '../lib/schema';
 import { isKeyText } from '../lib/signer';
 import type { Application } from './apply';
-import { type CommandOf, PersonKey } from './commands';
 import type { Refusal } from './events';
+import { PersonKey } from './ids';
 import { badNick, fold, nickName, skeletonsOf } from './names';
 import type { Person } from './people';
 import type { ChatState } from './state';
@@ -154,38 +154,6 @@ export function claimNick({ state }: Application, key: PersonKey, nick: string):
   state.setClaim({ nick: state.claims.of(nick)?.nick ?? nick, key, offered: '' });
 }
 
-/** @see Command */
-export function release({ state }: Application, person: Person, command: CommandOf<'release'>): Refusal | undefined {
-  const claim = state.claims.of(command.nick);
-  if (claim?.key !== person.key) return notYours(command.nick);
-  const refusal = refusePresent(person, claim);
-  if (!refusal) state.removeClaim(claim);
-  return refusal;
-}
-
-/** @see Command */
-export function give({ state }: Application, person: Person, command: CommandOf<'give'>): Refusal | undefined {
-  const claim = state.claims.of(command.nick);
-  if (claim?.key !== person.key) return notYours(command.nick);
-  const to = keyOf(state, command.to);
-  if (to === undefined) return noSuchPerson(command.to);
-  const refusal = refusePresent(person, claim);
-  if (refusal) return refusal;
-  const alike = [...state.claims.lookalikes(claim.nick)].find(({ nick, key }) => nick !== claim.nick && key !== to);
-  if (alike) {
-    const message = `${claim.nick} looks like ${alike.nick}, which is yours too; /release that one first`;
-    return { code: 'nick-in-use', message };
-  }
-  state.setClaim({ ...claim, offered: to });
-  return undefined;
-}
-
-/** Refuses to part with the nick by which a person is called now. */
-function refusePresent({ nick }: Person, claim: Claim): Refusal | undefined {
-  if (fold(claim.nick) !== fold(nick)) return undefined;
-  return { code: 'nick-in-use', message: `you are called ${nick}; take another /nick first` };
-}
-
 /** Takes a nick from its owner. If they are called by it, they get another one. */
 export function stripNick(application: Application, claim: Claim): void {
   const { state } = application;
@@ -218,10 +186,6 @@ function refuseNewClaim({ claims, permissions, limits }: ChatState, key: PersonK
     code: 'too-many-nicks',
     message: `you have ${claims.countOf(key)} nicks, the most allowed; /release one first`,
   };
-}
-
-function notYours(nick: string): Refusal {
-  return { code: 'not-your-nick', message: `${excerpt(nick)} is not your nick` };
 }
 
 export function noSuchPerson(who: string): Refusal {

@@ -1,0 +1,70 @@
+/** Who is here, and who is away. That is no event of a room: servers tell it to all clients. */
+import { count, listOf, text } from '../../lib/schema';
+import { refuseMuted } from '../checks';
+import { command, feature, listed, query, type Result } from '../feature';
+import { PersonKey } from '../ids';
+import { MAX_NAME_UNITS } from '../limits';
+import { fold, matches } from '../names';
+import { excerpt, refuseNote, withReason } from '../text';
+import { PERSON_ROW, personRow, personWords } from './membership';
+
+/** With an empty text the person is back. */
+const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
+  const refusal = refuseNote(text, state.limits) ?? (text === '' ? undefined : refuseMuted(state, person.key));
+  if (refusal) return refusal;
+  if (person.away !== text) application.onChanged(person);
+  person.away = text;
+});
+
+/** Who is here, in the order of their first session. The name is a mask: `*` stands for any characters, and `?` for one. */
+const people = query('people', PERSON_ROW, {
+  answer: ({ state, name, limit }) => {
+    // Each step of the match costs as much as the mask is long.
+    const mask = fold(name.slice(0, MAX_NAME_UNITS));
+    return [...state.people.values()]
+      .filter(({ key, nick }) => (name === '' || matches(mask, fold(nick))) && state.isOnline(key))
+      .slice(0, limit)
+      .map(({ key }) => personRow(state, key, state.permissions.isOperator(key)));
+  },
+  scans: ({ state }) => state.people.size,
+  words: (rows) => listed('who is here', rows.map(personWords)),
+});
+
+/** One row about the owner of a nick. `sessions`: how many are online. Rooms that the asker may not read are left out. */
+const whois = query(
+  'whois',
+  { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), operatorOf: listOf(text) },
+  {
+    answer: ({ state, person: asker, name }) => {
+      const person = state.people.get(state.claims.of(name)?.key ?? '');
+      if (!person) return `nobody is called ${excerpt(name)}`;
+      const { key } = person;
+      const rooms = [...person.rooms.keys()].filter((room) => state.canRead(asker, room));
+      const runs = rooms.filter((room) => state.roomsByKey.get(room)?.operators.includes(key));
+      return [
+        {
+          ...personRow(state, key, state.permissions.isOperator(key)),
+          key,
+          sessions: state.sessionsOf(key).filter(({ online }) => online).length,
+          rooms: rooms.map((room) => state.nameOf(room)),
+          operatorOf: runs.map((room) => state.nameOf(room)),
+        },
+      ];
+    },
+    words: (rows, name) =>
+      listed(
+        `whois ${name}`,
+        rows.flatMap((row) => [
+          `nick: ${row.name}`,
+          `key: ${row.key}`,
+          `operator: ${row.operator ? 'yes' : 'no'}`,
+          `state: ${row.online ? (row.away ? `away: ${row.away}` : 'here') : 'offline'}`,
+          withReason('rooms', row.rooms.join(' ')),
+          ...(row.operatorOf.length > 0 ? [`operator of: ${row.operatorOf.join(' ')}`] : []),
+          ...(row.guest ? ['guest: yes'] : []),
+        ]),
+      ),
+  },
+);
+
+export const away = feature({ commands: [setAway], queries: [people, whois] });

@@ -1,0 +1,26 @@
+/** All features of the chat. Add new ones at the end: the place gives their commands, events and queries their numbers. */
+import { away } from './away';
+import { devices } from './devices';
+import { invitations } from './invitations';
+import { lines } from './lines';
+import { membership } from './membership';
+import { moderation } from './moderation';
+import { nicks } from './nicks';
+import { readMarkers } from './read-markers';
+import { retention } from './retention';
+import { roomRules } from './room-rules';
+import { topic } from './topic';
+
+export const FEATURES = [
+  lines,
+  membership,
+  readMarkers,
+  topic,
+  away,
+  nicks,
+  devices,
+  roomRules,
+  moderation,
+  retention,
+  invitations,
+] as const;

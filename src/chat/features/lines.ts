@@ -1,0 +1,139 @@
+/** What people say, in rooms and to each other. */
+import { checked, count, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
+import type { Application } from '../apply';
+import { notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
+import type { Refusal } from '../events';
+import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
+import { type ChatLimits, MAX_GROUP_COMMANDS } from '../limits';
+import { isConversation } from '../names';
+import type { Person } from '../people';
+import type { EditableRoom } from '../rooms';
+import type { EditableSession } from '../sessions';
+import { excerpt, refuseText, textsTo } from '../text';
+
+/** How a line is meant: `action` is posted with `/me`; nobody, and no bot, answers a `notice` by itself. */
+export const LineKind = oneOf(['message', 'action', 'notice']);
+export type LineKind = Of<typeof LineKind>;
+
+/** As many as IRC allows a client. */
+const MAX_TAGS_BYTES = 4094;
+/** The tags of an IRC client, as it writes them. */
+const tags = optional(textTo(MAX_TAGS_BYTES));
+
+/** A line for a room, as clients keep it. They send several in a row as one `Lines`. */
+export const Say = typed('say', { room: text, text, kind: LineKind, tags });
+
+const LINES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: LineKind, tags };
+/** Counts as one command for each text. Each has an outcome of its own, so `applyLines` carries it out. */
+const Lines = checked(
+  { ...typed('lines', LINES_FIELDS), type: 'lines', isPublic: false } as const,
+  (sent) => sent.tags === undefined || sent.texts.count === 1,
+  'tags on several lines',
+);
+export type Lines = Of<typeof Lines>;
+
+/** A message to one person, whether they are here or not. */
+const direct = command('direct', { nick: text, text, kind: LineKind, tags }, (request, sent): Result => {
+  const { state, person } = request;
+  const refusal =
+    refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
+  if (refusal) return refusal;
+  const key = state.conversationWith(person.key, sent.nick);
+  // Nobody would read what is written to somebody who was forgotten.
+  if (key === undefined || !state.claims.of(sent.nick)) return noSuchNick(sent.nick);
+  return refuseRoom(state, key, person) ?? request.emit(roomOfKey(state, key, key, person), sent);
+});
+
+/** Tags without a line, for a room or for `@nick`. Only IRC clients get them. */
+const sendTags = command('tags', { room: text, text }, (request, { room: name, text }): Result => {
+  const { application, state, person } = request;
+  const isDirect = isConversation(name);
+  const key = isDirect ? state.conversationWith(person.key, name.slice(1)) : undefined;
+  if (isDirect && key === undefined) return noSuchNick(name.slice(1));
+  const refusal =
+    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
+  if (refusal) return refusal;
+  const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
+  if (!room) return notInRoom(name);
+  return refuseInRoom(application, person.key, room) ?? request.emit(room, { kind: 'tags', text });
+});
+
+/** The latest conversations of the person, in the order of creation. */
+const conversations = query(
+  'conversations',
+  { name: text, lines: count },
+  {
+    answer: ({ state, person, limit }) =>
+      state
+        .conversations(person)
+        .slice(-limit)
+        .map((room) => ({ name: state.nameFor(person, room), lines: state.roomsByKey.get(room)?.lines ?? 0 })),
+    words: (rows) =>
+      listed(
+        'your conversations',
+        rows.map(({ name }) => name),
+      ),
+  },
+);
+
+export const lines = feature({
+  commands: [Lines, internal(direct), internal(sendTags)],
+  events: [
+    line('message', 'posted', { tags }),
+    line('action', 'posted', { tags }),
+    line('notice', 'posted', { tags }),
+    // Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log.
+    line('lost', 'written', {}),
+    event('tags', { words: ({ nick, text }) => `${nick} marked a line: ${text}` }),
+  ],
+  queries: [conversations],
+});
+
+/** Says why a line cannot have these tags; undefined: it can. */
+export function refuseTags(written: string | undefined, { textBytes }: Pick<ChatLimits, 'textBytes'>): Result {
+  if (written === undefined) return undefined;
+  return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
+}
+
+function noSuchNick(name: string): Refusal {
+  return { code: 'no-such-nick', message: `nobody has the nick ${excerpt(name)}` };
+}
+
+/** The result of `count` lines in a row: all added, or one refused. */
+export interface LinesResult {
+  readonly count: number;
+  readonly refusal?: Refusal | undefined;
+}
+
+/**
+ * Adds lines to a room, with the same result as one by one. Accepted lines in a row become one run of events. The
+ * first line is the command after the session's last one.
+ */
+export function applyLines(application: Application, session: EditableSession, lines: Lines): readonly LinesResult[] {
+  const { state } = application;
+  const { texts, kind } = lines;
+  const person = state.people.get(session.person) as Person;
+  const room = roomOf(state, person, lines.room);
+  const details = lines.tags && JSON.stringify({ tags: lines.tags });
+  const post = (from: number, to: number): LinesResult => {
+    const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
+    application.addRun(room as EditableRoom, author, kind, texts.slice(from, to), undefined, details);
+    return { count: to - from };
+  };
+  const refuse = () =>
+    refuseTags(lines.tags, state.limits) ??
+    (room ? refuseInRoom(application, person.key, room) : notInRoom(lines.room));
+  // Fast path: most lines are valid, and then need no check one by one. In slow mode each line counts.
+  if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
+  const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());
+  const results: LinesResult[] = [];
+  let from = 0;
+  refusals.forEach((refusal, at) => {
+    if (!refusal) return;
+    if (from < at) results.push(post(from, at));
+    results.push({ count: 1, refusal });
+    from = at + 1;
+  });
+  if (from < texts.count) results.push(post(from, texts.count));
+  return results;
+}

@@ -1,0 +1,176 @@
+/**
+ * Who may do what in a room. Whoever creates a room is its operator, and can name others. They set the topic and how much is
+ * kept, remove people, and mute them there. A room whose operators are all gone has none: then everybody in it may do so. They
+ * can also make the room invite-only. Then only its members read it. An invitation lets somebody join once, and read nothing before.
+ */
+import { flag, text, withDefault } from '../../lib/schema';
+import type { Request } from '../apply';
+import {
+  invitedTo,
+  noSuchRoom,
+  notInRoom,
+  readableRoom,
+  refuseMuted,
+  refuseRoom,
+  requireOperator,
+  roomOf,
+  roomOfKey,
+} from '../checks';
+import { keyOf, noSuchPerson } from '../claims';
+import type { Refusal } from '../events';
+import { command, event, feature, line, listed, query, type Result } from '../feature';
+import { dropForgotten } from '../forgetting';
+import type { PersonKey } from '../ids';
+import { roomLabel } from '../names';
+import { conversationKey, type EditableRoom, ROOM_RULES, type Room, RoomRule } from '../rooms';
+import { PERSON_ROW, personRow, personWords } from './membership';
+
+/** How many operators a room has at most, and how many people it mutes. */
+const MAX_LISTED = 64;
+/** How many invitations into an invite-only room can be open at a time. */
+const MAX_INVITED = 500;
+
+const on = withDefault(flag, true);
+/** The nick of the operator who did it. */
+export const BY = { by: text };
+
+/**
+ * The list of a room that each command changes. `name`: as refusals call it. `what` completes `only operators of #lobby may …`.
+ * `kinds`: the events of adding and of removing.
+ */
+const LISTS = {
+  appoint: { list: 'operators', name: 'operators', what: 'name others', kinds: ['operator', 'no-operator'] },
+  silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
+  'let-speak': { list: 'speakers', name: 'speakers', what: 'do that', kinds: ['speaker', 'no-speaker'] },
+} as const;
+
+/** Makes somebody an operator of a room, mutes them there, or lets them post while it is moderated; or takes that back. */
+function changeList<Type extends keyof typeof LISTS>(type: Type) {
+  const { list, name, what, kinds } = LISTS[type];
+  return command(type, { room: text, who: text, on }, (request, change): Result => {
+    const { application, state, author } = request;
+    const found = findIn(request, change, what);
+    if ('code' in found) return found;
+    const { room, key } = found;
+    dropForgotten(state, room.key);
+    const others = room[list].filter((one) => one !== key);
+    if (change.on === others.length < room[list].length) return undefined;
+    if (change.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
+    room[list] = change.on ? [...others, key] : others;
+    application.addAbout(
+      room,
+      state.editPerson(key),
+      { kind: kinds[change.on ? 0 : 1], by: author.nick },
+      author.number,
+    );
+  });
+}
+
+/** Turns a rule of a room on or off. Invitations end with the rule that made them necessary. */
+const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request, { room: name, rule, on }): Result => {
+  const { state, person } = request;
+  const room = roomOf(state, person, name);
+  if (!room) return notInRoom(name);
+  const refusal = requireOperator(state, room, person.key, 'do that');
+  if (refusal) return refusal;
+  if (room.rules.includes(rule) === on) return undefined;
+  room.rules = ROOM_RULES.filter((one) => (one === rule ? on : room.rules.includes(one)));
+  if (rule === 'invite-only') room.invited = [];
+  return request.emit(room, { kind: on ? 'rule' : 'no-rule', rule });
+});
+
+/** Invites somebody into a room. They read it in their conversation with whoever invites them. */
+const askIn = command('ask-in', { room: text, nick: text }, (request, { room: name, nick }): Result => {
+  const { state, person } = request;
+  const room = roomOf(state, person, name);
+  if (!room) return notInRoom(name);
+  const isClosed = room.rules.includes('invite-only');
+  const refusal =
+    refuseMuted(state, person.key) ??
+    (isClosed ? requireOperator(state, room, person.key, 'invite people') : undefined);
+  if (refusal) return refusal;
+  const key = keyOf(state, nick);
+  if (key === undefined || !state.people.has(key)) return noSuchPerson(nick);
+  if (room.members.includes(key)) {
+    return { code: 'already-in-room', message: `${state.nickOf(key)} is in #${room.name} already` };
+  }
+  const conversation = conversationKey(person.key, key);
+  const full = refuseRoom(state, conversation, person);
+  if (full) return full;
+  if (isClosed && !room.invited.includes(key)) {
+    dropForgotten(state, room.key);
+    if (room.invited.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'open invitations');
+    room.invited = [...room.invited, key];
+  }
+  return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
+});
+
+/** The rules of a room that are on. */
+const rules = query(
+  'rules',
+  { name: RoomRule },
+  {
+    answer: (asking) => readableRoom(asking)?.rules.map((name) => ({ name })) ?? noSuchRoom(asking.name),
+    words: (rows, room) =>
+      listed(
+        `rules of ${roomLabel(room)}`,
+        rows.map(({ name }) => name),
+      ),
+  },
+);
+
+/** Who may join an invite-only room, and is not in it. */
+const invited = query('invited', PERSON_ROW, {
+  answer: (asking) => {
+    const [{ state }, room] = [asking, readableRoom(asking)];
+    if (!room) return noSuchRoom(asking.name);
+    return invitedTo(state, room).map((key) => personRow(state, key, room.operators.includes(key)));
+  },
+  words: (rows, room) => listed(`invited into ${roomLabel(room)}`, rows.map(personWords)),
+});
+
+/** What somebody did who turned a rule on, and off. */
+const RULE_WORDS: Readonly<Record<RoomRule, readonly [on: string, off: string]>> = {
+  'invite-only': [
+    'made this room private: only people who are invited can join and see it',
+    'opened this room to everybody',
+  ],
+  moderated: [
+    'moderates this room: only its operators and those whom they let speak may post',
+    'lets everybody here post again',
+  ],
+  'free-topic': ['lets everybody here set the topic', 'lets only operators of this room set the topic'],
+};
+
+export const roomRules = feature({
+  commands: [changeList('appoint'), changeList('silence'), changeList('let-speak'), setRule, askIn],
+  events: [
+    event('operator', { details: BY, words: ({ nick, by }) => `${nick} was made an operator here by ${by}` }),
+    event('no-operator', { details: BY, words: ({ nick, by }) => `${by} took back that ${nick} is an operator here` }),
+    event('speaker', { details: BY, words: ({ nick, by }) => `${by} gave ${nick} voice` }),
+    event('no-speaker', { details: BY, words: ({ nick, by }) => `${by} took voice from ${nick}` }),
+    event('rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][0]}` }),
+    event('no-rule', { details: { rule: RoomRule }, words: ({ nick, rule }) => `${nick} ${RULE_WORDS[rule][1]}` }),
+    // Its text names the room.
+    line('invitation', 'posted', {}),
+  ],
+  queries: [rules, invited],
+});
+
+/** The room and the person that a command names, if whoever gives it is an operator there. */
+export function findIn(
+  { state, person }: Request,
+  { room: name, who }: { readonly room: string; readonly who: string },
+  what: string,
+): { readonly room: EditableRoom; readonly key: PersonKey } | Refusal {
+  const room = roomOf(state, person, name);
+  if (!room) return notInRoom(name);
+  const refusal = requireOperator(state, room, person.key, what);
+  if (refusal) return refusal;
+  const key = keyOf(state, who);
+  return key !== undefined && state.people.has(key) ? { room, key } : noSuchPerson(who);
+}
+
+function tooMany({ name }: Room, most: number, what: string): Refusal {
+  return { code: 'too-many-rulings', message: `#${name} has ${most} ${what}, the most allowed; remove one first` };
+}

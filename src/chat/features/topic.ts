@@ -1,0 +1,26 @@
+/** The topic of a room. */
+import { text } from '../../lib/schema';
+import { notInRoom, refuseInRoom, refuseMuted, requireOperator, roomOf } from '../checks';
+import { command, event, feature, type Result } from '../feature';
+import { refuseNote } from '../text';
+
+/** An empty text removes the topic. */
+const setTopic = command('topic', { room: text, text }, (request, { room: name, text }): Result => {
+  const { application, state, person } = request;
+  const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
+  if (refusal) return refusal;
+  const room = roomOf(state, person, name);
+  if (!room) return notInRoom(name);
+  const blocked =
+    (room.rules.includes('free-topic') ? undefined : requireOperator(state, room, person.key, 'set the topic')) ??
+    refuseInRoom(application, person.key, room);
+  if (blocked) return blocked;
+  room.topic = text;
+  return request.emit(room, { kind: 'topic', text });
+});
+
+const topicSet = event('topic', {
+  words: ({ nick, text }) => (text === '' ? `${nick} removed the topic` : `${nick} set the topic: ${text}`),
+});
+
+export const topic = feature({ commands: [setTopic], events: [topicSet] });

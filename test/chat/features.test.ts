@@ -1,0 +1,82 @@
+/** What follows from the description of a feature, for all of them. */
+import fc from 'fast-check';
+import { GroupCommand, PUBLIC_COMMANDS } from '../../src/chat/commands';
+import { eventsOf, runOf } from '../../src/chat/events';
+import { FEATURES } from '../../src/chat/features';
+import { type Detailed, encodeDetails, KINDS, LINES } from '../../src/chat/kinds';
+import { parseJsonInput } from '../../src/client/commands/input';
+import { eventOf } from '../../src/client/session/rooms';
+import { BlockWriter, runsOf } from '../../src/history/block';
+import { fromRow, record, toRow } from '../../src/lib/schema';
+import { WireRuns } from '../../src/wire/events';
+import { valuesOf } from '../lib/values';
+import { ALICE } from './world';
+
+const COMMON = {
+  position: 9,
+  round: 2,
+  time: 3,
+  room: 'lobby',
+  index: 4,
+  session: ALICE,
+  nick: 'ann',
+  author: 7,
+  seq: 1,
+};
+const RUNS = { numRuns: 10 };
+
+test('no two commands or kinds of events have one name', () => {
+  const types = GroupCommand.members.map(({ type }) => type);
+  expect(new Set(types).size).toBe(types.length);
+  expect(KINDS.size).toBe(FEATURES.flatMap(({ events }): readonly unknown[] => events).length);
+});
+
+test.each([...KINDS.values()])(
+  '$kind passes history and wire, and reaches a client with its details',
+  ({ kind, details }) => {
+    for (const name of Object.keys(details))
+      expect([...Object.keys(COMMON), 'type', 'kind', 'event', 'text', 'target']).not.toContain(name);
+    fc.assert(
+      fc.property(valuesOf(record(details)), (values) => {
+        const event = {
+          ...COMMON,
+          kind,
+          text: 'text',
+          target: 2,
+          details: encodeDetails({ kind, ...values } as Detailed),
+        };
+        const writer = new BlockWriter();
+        const stored = runsOf(writer.add(runOf(event)) ?? writer.block ?? expect.anything());
+        const [received = event] = eventsOf(fromRow(WireRuns, toRow(WireRuns, stored), 'runs'));
+        expect(received).toEqual(event);
+        const given = JSON.parse(JSON.stringify(values));
+        expect(eventOf(received)).toMatchObject({
+          type: LINES.has(kind) ? 'message' : 'presence',
+          author: 7,
+          target: 2,
+          ...given,
+        });
+      }),
+      RUNS,
+    );
+  },
+);
+
+test('a client skips what it does not know, and ignores details that it does not know', () => {
+  const event = { ...COMMON, text: '' };
+  expect(eventOf({ ...event, kind: 'unknown' })).toBeUndefined();
+  expect(eventOf({ ...event, kind: 'rule', details: '{"rule":"new"}' })).toBeUndefined();
+  expect(eventOf({ ...event, kind: 'kick', details: '{"by":"bob","new":1}' })).toEqual(
+    eventOf({ ...event, kind: 'kick', details: '{"by":"bob"}' }),
+  );
+  expect(eventOf({ ...event, kind: 'message', details: 'new' })).toMatchObject({ type: 'message' });
+});
+
+test.each(PUBLIC_COMMANDS)('$type can be sent as JSON', (described) => {
+  fc.assert(
+    fc.property(valuesOf(described), (command) => {
+      expect(parseJsonInput(JSON.stringify(command), '').action).toEqual({ type: 'command', command });
+    }),
+    RUNS,
+  );
+});

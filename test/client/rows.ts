@@ -1,0 +1,10 @@
+/** Rows of answers, for tests. */
+import type { RowOf } from '../../src/chat/queries';
+
+export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): RowOf<'names'> {
+  return { name, person: 0, online: true, away: '', guest: false, operator: false, speaker: false, ...more };
+}
+
+export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowOf<'whois'> {
+  return { ...personRow(name), key: 'key', sessions: 1, rooms: [], operatorOf: [], ...more };
+}
