@@ -1,8 +1,11 @@
 /** Reads an unpacked Slack export: lists of users and channels, and a folder for each channel with a file for each day. */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
 import type { LineKind } from '../chat/features/lines';
+import { MAX_EMOJI_UNITS } from '../chat/features/reactions';
+import { emojiOf } from '../client/text/emoji';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
 import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';
@@ -48,7 +51,9 @@ const Message = z.looseObject({
     .optional()
     .catch(undefined),
   thread_ts: maybeText,
-  reactions: z.array(z.object({ count: z.number().catch(1) })).catch([]),
+  reactions: z
+    .array(z.object({ name: maybeText, users: z.array(z.string().min(1)).catch([]), count: z.number().catch(1) }))
+    .catch([]),
 });
 type Message = z.infer<typeof Message>;
 
@@ -59,6 +64,8 @@ export function isSlackExport(folder: string): boolean {
 
 /** Its records have ids for people and rooms. */
 export class SlackExport {
+  /** How many lines were read so far. */
+  private lines = 0;
   readonly origin: Origin;
   private readonly users: readonly User[];
   /** The ids of the users who are not deactivated. */
@@ -149,8 +156,7 @@ export class SlackExport {
   private *linesIn(file: string, channel: Channel, room: RecordOf<'line'>['room']): Iterable<ChatRecord> {
     const workspace = this.seenFrom(channel, file);
     for (const message of listIn(file, Message).sort((a, b) => Number(a.ts ?? 0) - Number(b.ts ?? 0))) {
-      const { ts, thread_ts, subtype, reactions } = message;
-      for (const { count } of reactions) this.leaveOut('a reaction', file, count);
+      const { ts, thread_ts, subtype } = message;
       const why = refuse(message);
       const said = why ? '' : plainMessage(message, workspace);
       if (said === '') {
@@ -159,7 +165,21 @@ export class SlackExport {
       }
       const text = thread_ts && thread_ts !== ts ? REPLY + said : said;
       const time = Math.floor(Number(`${ts}e3`));
-      yield { type: 'line', room, time, nick: this.authors.of(message), kind: kindOf(subtype), text };
+      this.lines += 1;
+      yield { type: 'line', room, time, nick: this.authors.of(message), id: this.lines, kind: kindOf(subtype), text };
+      for (const { nick, emoji } of this.reactionsTo(message, file)) {
+        yield { type: 'event', room, time, nick, target: this.lines, kind: 'reaction', details: { emoji } };
+      }
+    }
+  }
+
+  /** An export does not say when somebody reacted, and may name fewer people than it counts. */
+  private *reactionsTo({ reactions }: Message, file: string): Iterable<{ nick: string; emoji: string }> {
+    for (const { name, users, count } of reactions) {
+      const emoji = emojiOf(`:${name}:`);
+      const named = name !== undefined && emoji.length <= MAX_EMOJI_UNITS ? users : [];
+      for (const nick of named) yield { nick, emoji };
+      if (count > named.length) this.leaveOut('a reaction', file, count - named.length);
     }
   }
 

@@ -106,6 +106,23 @@ test('a post is in the log once, even if its server dies', async () => {
   cluster.startServer(leader);
 });
 
+test('a program reacts, hears of it, and a later one finds it on the line', async () => {
+  const code = `
+    import { connect } from 'synod';
+    const how = { key: process.argv[1], room: 'reactions' };
+    let onEvent;
+    const heard = new Promise((resolve) => { onEvent = (event) => event.kind === 'reaction' && resolve(event); });
+    const chat = await connect({ ...how, nick: 'fan', onEvent });
+    await chat.post('good?');
+    await chat.send({ type: 'react', index: 1, emoji: '👍' });
+    const { nick, target, emoji, on } = await heard;
+    const wrong = await chat.send({ type: 'react', index: 1 }).catch(({ message }) => message);
+    const later = await connect({ ...how, nick: 'late', history: 1 });
+    console.log(nick, target, emoji, on, wrong, later.earlier[0].reactions[0].by[0].nick);
+    await Promise.all([chat.close(), later.close()]);`;
+  expect(await evaluate(code, key)).toBe('fan 1 👍 true emoji is missing fan');
+});
+
 test('every error has a code', async () => {
   const code = `
     import { connect, SynodError } from 'synod';

@@ -275,6 +275,7 @@ testWith(['chromium'], 'history loads as one scrolls, and search and links lead 
   const ann = cluster.client('ann');
   await ann.joined();
   for (let number = 1; number <= 600; number += 1) ann.post(`${number}`, `number ${number}.`);
+  ann.write(JSON.stringify({ type: 'react', room: 'lobby', index: 77, emoji: '🎉' }));
   await ann.allAcked();
   const page = await enter(await invite('bob'));
   const topOf = async (text: string) => (await page.locator('.lines').getByText(text).boundingBox())?.y;
@@ -283,6 +284,13 @@ testWith(['chromium'], 'history loads as one scrolls, and search and links lead 
   await page.click('.found a');
   await sees(page, 'number 77.', '.highlighted');
   await sees(page, 'number 1.');
+  await page.click('.highlighted [aria-label="🎉 ann"]');
+  await sees(page, '🎉 2', '.highlighted [aria-pressed=true]');
+  await page.hover('.highlighted');
+  await page.click('.highlighted .actions button');
+  await page.getByRole('button', { name: '👀' }).click();
+  await ann.until(({ nick, emoji, target }) => nick === 'bob' && emoji === '👀' && target === 77, 'the reaction');
+  await sees(page, '👀 1');
   const top = await topOf('number 77.');
   expect(top).toBeGreaterThan(100);
   expect(top).toBeLessThan(800);

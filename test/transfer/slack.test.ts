@@ -135,3 +135,20 @@ test('an odd message or file ends nothing, and is counted', async () => {
     'a reaction, 3 in all',
   ]);
 });
+
+test('reactions come with their line, and those without a name are counted', async () => {
+  const reactions = [
+    { name: '+1::skin-tone-3', users: ['U1'], count: 3 },
+    { name: 'ourlogo', users: ['U1'], count: 1 },
+  ];
+  const { folder, told } = await imported({
+    'users.json': users,
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'a/2024-05-17.json': day({ user: 'U1' }, { user: 'U1', reactions }, { user: 'U1' }),
+  });
+  expect((await exported(folder)).filter(({ type }) => type === 'event')).toMatchObject([
+    { nick: 'ann', target: 2, details: { emoji: '👍🏼', on: true } },
+    { nick: 'ann', target: 2, details: { emoji: ':ourlogo:', on: true } },
+  ]);
+  expect(told).toEqual([expect.stringContaining('a reaction, 2 in all')]);
+});

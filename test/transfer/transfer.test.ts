@@ -34,6 +34,8 @@ describe('JSON Lines', () => {
       { type: 'invite-person', nick: 'carol', code: 'code', forDay: false },
     );
     for (const text of ['deleted', 'kept']) world.say(ALICE, 'secret', text);
+    for (const index of [1, 2])
+      world.does(ALICE, { type: 'react', room: 'secret', index, emoji: `on ${index}`, on: true });
     world.sweep(5);
     world.say(BOB, 'lobby', ' two\nlines ✓');
     world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'direct', nick: 'alice', text: 'waves', kind: 'action' });
@@ -41,6 +43,7 @@ describe('JSON Lines', () => {
     const records = await exported(await backupOf(world));
     const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
     expect(await exported(folder)).toEqual(records);
+    expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',
       'Secret message alice: kept',
@@ -67,6 +70,25 @@ describe('JSON Lines', () => {
     const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;
     expect(chat.nickOf(chat.personOf(phone.key))).toBe('bob');
     expect([chat.canRead(chat.personOf(laptop.key), 'staff'), chat.canRead(me.key, 'staff')]).toEqual([true, false]);
+  });
+
+  test('an event finds its line, though files are merged and a long text becomes several lines', async () => {
+    const event = (target: number) => ({
+      type: 'event',
+      room: 'lobby',
+      time,
+      nick: 'ann',
+      kind: 'reaction',
+      target,
+      details: { emoji: 'x' },
+    });
+    const other = jsonl(line({ id: 7, time: '2001-01-01T00:00:00Z' }));
+    const { folder, told } = await imported({
+      a: jsonl(line({ text: 'x '.repeat(3000) }), line({ id: 7, text: 'this' }), event(7), event(8)),
+      b: other,
+    });
+    expect((await exported(folder)).slice(-3, -1)).toMatchObject([{ id: 4, text: 'this' }, { target: 4 }]);
+    expect(told).toEqual(['left out 1 event, as the target is no earlier line of the same file']);
   });
 
   test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {

@@ -6,6 +6,7 @@ import { lines } from './lines';
 import { membership } from './membership';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
+import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
 import { retention } from './retention';
 import { roomRules } from './room-rules';
@@ -23,4 +24,5 @@ export const FEATURES = [
   moderation,
   retention,
   invitations,
+  reactions,
 ] as const;

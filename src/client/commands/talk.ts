@@ -3,7 +3,8 @@
 import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
 import { text } from '../../lib/schema';
-import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, say } from './actions';
+import { emojiOf, withEmoji } from '../text/emoji';
+import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say } from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
 export const TALK: readonly CommandEntry[] = [
@@ -48,6 +49,19 @@ export const TALK: readonly CommandEntry[] = [
     usage: 'ROOM TEXT',
     help: 'say something in a room, or to @NICK, that no bot answers by itself',
     action: (to, text) => say(isConversation(to) ? to : bareRoom(to), text, 'notice'),
+  },
+  {
+    name: 'react',
+    usage: 'EMOJI [#INDEX]',
+    help: 'react to the line that you picked, or to the last one: /react tada',
+    action: (emoji, line, room) => react('react', emoji, line, room),
+    onLine: { title: 'React', key: 'r', start: '/react :', choices: ['👍', '❤️', '🎉', '😄', '👀'] },
+  },
+  {
+    name: 'unreact',
+    usage: 'EMOJI [#INDEX]',
+    help: 'take a reaction back',
+    action: (emoji, line, room) => react('unreact', emoji, line, room),
   },
   {
     name: 'nick',
@@ -95,6 +109,18 @@ export const OWN_POSTS: readonly CommandEntry[] = [
     action: (which) => ({ type: 'cancel', which }),
   },
 ];
+
+/** @param typed an emoji, or its name. A name that is not known needs both its colons */
+function react(name: 'react' | 'unreact', typed: string, line: string, room: string): Action {
+  if (!/^(#?[1-9]\d{0,14})?$/.test(line)) return needs(name, 'EMOJI, and maybe the number of a line: #12');
+  const [, short] = /^:?([\w+-]*):?$/.exec(typed) ?? [];
+  const emoji = short === undefined ? withEmoji(typed) : emojiOf(`:${short.toLowerCase()}:`);
+  if (short !== undefined && emoji.startsWith(':') && (emoji !== typed || short === '')) {
+    return problem(`there is no emoji :${short.slice(0, 32)}:; Tab completes their names`);
+  }
+  const index = Number(line.replace('#', ''));
+  return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: name === 'react' }));
+}
 
 /** @param text '' removes the topic */
 function setTopic(room: string, text: string): Action {

@@ -1,16 +1,31 @@
 /** What a TAGMSG is in the chat, and which events of the chat are a TAGMSG. */
+
 import type { Command } from '../../chat/commands';
+import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
 import type { RoomEvent } from '../../client/session/events';
+import { idOfLine, parseId } from './ids';
 import { formatTags, parseTags, type Tags } from './message';
+
+const REACT = '+draft/react';
+const UNREACT = '+draft/unreact';
+/** Clients name the line with either of these. */
+const REPLY = ['+reply', '+draft/reply'];
 
 /** @param room a name, or `@nick` @param tags those of the client */
 export function commandOf(room: string, tags: Tags): Command {
+  const emoji = tags.get(REACT) ?? tags.get(UNREACT) ?? '';
+  const line = parseId(REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
+  const isReaction = emoji !== '' && emoji.length <= MAX_EMOJI_UNITS && line?.position === 0 && line.index > 0;
+  if (isReaction) return { type: 'react', room, index: line.index, emoji, on: tags.has(REACT) };
   return { type: 'tags', room, text: formatTags(tags) };
 }
 
 /** @returns undefined: the event is no TAGMSG */
 export function tagsOf(event: RoomEvent): Tags | undefined {
-  return event.event === 'tags' ? clientTags(parseTags(event.text)) : undefined;
+  if (event.event === 'tags') return clientTags(parseTags(event.text));
+  if (event.event !== 'reaction') return undefined;
+  const id = idOfLine(event, event.target ?? 0);
+  return new Map([...REPLY.map((name) => [name, id] as const), [event.on ? REACT : UNREACT, event.emoji]]);
 }
 
 /** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */

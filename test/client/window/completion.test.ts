@@ -158,7 +158,7 @@ describe('the candidates', () => {
     view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, ''));
 
   test('are above the input with their usage, and the chosen one stands out', () => {
-    const story = tab('/re');
+    const story = tab('/ret');
     expect(conversation(story)).toHaveLength(view(story.state, UNICODE_GLYPHS).layout.height);
     const [first, second] = conversation(story).slice(-candidates(story).length);
     expect(first).toMatch(/^ \/retain {2}30d\|1000 lines/);

@@ -60,6 +60,34 @@ describe('a program that returns', () => {
     }));
 });
 
+test('a reaction names its line by the id that each client has of it, live and in the past', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    const wanted = caps('batch echo-message message-tags draft/chathistory draft/event-playback');
+    await ann.does(...wanted, ...enter('ann'));
+    await bob.does(...wanted, ...enter('bob'));
+    for (const [toBob, toAnn] of [
+      [room, room],
+      [`bob${runs}`, `ann${runs}`],
+    ]) {
+      await ann.does(`PRIVMSG ${toBob} :for ${toBob}`);
+      await bob.gets(`:for ${toBob}`);
+      const id = tagOf('msgid', withText(ann.lines, `:for ${toBob}`));
+      expect(tagOf('msgid', withText(bob.lines, `:for ${toBob}`))).toBe(id);
+      await bob.does(
+        `@+draft/reply=${id};+draft/react=yes TAGMSG ${toAnn}`,
+        `@+reply=${id};+draft/unreact=yes TAGMSG ${toAnn}`,
+      );
+      await ann.gets(`=${id};+draft/unreact=yes`);
+      const past = await ann.does(`CHATHISTORY AFTER ${toBob} msgid=${id} 9`);
+      const tags = ['\\+reply', '\\+draft/reply', '\\+draft/react', '\\+draft/unreact'];
+      expect(past.slice(1, -1).map((line) => tags.map((tag) => tagOf(tag, line)))).toEqual([
+        [id, id, 'yes', ''],
+        [id, id, '', 'yes'],
+      ]);
+    }
+  }));
+
 test('the past has the tags of its first line, and no away text of today', () =>
   withDoor([], async (door, enter, room) => {
     const [ann, bob] = [door.client(), door.client()];

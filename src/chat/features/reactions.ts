@@ -1,0 +1,86 @@
+/** Reactions: an emoji, or a short word, below a line. */
+import { count, flag, text, textTo, withDefault } from '../../lib/schema';
+import { lineIn, notInRoom, refuseMuted, requireVoice, roomOrConversation } from '../checks';
+import { command, event, feature, type Happened, type Result } from '../feature';
+import { refuseText } from '../text';
+
+/** Enough for the longest emoji, and for the names that Slack's workspaces give their own. */
+export const MAX_EMOJI_UNITS = 64;
+/** How many reactions one person has on one line. One more replaces their first. */
+const MAX_OF_PERSON = 8;
+/** How many different ones are shown below a line, and how many people are named for each. */
+const MAX_SHOWN = 24;
+const MAX_NAMED = 10;
+
+export interface Reaction {
+  readonly emoji: string;
+  /** In the order in which they reacted, with the nick that they had then. */
+  readonly by: readonly Who[];
+}
+type Who = Pick<Happened, 'nick' | 'author'>;
+type Reacted = { readonly reactions?: readonly Reaction[] };
+
+const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
+
+/** `index`: of the line. With `on: false` the reaction is taken back. */
+const react = command(
+  'react',
+  { room: text, index: count, ...REACTION },
+  (request, { room: name, index, emoji, on }): Result => {
+    const { state, person } = request;
+    const room = roomOrConversation(state, person, name);
+    if (!room) return notInRoom(name);
+    const target = lineIn(room, name, index);
+    if (typeof target !== 'number') return target;
+    if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction has no tab or line break' };
+    return (
+      refuseText(emoji, state.limits, 'the reaction') ??
+      refuseMuted(state, person.key) ??
+      requireVoice(state, room, person.key) ??
+      request.emit(room, { kind: 'reaction', target, emoji, on })
+    );
+  },
+);
+
+const reaction = event('reaction', {
+  details: REACTION,
+  words: ({ nick, emoji, on, target }) => `${nick} ${on ? 'reacted with' : 'took back'} ${emoji} on line ${target}`,
+  onTarget: ({ reactions: before = [] }: Reacted, { nick, author, emoji, on }): Reacted => ({
+    reactions: on ? withReaction(before, emoji, { nick, author }) : without(before, emoji, { nick, author }),
+  }),
+  badges: ({ reactions: all = [] }: Reacted, reader) =>
+    all.slice(0, MAX_SHOWN).map(({ emoji, by }) => {
+      const isOwn = by.some(({ author }) => author === reader);
+      const named = by.slice(0, MAX_NAMED).map(({ nick }) => nick);
+      const title = `${emoji} ${named.join(', ')}${by.length > MAX_NAMED ? ` and ${by.length - MAX_NAMED} more` : ''}`;
+      return { label: `${emoji} ${by.length}`, title, isOwn, command: { type: 'react', emoji, on: !isOwn } };
+    }),
+});
+
+export const reactions = feature({ commands: [react], events: [reaction] });
+
+function withReaction(all: readonly Reaction[], emoji: string, who: Who): readonly Reaction[] {
+  const own = all.filter(({ by }) => by.some((one) => isSamePerson(one, who)));
+  if (own.some((one) => isSameEmoji(one.emoji, emoji))) return all;
+  const kept = own.length < MAX_OF_PERSON ? all : without(all, (own[0] as Reaction).emoji, who);
+  if (!kept.some((one) => isSameEmoji(one.emoji, emoji))) return [...kept, { emoji, by: [who] }];
+  return kept.map((one) => (isSameEmoji(one.emoji, emoji) ? { ...one, by: [...one.by, who] } : one));
+}
+
+function without(all: readonly Reaction[], emoji: string, who: Who): readonly Reaction[] {
+  return all.flatMap((one) => {
+    if (!isSameEmoji(one.emoji, emoji)) return [one];
+    const by = one.by.filter((other) => !isSamePerson(other, who));
+    return by.length > 0 ? [{ ...one, by }] : [];
+  });
+}
+
+/** Authors of an import may have no number. */
+function isSamePerson(one: Who, other: Who): boolean {
+  return (one.author ?? one.nick) === (other.author ?? other.nick);
+}
+
+/** Keyboards differ in whether they add the selector that asks for colour. */
+function isSameEmoji(one: string, other: string): boolean {
+  return one.replaceAll('\ufe0f', '') === other.replaceAll('\ufe0f', '');
+}

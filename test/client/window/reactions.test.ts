@@ -1,0 +1,62 @@
+import type { RoomEvent } from '../../../src/client/session/events';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { message, presence, Story } from './window-model';
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
+const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
+const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
+const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
+const reaction = (target: number, emoji: string, more = {}) =>
+  presence({ event: 'reaction', position: 100, index: 4, target, emoji, on: true, author: 2, ...more } as RoomEvent);
+
+function withLines(last = 4): Story {
+  const story = Story.online();
+  for (let index = 2; index <= last; index += 1) story.hear(message({ index, text: `line ${index}` }));
+  return story;
+}
+
+test('reactions stand below their line, and a picked line says who they are from', () => {
+  const story = withLines().hear(
+    reaction(3, '👍'),
+    reaction(3, '🎉'),
+    reaction(3, '👍', { nick: 'alice', author: 1 }),
+    reaction(99, 'x'),
+  );
+  expect(rows(story).slice(-3)).toEqual(['09:10 ✓ bob: line 3', '        ┊ [👍 2]  🎉 1', '09:10 ✓ bob: line 4']);
+  expect(rows(story.press('C-up', 'C-up')).slice(-3, -1)).toEqual([
+    '09:10 ▸ bob: line 3',
+    '        ┊ 👍 bob, alice; 🎉 bob',
+  ]);
+  story.press('escape').hear(reaction(3, '🎉', { on: false }));
+  expect(rows(story).slice(-3, -1)).toEqual(['09:10 ✓ bob: line 3', '        ┊ [👍 2]']);
+});
+
+test('the key begins a reaction to the picked line, and then the last line is meant again', () => {
+  const story = withLines()
+    .press('C-up', 'C-up', 'C-up', 'C-down', 'M-r')
+    .enter('tada')
+    .enter('/unreact +1')
+    .enter('/react :ourlogo: #2');
+  expect(sent(story)).toEqual([
+    { type: 'react', room: 'lobby', index: 3, emoji: '🎉', on: true },
+    { type: 'react', room: 'lobby', index: 4, emoji: '👍', on: false },
+    { type: 'react', room: 'lobby', index: 2, emoji: ':ourlogo:', on: true },
+  ]);
+});
+
+test('a wrong name and a draft are kept from harm', () => {
+  const story = withLines().enter('/react tadda');
+  expect([sent(story), rows(story).at(-1)]).toEqual([[], expect.stringContaining('there is no emoji :tadda:')]);
+  expect(story.type('half').press('M-r').chat.current.draft).toBe('half');
+});
+
+test('the picked line stays in view, up and down', () => {
+  const story = withLines(60);
+  const picked = () => rows(story).find((row) => row.includes('▸'));
+  for (let index = 60; index > 5; index -= 1)
+    expect([story.press('C-up') && picked()]).toEqual([`09:10 ▸ bob: line ${index}`]);
+  for (let index = 7; index <= 60; index += 1)
+    expect([story.press('C-down') && picked()]).toEqual([`09:10 ▸ bob: line ${index}`]);
+  expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
+});
