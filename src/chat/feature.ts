@@ -86,8 +86,15 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   words(event: Happened & ValuesOf<Details>): string;
   /** What it changes in the line that is its target. Such an event is shown there, and not by itself. */
   onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
-  /** What windows show below a line that such events have changed. @param reader the number of the person who looks */
-  badges?(line: Partial<Marks>, reader: number): readonly Badge[];
+  /** What windows show below a line that such events have changed. */
+  badges?(line: Partial<Marks>, reader: BadgeReader): readonly Badge[];
+}
+
+/** Who looks at a line. */
+export interface BadgeReader {
+  /** Their number. */
+  readonly person: number;
+  ignores(nick: string): boolean;
 }
 
 export interface Badge {

@@ -1,6 +1,6 @@
 /** The kinds of events of all features: their numbers, their details, and what they mean for the line that is their target. */
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
-import { type Badge, type EventDescription, type Happened, numbered } from './feature';
+import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
 
 type Described = (typeof FEATURES)[number]['events'][number];
@@ -101,8 +101,8 @@ export function amended<Line extends Happened & LineMarks>(line: Line, kind: str
   return { ...line, ...KINDS.get(kind as EventKind)?.onTarget?.(line, event as never) };
 }
 
-/** What is shown below a line. @param reader the number of the person who looks */
-export function badgesOf(line: LineMarks, reader: number): readonly Badge[] {
+/** What is shown below a line. */
+export function badgesOf(line: LineMarks, reader: BadgeReader): readonly Badge[] {
   return WITH_BADGES.flatMap((one) => one.badges?.(line, reader) ?? []);
 }
 

@@ -6,15 +6,13 @@ import { isDamagedFile } from '../storage/storage';
 import { unlessDamaged, type Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
-import { INDEXED_LINES, indexKey, TargetIndex } from './targets';
+import { INDEXED_LINES, indexKey, MAX_INDEXED, TargetIndex } from './targets';
 import { hashOf, lowest, type RoomPart } from './volume';
 
 /** Comings and goings in a page for each line asked for, at most: there may be many of them between two lines. */
 const OTHERS_A_LINE = 3;
 /** Later events in a page, at most. */
 export const MAX_LATER = 2048;
-/** How many events of one index are read for a page, about. */
-const MAX_INDEXED = 8 * MAX_LATER;
 /** Blocks read for one page of what a session missed, of all its rooms together, about. */
 const MISSED_BLOCKS = 64;
 
@@ -133,18 +131,24 @@ export function lastLines(runs: readonly EventRun[], { before, limit, floor, flo
     if (from < to) found.push(sliceRun(run, from, to));
     more ||= kept < Math.min(from, texts.count);
   }
-  return { runs: thinned(found, OTHERS_A_LINE * limit), more };
+  // Reactions are many, and must not push out a new topic.
+  const most = OTHERS_A_LINE * limit;
+  return {
+    runs: thinned(
+      thinned(found, most, ({ target }) => !target),
+      most,
+      ({ target }) => !!target,
+    ),
+    more,
+  };
 }
 
-/** All lines, and of everything else the last ones. */
-function thinned(runs: readonly EventRun[], mostOthers: number): readonly EventRun[] {
-  let others = runs.reduce((count, run) => count + (isLine(run) ? 0 : 1), 0);
-  if (others <= mostOthers) return runs;
-  return runs.filter((run) => {
-    if (isLine(run)) return true;
-    others -= 1;
-    return others < mostOthers;
-  });
+/** All lines, and of the other events the last ones. @param counts which of them this is about; the others stay */
+export function thinned(runs: readonly EventRun[], most: number, counts = (_: EventRun) => true): readonly EventRun[] {
+  const others = runs.filter((run) => !isLine(run) && counts(run));
+  if (others.length <= most) return runs;
+  const dropped = new Set(others.slice(0, others.length - most));
+  return runs.filter((run) => !dropped.has(run));
 }
 
 export function* readPage(history: History, query: PageQuery): Work<Page> {

@@ -7,8 +7,10 @@ import type { EventRun } from '../chat/events';
 
 /** For how many lines of a room there is one index. */
 export const INDEXED_LINES = 64;
-/** How many events of one author an index keeps: the latest. So nobody can crowd out those of others. */
+/** How many events of one author an index keeps: the latest. So no one person can crowd out those of others. */
 export const MAX_OF_AUTHOR = 256;
+/** How many it keeps of all together. */
+export const MAX_INDEXED = 16_384;
 /** No key of a room has this character. */
 const SEPARATOR = ' ';
 
@@ -34,7 +36,10 @@ export class TargetIndex {
 
   /** By position. */
   get runs(): readonly EventRun[] {
-    return [...this.byAuthor.values()].flat().sort((a, b) => a.position - b.position);
+    return [...this.byAuthor.values()]
+      .flat()
+      .sort((a, b) => a.position - b.position)
+      .slice(-MAX_INDEXED);
   }
 
   add(run: EventRun): void {

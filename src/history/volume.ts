@@ -125,15 +125,17 @@ export class Volume {
     for (let chunk = 0; chunk < this.chunks; chunk += 1) {
       const next = this.startOf(chunk + 1);
       const [first, last] = [this.startOf(chunk) >>> 1, (next - 1) >>> 1];
-      let gone = 0;
+      let [gone, neither] = [0, 0];
       for (let room = first; room <= last; room += 1) {
         // The last room may go on in the next chunk.
         const isCut = room === last && next % 2 === 1;
         const lines = isCut ? linesAt(this.table, CHUNK_WORDS * (chunk + 1)) : linesAt(this.rooms, ROOM_WORDS * room);
         if (lines <= floorOf((this.rooms[ROOM_WORDS * room] as number) >>> 8)) gone += 1;
+        // An index has no lines and no floor. It goes with its room, so it must not keep that alive.
+        else if (linesAt(this.rooms, ROOM_WORDS * room) === 0) neither += 1;
       }
       dead += (this.lengthOf(chunk) * gone) / (last - first + 1);
-      all += this.lengthOf(chunk);
+      all += this.lengthOf(chunk) * (1 - neither / (last - first + 1));
     }
     return dead / all;
   }

@@ -192,7 +192,7 @@ class OpenChat implements Chat {
     const { type, room, session, index, event, ...fields } = happened;
     const { nick, text } = fields;
     if (this.state === 'open' && room !== '' && !isConversation(room)) {
-      // What the program throws must not end the session.
+      // So that what the program throws does not leave the session in the middle of a step.
       queueMicrotask(() => this.options.onEvent?.({ kind: event, ...fields } as Happening));
     }
     const isOwn = nick === this.nick;

@@ -1,7 +1,7 @@
 import type { Command } from '../../src/chat/commands';
-import { badgesOf } from '../../src/chat/kinds';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
+import { badgesFor } from '../../src/client/text/relevance';
 import { ALICE, BOB, id, verdicts, World } from './world';
 
 const react = (emoji: string, more = {}): Command => ({
@@ -25,14 +25,15 @@ function lineOf({ history }: World): MessageEvent {
   return withLater(line as MessageEvent, history);
 }
 
-const titles = (world: World) => badgesOf(lineOf(world), 0).map(({ title }) => title);
+const titles = (world: World, ...ignored: string[]) => badgesFor(lineOf(world), ignored).map(({ title }) => title);
 
 test('a person counts once for each emoji, whatever they are called, and takes back only their own', () => {
   const world = withLine();
   world.does(BOB, react('❤️'), react('👍'), { type: 'nick', nick: 'rob' }, react('👍'));
   world.does(ALICE, react('❤'), react('👍', { on: false }));
   expect(titles(world)).toEqual(['❤️ bob, alice', '👍 bob']);
-  expect(badgesOf(lineOf(world), 1).map(({ label, command }) => [label, command.on])).toEqual([
+  expect(titles(world, 'bob')).toEqual(['❤️ alice']);
+  expect(badgesFor(lineOf(world), [], 1).map(({ label, command }) => [label, command.on])).toEqual([
     ['❤️ 2', false],
     ['👍 1', true],
   ]);
@@ -40,7 +41,7 @@ test('a person counts once for each emoji, whatever they are called, and takes b
   expect(titles(world)).toEqual(['❤️ alice']);
 });
 
-test('a ninth reaction of one person replaces their first, and those of others stay', () => {
+test('a ninth reaction of one person replaces one of theirs, and those of others stay', () => {
   const world = withLine();
   world.does(ALICE, react('a'));
   world.does(BOB, ...[...'abcdefghi'].map((emoji) => react(emoji)));
@@ -71,4 +72,10 @@ test('it needs a line that is kept, in a room in which one may post', () => {
   world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true });
   world.sweep(5);
   expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-line', 'ok']);
+});
+
+test('in slow mode it counts as a post', () => {
+  const world = withLine().governedBy(ALICE);
+  world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 5000 });
+  expect(verdicts(world.does(BOB, react('x'), react('y')))).toEqual(['ok', 'slow-mode']);
 });

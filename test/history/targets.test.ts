@@ -1,6 +1,8 @@
 /** A page comes with the later events that have its lines as their target. */
+
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../src/chat/events';
+import { mostlyDead } from '../../src/history/pruning';
 import { MAX_LATER, readPageWithLater } from '../../src/history/reading';
 import { MAX_OF_AUTHOR } from '../../src/history/targets';
 import { readVolume } from '../../src/history/volume';
@@ -106,4 +108,20 @@ test('an index goes with the events that its room has deleted', () => {
   expect(history.volumes.flatMap((info) => store.run(readVolume(info)))).toHaveLength(2);
   forget(history, history.volumes, store, (key) => (key === 'lobby' ? 100 : 0));
   expect(history.volumes).toEqual([]);
+});
+
+test('indexes do not keep a volume whose room has deleted all of it', () => {
+  const room = new Room().say(640);
+  for (let line = 1; line < 640; line += 64) room.mark(line);
+  const { history, store } = filled(room.events, { every: 650, late: 0 });
+  const floors = new Map([['lobby', { position: 650, index: 640 }]]);
+  expect(store.run(mostlyDead(history, floors, new Map()))).toHaveLength(1);
+});
+
+test('many of them do not push other events out of a page', () => {
+  const room = new Room().say(1).add({ kind: 'topic', text: 'new' });
+  for (let left = 50; left > 0; left -= 1) room.mark(1);
+  const { history, store } = filled(room.events, { every: 1000, late: 0 });
+  const { runs } = store.run(readPageWithLater(history, pageOf(2, 1)));
+  expect(runs.map(({ kind }) => kind)).toEqual(['message', 'topic', 'tags', 'tags', 'tags']);
 });

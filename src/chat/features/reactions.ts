@@ -1,12 +1,12 @@
 /** Reactions: an emoji, or a short word, below a line. */
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
-import { lineIn, notInRoom, refuseMuted, requireVoice, roomOrConversation } from '../checks';
+import { lineIn, notInRoom, refuseInRoom, roomOrConversation } from '../checks';
 import { command, event, feature, type Happened, type Result } from '../feature';
 import { refuseText } from '../text';
 
 /** Enough for the longest emoji, and for the names that Slack's workspaces give their own. */
 export const MAX_EMOJI_UNITS = 64;
-/** How many reactions one person has on one line. One more replaces their first. */
+/** How many reactions one person has on one line. One more replaces one of them. */
 const MAX_OF_PERSON = 8;
 /** How many different ones are shown below a line, and how many people are named for each. */
 const MAX_SHOWN = 24;
@@ -22,7 +22,7 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
-/** `index`: of the line. With `on: false` the reaction is taken back. */
+/** `index`: of the line. With `on: false` the reaction is taken back. In slow mode it counts as a post. */
 const react = command(
   'react',
   { room: text, index: count, ...REACTION },
@@ -35,8 +35,7 @@ const react = command(
     if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction has no tab or line break' };
     return (
       refuseText(emoji, state.limits, 'the reaction') ??
-      refuseMuted(state, person.key) ??
-      requireVoice(state, room, person.key) ??
+      refuseInRoom(request.application, person.key, state.editRoom(room.key)) ??
       request.emit(room, { kind: 'reaction', target, emoji, on })
     );
   },
@@ -49,12 +48,16 @@ const reaction = event('reaction', {
     reactions: on ? withReaction(before, emoji, { nick, author }) : without(before, emoji, { nick, author }),
   }),
   badges: ({ reactions: all = [] }: Reacted, reader) =>
-    all.slice(0, MAX_SHOWN).map(({ emoji, by }) => {
-      const isOwn = by.some(({ author }) => author === reader);
-      const named = by.slice(0, MAX_NAMED).map(({ nick }) => nick);
-      const title = `${emoji} ${named.join(', ')}${by.length > MAX_NAMED ? ` and ${by.length - MAX_NAMED} more` : ''}`;
-      return { label: `${emoji} ${by.length}`, title, isOwn, command: { type: 'react', emoji, on: !isOwn } };
-    }),
+    all
+      .map((one) => ({ ...one, by: one.by.filter(({ nick }) => !reader.ignores(nick)) }))
+      .filter(({ by }) => by.length > 0)
+      .slice(0, MAX_SHOWN)
+      .map(({ emoji, by }) => {
+        const isOwn = by.some(({ author }) => author === reader.person);
+        const named = by.slice(0, MAX_NAMED).map(({ nick }) => nick);
+        const title = `${emoji} ${named.join(', ')}${by.length > MAX_NAMED ? ` and ${by.length - MAX_NAMED} more` : ''}`;
+        return { label: `${emoji} ${by.length}`, title, isOwn, command: { type: 'react', emoji, on: !isOwn } };
+      }),
 });
 
 export const reactions = feature({ commands: [react], events: [reaction] });

@@ -87,14 +87,14 @@ function linesOf(event: ClientEvent, viewer: Pick<Viewer, 'nick' | 'ignored'>, p
   switch (event.type) {
     case 'presence':
       if (event.room === '' || event.again) return [];
-      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event));
+      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
     case 'message':
-      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event));
+      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
     case 'history':
       if (event.room === AUDIT_ROOM) return remarks(auditLines(event));
       return withoutIgnored(ignored, event.lines)
         .filter((line) => line.type === 'message')
-        .flatMap((line) => page.dated(line.time, logLine(line)));
+        .flatMap((line) => page.dated(line.time, logLine(line, ignored)));
     case 'status':
       return remarks([`${event.state}: ${inertLine(event.reason)}`]);
     case 'seam':

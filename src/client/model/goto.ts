@@ -173,6 +173,10 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
     return noEffects(notice(arrived, `${roomLabel(name)} has no ${what}`));
   }
   if (line.index === index) return reveal(arrived, room, at);
+  // The page was cut short, because its lines are long or have many reactions.
+  const isCut = event.more && event.lines.some((one) => one.index > index);
+  if (isCut)
+    return { model, effects: [ask({ type: 'history', room: name, before: index + 1, limit: LINES_BEFORE }, event.id)] };
   const remark = `line #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
   if (event.lines.length > 0) return reveal(withRemark(arrived, `${remark} #${line.index}`), room, at);
   // The server knows which message is the oldest one left.

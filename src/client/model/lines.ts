@@ -206,11 +206,11 @@ export function insertLines(room: RoomModel, events: readonly LogLine[]): RoomMo
   take(oldest?.position ?? Number.POSITIVE_INFINITY, from >= firstBelow);
   for (let at = from; at < to; at += 1) {
     const line = lines.at(at) as Line;
-    if (isLogLine(line)) {
-      take(line.position, at >= firstBelow);
-      if (events[next]?.position === line.position) next += 1;
-    }
-    merged.push(line);
+    if (isLogLine(line)) take(line.position, at >= firstBelow);
+    const again = isLogLine(line) && events[next]?.position === line.position ? events[next] : undefined;
+    if (again) next += 1;
+    // The page has what happened to the line while the person was not in the room.
+    merged.push(again && JSON.stringify(again) !== JSON.stringify(line) ? again : line);
   }
   take(Number.POSITIVE_INFINITY, to >= firstBelow);
   return {

@@ -129,7 +129,10 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
 
 /** The event is shown in its target. If that is not loaded, it will come with the event in it. */
 function changeTarget(model: ChatModel, event: RoomEvent): ChatModel {
-  const room = findRoom(model, event.room);
+  const { conversation } = event;
+  // Somebody who catches up gets it with the other person's present nick, before they hear of the new nick.
+  const renamed = () => roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
+  const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   const changed = room && replaceMessage(room, event.target ?? 0, (line) => amended(line, event.event, event));
   return room && changed ? replaceRoom(model, room, changed) : model;
 }

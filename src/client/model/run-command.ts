@@ -127,10 +127,13 @@ function runCommand(model: ChatModel, command: Command): Updated {
 
 /** A command that names no line means the one that was picked, or else the last one in view. */
 function postAboutLine(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
-  const { highlighted, lines, scrolled } = model.current;
-  const index = highlighted ?? logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index;
+  const index = lineMeant(model.current);
   if (!index) return noEffects(notice(model, 'there is no line here yet'));
   return post(pick(model, undefined), { ...command, index });
+}
+
+function lineMeant({ highlighted, lines, scrolled }: RoomModel): number | undefined {
+  return highlighted ?? (logLineBefore(lines, lines.length - (scrolled?.below ?? 0))?.index || undefined);
 }
 
 /** Marks the message that the next command is about. */
@@ -141,7 +144,8 @@ export function pick(model: ChatModel, index: number | undefined): ChatModel {
 /** Begins to type a command about a line, unless that would replace a draft. */
 export function beginCommand(model: ChatModel, { start }: LineAction): ChatModel {
   if (model.current.draft !== '') return notice(model, 'send or delete your draft first');
-  return setDraft(model, start, start.length);
+  // Other lines may come while the person types.
+  return setDraft(pick(model, lineMeant(model.current)), start, start.length);
 }
 
 /** Posts a command. A message is shown at once, as an echo. */

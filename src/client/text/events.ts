@@ -1,6 +1,6 @@
 /** Events in words, for the window and for `--plain`. Text of others is made harmless for a terminal. */
 
-import { badgesOf, wordsOf } from '../../chat/kinds';
+import { wordsOf } from '../../chat/kinds';
 import { isConversation, roomLabel } from '../../chat/names';
 import { answerWords } from '../../chat/queries';
 import { counted } from '../../lib/format';
@@ -15,7 +15,7 @@ import type {
 } from '../session/events';
 import { clockOf, dateOf } from './dates';
 import { inertLine } from './inert';
-import { withoutIgnored } from './relevance';
+import { badgesFor, withoutIgnored } from './relevance';
 
 /** The summary of an outage. */
 export function outageText({ reason, from, to, afterMs, lost, resent, doubled }: OutageEvent): string {
@@ -35,8 +35,8 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
 }
 
 /** What happened in a room, on one line with the time of day. */
-export function logLine(event: MessageEvent | RoomEvent): string {
-  if (event.type === 'message') return messageLine(event);
+export function logLine(event: MessageEvent | RoomEvent, ignored: readonly string[] = []): string {
+  if (event.type === 'message') return messageLine(event, ignored);
   return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
 }
 
@@ -44,10 +44,10 @@ function whereOf({ room }: { readonly room: string }): string {
   return isConversation(room) ? `(${inertLine(room)})` : `#${inertLine(room)}`;
 }
 
-function messageLine(line: MessageEvent): string {
+function messageLine(line: MessageEvent, ignored: readonly string[] = []): string {
   const { time, nick, text, action, notice } = line;
   const who = inertLine(nick);
-  const badges = badgesOf(line, 0).map(({ label }) => ` [${inertLine(label)}]`);
+  const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
   const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${inertLine(text)}`;
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
 }

@@ -1,4 +1,6 @@
 /** Which lines matter to a person: those of others, those that mention them, and none of people whom they ignore. */
+import type { Badge } from '../../chat/feature';
+import { badgesOf, type LineMarks } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
 import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
@@ -101,4 +103,9 @@ export function ignoredAfter(
 
 export function ignoredInWords(ignored: readonly string[]): string {
   return ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.join(', ')}`;
+}
+
+/** What a person sees below a line. @param person their number; 0 if it does not matter which are their own */
+export function badgesFor(line: LineMarks, ignored: readonly string[], person = 0): readonly Badge[] {
+  return badgesOf(line, { person, ignores: (nick) => isIgnored(ignored, nick) });
 }

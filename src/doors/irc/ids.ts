@@ -3,7 +3,7 @@
  * anybody reading the history.
  */
 import { Digest } from '../../chat/digest';
-import { fold } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
 
 /** Where something is in its room. `position` is 0 for a line; other events follow the line with their index. */
@@ -28,4 +28,12 @@ export function parseId(id: string): LogPlace | undefined {
   return index === undefined
     ? undefined
     : { index: Number.parseInt(index, 36), position: Number.parseInt(position, 36) };
+}
+
+/** The index of the line of this room that has an id; undefined: it is the id of something else. */
+export function lineOfId(room: string, id: string): number | undefined {
+  const { index = 0, position } = parseId(id) ?? {};
+  // The number of a conversation is not known here. It is shorter than the hash of a room.
+  const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfLine({ room }, index);
+  return isHere && position === 0 && index > 0 ? index : undefined;
 }

@@ -3,7 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
 import type { RoomEvent } from '../../client/session/events';
-import { idOfLine, parseId } from './ids';
+import { idOfLine, lineOfId } from './ids';
 import { formatTags, parseTags, type Tags } from './message';
 
 const REACT = '+draft/react';
@@ -14,9 +14,9 @@ const REPLY = ['+reply', '+draft/reply'];
 /** @param room a name, or `@nick` @param tags those of the client */
 export function commandOf(room: string, tags: Tags): Command {
   const emoji = tags.get(REACT) ?? tags.get(UNREACT) ?? '';
-  const line = parseId(REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
-  const isReaction = emoji !== '' && emoji.length <= MAX_EMOJI_UNITS && line?.position === 0 && line.index > 0;
-  if (isReaction) return { type: 'react', room, index: line.index, emoji, on: tags.has(REACT) };
+  const index = lineOfId(room, REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
+  const isReaction = index !== undefined && emoji !== '' && emoji.length <= MAX_EMOJI_UNITS;
+  if (isReaction) return { type: 'react', room, index, emoji, on: tags.has(REACT) };
   return { type: 'tags', room, text: formatTags(tags) };
 }
 

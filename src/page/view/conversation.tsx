@@ -164,7 +164,13 @@ export class Conversation extends Component<{ chat: Chat }> {
         <div key={keyOf(line)} class={`row${style || ''}`}>
           {!(before && isSameDay(before.time, line.time)) && <h2 class="rule">{dayInWords(line.time)}</h2>}
           {isFirstUnread(room, at, viewer) && <p class="rule new">new</p>}
-          <LineView chat={chat} ownNick={model.nick} line={line} isOwn={message && isOwn(viewer, message)} />
+          <LineView
+            chat={chat}
+            ignored={viewer.ignored}
+            ownNick={model.nick}
+            line={line}
+            isOwn={message && isOwn(viewer, message)}
+          />
         </div>
       );
     });

@@ -1,12 +1,13 @@
 /** What can be done with a message by a click. */
+
 import { Component } from 'preact';
 import type { Command } from '../../chat/commands';
-import { badgesOf } from '../../chat/kinds';
 import { post } from '../../client/commands/actions';
 import { LINE_COMMANDS } from '../../client/commands/table';
 import { beginCommand, pick, run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
 import { inertLine } from '../../client/text/inert';
+import { badgesFor } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 
 interface Props {
@@ -16,7 +17,7 @@ interface Props {
 
 /** What later events have added to a message. */
 export function Badges({ chat, line }: Props) {
-  const badges = badgesOf(line, chat.model.person);
+  const badges = badgesFor(line, chat.model.preferences.ignored, chat.model.person);
   if (badges.length === 0) return null;
   const send = (command: object) =>
     chat.act((model) => run(model, post({ ...command, room: model.current.name, index: line.index } as Command)));

@@ -20,11 +20,12 @@ interface LineProps {
   readonly line: Line;
   readonly isOwn: boolean;
   readonly ownNick: string;
+  readonly ignored: readonly string[];
 }
 
 export class LineView extends Component<LineProps> {
-  override shouldComponentUpdate({ line, ownNick }: LineProps): boolean {
-    return line !== this.props.line || ownNick !== this.props.ownNick;
+  override shouldComponentUpdate({ line, ownNick, ignored }: LineProps): boolean {
+    return line !== this.props.line || ownNick !== this.props.ownNick || ignored !== this.props.ignored;
   }
 
   render({ chat, line, isOwn, ownNick }: LineProps) {

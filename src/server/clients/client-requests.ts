@@ -11,7 +11,15 @@ import type { Room } from '../../chat/rooms';
 import { utf8Length } from '../../chat/text';
 import type { History } from '../../history/history';
 import { firstLine, positionOf, type RoomSpan } from '../../history/places';
-import { eventOfRoom, type Missed, type PageQuery, readMissed, readPageWithLater } from '../../history/reading';
+import {
+  eventOfRoom,
+  isLine,
+  type Missed,
+  type PageQuery,
+  readMissed,
+  readPageWithLater,
+  thinned,
+} from '../../history/reading';
 import { searchRoom } from '../../history/search';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
@@ -236,14 +244,16 @@ export class ClientRequests {
     if (!query) return done(0);
     const reading = () => readPageWithLater(this.parts.history, query);
     this.read(client, id, done, reading, (page) => {
-      const { runs, more } = page;
+      // Other events get half of a page at most. A page without a line would look like the beginning of the room.
+      const others = page.runs.filter((run) => !isLine(run));
+      const runs = thinned(page.runs, this.fitting(others.toReversed(), 1 / 2).length);
       if (this.readable(client, id, room) === undefined) return 0;
       // Keeps the latest ones. The client can ask for what is before them.
       const fitting = this.fitting(runs.toReversed()).toReversed();
       const cut = fitting.length < runs.length;
       const later = page.later.filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
       const seen = { runs: this.seenBy(client.person, fitting), later: this.seenBy(client.person, later) };
-      this.tell(client, { type: 'history', id, room, ...seen, more: more || cut });
+      this.tell(client, { type: 'history', id, room, ...seen, more: page.more || cut });
       return bytesOf(fitting) + bytesOf(later);
     });
   }
@@ -309,13 +319,13 @@ export class ClientRequests {
     return runs.map((run) => viewOf(run, person, this.parts.chat));
   }
 
-  /** The first of these runs that fit in a page, and at least one. */
-  private fitting(runs: readonly EventRun[]): readonly EventRun[] {
+  /** The first of these runs that fit in a page, or in a share of it; and at least one. */
+  private fitting(runs: readonly EventRun[], share = 1): readonly EventRun[] {
     const { pageBytes } = this.parts.options.limits.server;
     let bytes = 0;
     const end = runs.findIndex((run) => {
       bytes += bytesOfOne(run);
-      return bytes > pageBytes;
+      return bytes > share * pageBytes;
     });
     return end < 0 ? runs : runs.slice(0, Math.max(1, end));
   }

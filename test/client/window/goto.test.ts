@@ -375,6 +375,15 @@ describe('/goto', () => {
     expect(rows(story).join('\n')).toMatch(/-- line #5 of #lobby was deleted: the oldest/);
   });
 
+  test('asks again if the page was cut short before the wanted line', () => {
+    const story = Story.online()
+      .hear(...lines(9000, 9060))
+      .enter('/goto #5');
+    story.effects();
+    story.hear({ type: 'history', room: 'lobby', lines: lines(40, 64), more: true, id: 'goto #5 lobby' });
+    expect(story.effects()).toMatchObject([{ question: { type: 'history', before: 6 }, id: 'goto #5 lobby' }]);
+  });
+
   test('asks the server for the oldest line that is left', () => {
     const story = Story.online()
       .hear(...lines(9000, 9060))

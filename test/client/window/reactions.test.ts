@@ -60,3 +60,23 @@ test('the picked line stays in view, up and down', () => {
     expect([story.press('C-down') && picked()]).toEqual([`09:10 ▸ bob: line ${index}`]);
   expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
 });
+
+test('the key keeps to its line, though another one comes meanwhile', () => {
+  const story = withLines()
+    .press('M-r')
+    .hear(message({ index: 5 }))
+    .enter('tada');
+  expect(sent(story)).toMatchObject([{ index: 4 }]);
+});
+
+test('a reaction finds a conversation under its earlier name, and a page brings those that were missed', () => {
+  const line = message({ room: '@bob', index: 1, position: 9, conversation: 7 });
+  const story = Story.online()
+    .hear(line, reaction(1, '👍', { room: '@rob', conversation: 7 }))
+    .enter('/query bob');
+  expect(rows(story).at(-1)).toContain('👍 1');
+  const reactions = [{ emoji: '🎉', by: [{ nick: 'bob' }] }];
+  expect(
+    rows(story.hear({ type: 'history', room: '@bob', lines: [{ ...line, reactions }], more: false })).at(-1),
+  ).toContain('🎉 1');
+});

@@ -2,8 +2,8 @@
  * A room as rows of its pane: which rows are visible, and what scrolling changes. Rows are built from the last one upwards, and
  * no more of them than the pane can show. Pure.
  */
+
 import type { Badge } from '../../../chat/feature';
-import { badgesOf } from '../../../chat/kinds';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import type { Echo } from '../../model/echoes';
@@ -25,7 +25,7 @@ import { clockOf, dayInWords, isSameDay } from '../../text/dates';
 import { eventText, outageText } from '../../text/events';
 import { inert, inertLine } from '../../text/inert';
 import { markLinks } from '../../text/links';
-import { isMention, isOwn, type Viewer } from '../../text/relevance';
+import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
 import { withLinks } from './links';
@@ -304,7 +304,7 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
         row: isHighlighted ? SGR.bold : '',
         nick: isMention(line, pane) ? SGR.reverse : '',
       });
-      return [...post, ...badgeRows(badgesOf(line, pane.person), appearance, pane, isHighlighted)];
+      return [...post, ...badgeRows(badgesFor(line, pane.ignored, pane.person), appearance, pane, isHighlighted)];
     }
     case 'past':
       return postRows({ before, mark: ' ' }, line, appearance, pane);
