@@ -14,10 +14,8 @@ import { endWith, progress } from './command';
 import { figure, quantile } from './figures';
 import { fill } from './fill';
 import { temporaryFolder } from './folders';
-import { historyPanels } from './history-plot';
 import { HEAD, type HistoryRow, showRow } from './history-row';
 import { Load } from './load';
-import { plot } from './plot';
 import { residentMbOf } from './usage';
 
 const ROOMS = 10;
@@ -44,22 +42,18 @@ const flags = new Command('bench:history')
   .option('--seconds <n>', 'seconds of posting', Number, 2)
   .option('--keep <folder>', 'where messages are kept for the next time, on the disk that has temporary files')
   .option('--json', 'one JSON object a line')
-  .option('--svg <file>', 'draw it, too')
   .parse()
-  .opts<{ messages: string; size: number; seconds: number; keep?: string; json?: boolean; svg?: string }>();
+  .opts<{ messages: string; size: number; seconds: number; keep?: string; json?: boolean }>();
 
 endWith(run());
 
 async function run(): Promise<void> {
   if (!flags.json) process.stdout.write(HEAD);
   const folder = flags.keep ?? temporaryFolder('bench');
-  const rows: HistoryRow[] = [];
   for (const messages of flags.messages.split(',').map(Number)) {
     const row = await measure(messages, path.join(folder, `${messages}-${flags.size}`));
-    rows.push(row);
     process.stdout.write(`${flags.json ? JSON.stringify(row) : showRow(row)}\n`);
   }
-  if (flags.svg) writeFileSync(flags.svg, plot([historyPanels(rows)]));
 }
 
 async function measure(messages: number, folder: string): Promise<HistoryRow> {

@@ -5,7 +5,6 @@ import { endWith } from './command';
 import { showResult } from './figures';
 import { measure } from './measure';
 import { checkPeers } from './peers';
-import { sweep } from './sweep';
 import { WORKLOADS } from './workloads';
 
 interface Flags {
@@ -22,15 +21,12 @@ interface Flags {
   readonly peers?: boolean;
   readonly against?: string;
   readonly json?: boolean;
-  readonly svg?: string;
 }
 
 /** What a workload has other defaults for. */
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   clients: { clients: 10_000 },
   balancers: { window: 1 },
-  // There are eleven rows.
-  sweep: { seconds: 2 },
 };
 /** Short turns, and many: what the machine does meanwhile hits both builds alike. */
 const IN_TURNS: Partial<Flags> = { seconds: 1.5, runs: 20 };
@@ -44,7 +40,7 @@ const command = new Command('bench')
   .option('--rooms <n>', 'rooms that the clients share out; one for each of them, for delivery one for all', Number)
   .option('--window <n>', 'posts of each client that are sent and not acknowledged', Number, 128)
   .option('--size <bytes>', 'bytes of a post', Number, 100)
-  .option('--seconds <n>', 'seconds of each run; of the sweep 2, with --against 1.5', Number, 10)
+  .option('--seconds <n>', 'seconds of each run; with --against 1.5', Number, 10)
   .option('--runs <n>', 'runs, of which the median counts; with --against 20 of each build', Number, 3)
   .option('--kills <n>', 'how often failover kills the leader, and balancers a balancer', Number, 20)
   .addOption(new Option('--servers <n>').choices(['1', '3', '5', '7']).argParser(Number).default(3))
@@ -52,10 +48,9 @@ const command = new Command('bench')
   .option('--peers', 'etcd, NATS and RabbitMQ beside it, where they are installed')
   .option(
     '--against <commit>',
-    'build that commit too, load both in turns, and print the ratios; no-metrics: what metrics cost',
+    'build that commit too, load both in turns, and print the ratios',
   )
   .option('--json', 'one JSON object a line')
-  .option('--svg <file>', 'draw the sweep, too')
   .parse();
 
 endWith(run(settingsOf(command)));
@@ -67,7 +62,6 @@ async function run(flags: Flags): Promise<void> {
     process.stdout.write(`${flags.json ? JSON.stringify(result) : show(result)}\n`);
   };
   if (flags.against !== undefined) return print(await compareWith(flags.against, load), showAgainst);
-  if (flags.workload === 'sweep') return sweep(load, flags);
   print(await measure(load), showResult);
 }
 

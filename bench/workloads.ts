@@ -24,7 +24,6 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   throughput: posting,
   latency: posting,
   delivery,
-  sweep: posting,
   failover,
   balancers,
   flood,
@@ -32,7 +31,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 };
 
 /** Those of them that post without pause: there is a ceiling to each. */
-export const STEADY: readonly string[] = ['throughput', 'latency', 'delivery', 'sweep'];
+export const STEADY: readonly string[] = ['throughput', 'latency', 'delivery'];
 
 /** Those whose clients post at a pace of their own, whatever is outstanding. */
 export const PACED: readonly string[] = ['clients', 'flood'];

@@ -1,15 +1,12 @@
 /** `--against`: this build and that of another commit, loaded in turns, so that the moods of the machine hit both alike. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync } from 'node:fs';
-import { get } from 'node:http';
+import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { progress } from '../command';
 import { showLoad } from '../figures';
 import { measuredHere } from '../measure';
-import { freePorts } from '../ports';
 import { cpuMsOf, residentMbOf, stolenMs, writtenBytesOn } from '../usage';
 import { built, commitOf, ROOT } from './build';
 import { type ComparedFigures, comparePairs, type Pair, showCompared, type TurnFigures } from './pairs';
@@ -22,8 +19,6 @@ const SIDE = path.join('bench', 'against', 'side.ts');
 const WARM_UP: Turn = { warmUpMs: 2000, ms: 1000 };
 /** In each turn, until as much is outstanding as will be. */
 const RAMP_MS = 250;
-/** In place of a commit: this build with metrics is compared with itself without them. */
-const NO_METRICS = 'no-metrics';
 
 export interface AgainstSettings extends SideSettings {
   readonly workload: string;
@@ -48,13 +43,12 @@ export async function compareWith(revision: string, settings: AgainstSettings): 
   const { workload, servers, storage, clients, rooms, window, size, runs, seconds } = settings;
   if (!WORKLOADS.includes(workload)) throw new Error(`--against does ${WORKLOADS.join(', ')}, not ${workload}`);
   const { name, folder } = otherBuild(revision);
-  const metricsPorts = revision === NO_METRICS ? await somePorts(servers + 1) : [];
   const load = { servers, storage, clients, rooms, window, size };
   const sides: Side[] = [];
   try {
     for (const root of [ROOT, folder]) {
       progress(`starting the cluster of ${root}`);
-      sides.push(await Side.start(root, sides.length === 0 ? { ...load, metricsPorts } : load));
+      sides.push(await Side.start(root, load));
     }
     const [startMs, stolenBeforeMs] = [performance.now(), stolenMs()];
     const figures = comparePairs(await inTurns(sides as [Side, Side], runs, { warmUpMs: RAMP_MS, ms: 1000 * seconds }));
@@ -67,24 +61,11 @@ export async function compareWith(revision: string, settings: AgainstSettings): 
 }
 
 function otherBuild(revision: string): { readonly name: string; readonly folder: string } {
-  if (revision === NO_METRICS) return { name: revision, folder: ROOT };
   const commit = commitOf(revision);
   progress(`building ${revision}`);
   const folder = built(commit);
-  cpSync(path.join(ROOT, SIDE), path.join(folder, SIDE));
+  if (!existsSync(path.join(folder, SIDE))) throw new Error(`${revision} is too old to compare with: it has no ${SIDE}`);
   return { name: commit.slice(0, 7), folder };
-}
-
-async function somePorts(count: number): Promise<readonly number[]> {
-  const first = await freePorts(count);
-  return Array.from({ length: count }, (_, offset) => first + offset);
-}
-
-/** Reads the metrics of a process in the middle of a turn. So each turn has a scrape, however short it is. */
-async function scrapeDuring({ warmUpMs, ms }: Turn, port: number): Promise<void> {
-  await sleep(warmUpMs + ms / 2);
-  const [response] = await once(get(`http://127.0.0.1:${port}/metrics`, { agent: false }), 'response');
-  if (response.resume().statusCode !== 200) throw new Error(`/metrics at port ${port}: ${response.statusCode}`);
 }
 
 /** For a person. */
@@ -140,8 +121,7 @@ class Side {
     const cpuMsBefore = this.each(cpuMsOf);
     // Clusters have their data there.
     const writtenBefore = writtenBytesOn(tmpdir());
-    const scrapes = (this.load.metricsPorts ?? []).map((port) => scrapeDuring(turn, port));
-    const [{ posted, ...figures }] = await Promise.all([this.ask<TurnReport>(turn), ...scrapes]);
+    const { posted, ...figures } = await this.ask<TurnReport>(turn);
     const cpuMs = this.each(cpuMsOf) - cpuMsBefore;
     this.posted += posted;
     this.writtenBytes += (writtenBytesOn(tmpdir()) - writtenBefore) / this.pids.length;

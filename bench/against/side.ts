@@ -1,7 +1,6 @@
 /**
  * A build under load: its own cluster, and clients of its own code in this process, which post only when they are told to.
- * `--against` copies this file into the other build. So it uses nothing but what `cluster.ts`, `load.ts` and `figures.ts` have
- * had since commit 9afb8e9.
+ * Each build runs its own version of this file. So keep its path, and only add to the messages that it takes and sends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BenchCluster } from '../cluster';
@@ -17,8 +16,6 @@ export interface SideSettings {
   readonly window: number;
   /** Bytes of a post. */
   readonly size: number;
-  /** One for each process, if they serve metrics. */
-  readonly metricsPorts?: readonly number[];
 }
 
 /** Posts for a while; what happens in the first part of it does not count. */
