@@ -1,11 +1,10 @@
 /** `npm run bench`: measures a cluster of its own on this machine, and prints what it saw. */
 import { Command, Option } from 'commander';
 import { compareWith, showAgainst } from './against';
-import { endWith } from './command';
-import { showResult } from './figures';
-import { measure } from './measure';
+import { endWith } from './lib/command';
+import { showResult } from './lib/figures';
+import { measure, WORKLOADS } from './measure';
 import { checkPeers } from './peers';
-import { WORKLOADS } from './workloads';
 
 interface Flags {
   readonly workload: string;
@@ -46,10 +45,7 @@ const command = new Command('bench')
   .addOption(new Option('--servers <n>').choices(['1', '3', '5', '7']).argParser(Number).default(3))
   .addOption(new Option('--storage <kind>').choices(['disk', 'memory']).default('disk'))
   .option('--peers', 'etcd, NATS and RabbitMQ beside it, where they are installed')
-  .option(
-    '--against <commit>',
-    'build that commit too, load both in turns, and print the ratios',
-  )
+  .option('--against <commit>', 'build that commit too, load both in turns, and print the ratios')
   .option('--json', 'one JSON object a line')
   .parse();
 

@@ -1,13 +1,34 @@
 /** One measurement: a workload on a cluster of its own, and beside it what bare sockets do. */
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
-import { ceiling } from './ceiling';
-import { BenchCluster } from './cluster';
-import { progress } from './command';
-import type { Result } from './figures';
+import { clients } from './clients';
+import { balancers, failover } from './failover';
+import { flood } from './flood';
+import { BenchCluster } from './lib/cluster';
+import { progress } from './lib/command';
+import type { Result } from './lib/figures';
+import type { Figures, Workload, WorkloadSettings } from './lib/workload';
 import { peers } from './peers';
 import { compare } from './peers/table';
-import { type Figures, PACED, STEADY, WORKLOADS, type WorkloadSettings } from './workloads';
+import { delivery, posting } from './posting';
+import { ceiling } from './posting/ceiling';
+
+/** What `--workload` can name. Each has a folder. */
+export const WORKLOADS: Readonly<Record<string, Workload>> = {
+  throughput: posting,
+  latency: posting,
+  delivery,
+  failover,
+  balancers,
+  flood,
+  clients,
+};
+
+/** Those of them that post without pause: there is a ceiling to each. */
+const STEADY: readonly string[] = ['throughput', 'latency', 'delivery'];
+
+/** Those whose clients post at a pace of their own, whatever is outstanding. */
+const PACED: readonly string[] = ['clients', 'flood'];
 
 export interface Measurement extends Omit<WorkloadSettings, 'warmUpSeconds' | 'progress'> {
   readonly servers: number;

@@ -5,8 +5,8 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { launchBrowser } from '../bench/browser';
-import { freePorts } from '../bench/ports';
+import { launchBrowser } from '../bench/lib/browser';
+import { freePorts } from '../bench/lib/ports';
 import { ChatWindow } from '../test/e2e/chat-window';
 import { Cluster, synod } from '../test/e2e/cluster';
 import { screenSvg } from './screen-svg';

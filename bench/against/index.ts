@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { progress } from '../command';
-import { showLoad } from '../figures';
+import { progress } from '../lib/command';
+import { showLoad } from '../lib/figures';
+import { cpuMsOf, residentMbOf, stolenMs, writtenBytesOn } from '../lib/usage';
 import { measuredHere } from '../measure';
-import { cpuMsOf, residentMbOf, stolenMs, writtenBytesOn } from '../usage';
 import { built, commitOf, ROOT } from './build';
 import { type ComparedFigures, comparePairs, type Pair, showCompared, type TurnFigures } from './pairs';
 import type { SideReady, SideSettings, Turn, TurnReport } from './side';
@@ -64,7 +64,8 @@ function otherBuild(revision: string): { readonly name: string; readonly folder:
   const commit = commitOf(revision);
   progress(`building ${revision}`);
   const folder = built(commit);
-  if (!existsSync(path.join(folder, SIDE))) throw new Error(`${revision} is too old to compare with: it has no ${SIDE}`);
+  if (!existsSync(path.join(folder, SIDE)))
+    throw new Error(`${revision} is too old to compare with: it has no ${SIDE}`);
   return { name: commit.slice(0, 7), folder };
 }
 

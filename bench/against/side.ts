@@ -3,9 +3,9 @@
  * Each build runs its own version of this file. So keep its path, and only add to the messages that it takes and sends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BenchCluster } from '../cluster';
-import { quantile } from '../figures';
-import { Load } from '../load';
+import { BenchCluster } from '../lib/cluster';
+import { quantile } from '../lib/figures';
+import { Load } from '../lib/load';
 
 export interface SideSettings {
   readonly servers: number;

@@ -1,7 +1,8 @@
 /** Takes the leader of a peer away under load, again and again, and measures how long nothing was acknowledged. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Figure, figure } from '../figures';
-import { longestGap, type WorkloadSettings } from '../workloads';
+import { longestGap } from '../failover';
+import { type Figure, figure } from '../lib/figures';
+import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';
 import { NODES, type PeerClient, type PeerCluster } from './peer';
 

@@ -1,7 +1,7 @@
 /** `--peers`: what others make of the same load, where they are installed. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import type { WorkloadSettings } from '../workloads';
+import type { WorkloadSettings } from '../lib/workload';
 import { etcd } from './etcd';
 import { failover } from './failover';
 import { nats } from './nats';

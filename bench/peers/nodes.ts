@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { removeFolder, temporaryFolder } from '../folders';
-import { cpuMsOf } from '../usage';
+import { removeFolder, temporaryFolder } from '../lib/folders';
+import { cpuMsOf } from '../lib/usage';
 
 const START_MS = 120_000;
 const LOOK_MS = 200;

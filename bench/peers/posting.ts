@@ -1,7 +1,7 @@
 /** Posts to a peer without pause, as the product's load does, and counts by the same code. */
-import type { Figure } from '../figures';
-import { steady } from '../steady';
-import type { WorkloadSettings } from '../workloads';
+import type { Figure } from '../lib/figures';
+import { steady } from '../lib/steady';
+import type { WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';
 import { NODES, type PeerClient, type PeerCluster, type PeerSettings } from './peer';
 

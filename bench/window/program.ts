@@ -11,10 +11,10 @@ import { showWindow } from '../../src/client/terminal/window';
 import { loadConfig } from '../../src/config/load';
 import { seededRandom } from '../../src/lib/prng';
 import { createZeroMqTransport } from '../../src/transport/zeromq';
-import { clientsOf } from '../client';
-import { quantile } from '../figures';
-import { newSigner } from '../signer';
-import { residentMbOf } from '../usage';
+import { clientsOf } from '../lib/client';
+import { quantile } from '../lib/figures';
+import { newSigner } from '../lib/signer';
+import { residentMbOf } from '../lib/usage';
 import { encodeSignal, type Signal, type Typing } from './signals';
 
 const [file = '', room = '', seconds = '10'] = process.argv.slice(2);

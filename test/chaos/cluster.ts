@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePorts } from '../../bench/ports';
+import { freePorts } from '../../bench/lib/ports';
 import { EXIT } from '../../src/lib/exit';
 import { BIN } from '../e2e/constants';
 import type { Network } from './network';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs';
 import { createServer } from 'node:http';
 import path from 'node:path';
-import { launchBrowser } from '../../bench/browser';
-import { freePorts } from '../../bench/ports';
+import { launchBrowser } from '../../bench/lib/browser';
+import { freePorts } from '../../bench/lib/ports';
 import { ChatWindow } from './chat-window';
 import { Conversation, closedLater, irssi, testWithCluster } from './programs';
 

@@ -1,6 +1,6 @@
 /** `synod members` with real processes. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { freePorts } from '../../bench/ports';
+import { freePorts } from '../../bench/lib/ports';
 import { EXIT } from '../../src/lib/exit';
 import { Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';

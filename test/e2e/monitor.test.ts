@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePorts } from '../../bench/ports';
+import { freePorts } from '../../bench/lib/ports';
 import { synod as commandLine } from '../../src/cli/supervise';
 import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';

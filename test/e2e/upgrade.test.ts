@@ -1,6 +1,6 @@
 /** This version and the next in one cluster, with real processes. */
 import { readFileSync } from 'node:fs';
-import { installNextVersion } from '../../bench/next-version';
+import { installNextVersion } from '../../bench/lib/next-version';
 import { EXIT } from '../../src/lib/exit';
 import { FORMAT } from '../../src/storage/folder';
 import { PROTOCOL_VERSION } from '../../src/wire/frames';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
-import { endWith } from '../../bench/command';
+import { endWith } from '../../bench/lib/command';
 import { clientSecurity } from '../../src/cli/security';
 import { loadConfig } from '../../src/config/load';
 import { EXIT } from '../../src/lib/exit';

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { freePorts } from '../../bench/ports';
+import { freePorts } from '../../bench/lib/ports';
 import { writeKeyFile } from '../../src/keys/key-file';
 import { type ConnectOptions, connect } from '../../src/library';
 import { newKeyPair } from '../../src/transport/security';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type RequestOptions, request, type Server } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { freePorts } from '../../bench/ports';
+import { freePorts } from '../../bench/lib/ports';
 import { openEndpoint } from '../../src/monitor/endpoint';
 import { doorMetrics, STARTING, type Watched } from '../../src/monitor/metrics';
 

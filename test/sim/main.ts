@@ -1,6 +1,6 @@
 /** `npm run simulate`: whole clusters under random faults, a seed each. */
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { progress } from '../../bench/command';
+import { progress } from '../../bench/lib/command';
 import { EXIT } from '../../src/lib/exit';
 import { mutants } from './mutants';
 import { CONDITIONS, type Condition, FAULT_KINDS, type FaultKind, type Plan, type PlanOptions } from './plan';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pack, unpack } from 'msgpackr';
 import { Dealer } from 'zeromq';
-import { freePorts } from '../../bench/ports';
+import { freePorts } from '../../bench/lib/ports';
 import { runBalancer } from '../../src/balancer/process';
 import { init } from '../../src/cli/init';
 import { securityOf } from '../../src/cli/security';

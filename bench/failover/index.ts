@@ -1,86 +1,14 @@
-/** What can be measured. Each workload runs on a cluster of its own and gives one result. */
+/** How long people wait when the leader or a balancer is lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterReport } from '../src/cli/status';
-import { clients } from './clients';
-import type { BenchCluster } from './cluster';
-import { type Figure, figure } from './figures';
-import { flood } from './flood';
-import { halfLoad } from './half-load';
-import { Load, type LoadSettings } from './load';
-import { type Steady, type SteadySettings, steady } from './steady';
-import { verified } from './verify';
-
-export interface WorkloadSettings extends Omit<LoadSettings, 'name'>, SteadySettings {
-  /** Servers to kill, for `failover`. */
-  readonly kills: number;
-  /** Posts of each client that are sent and not acknowledged. */
-  readonly window: number;
-}
-
-export type Figures = Readonly<Record<string, Figure>>;
-export type Workload = (cluster: BenchCluster, settings: WorkloadSettings) => Promise<Figures>;
-
-export const WORKLOADS: Readonly<Record<string, Workload>> = {
-  throughput: posting,
-  latency: posting,
-  delivery,
-  failover,
-  balancers,
-  flood,
-  clients,
-};
-
-/** Those of them that post without pause: there is a ceiling to each. */
-export const STEADY: readonly string[] = ['throughput', 'latency', 'delivery'];
-
-/** Those whose clients post at a pace of their own, whatever is outstanding. */
-export const PACED: readonly string[] = ['clients', 'flood'];
-
-/** Posts without pause for a while, several times. */
-function posting(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
-  return onLoad(cluster, settings, (load) => full(cluster, load, settings));
-}
-
-/** The same, and then half as much of it. */
-function delivery(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
-  return onLoad(cluster, settings, async (load) => {
-    const most = await full(cluster, load, settings);
-    return { ...most, ...(await halfLoad(load, most.postsPerSec.median, settings)) };
-  });
-}
-
-/** Has clients for it, and counts the elections meanwhile. */
-async function onLoad(
-  cluster: BenchCluster,
-  settings: WorkloadSettings,
-  use: (load: Load) => Promise<Figures>,
-): Promise<Figures> {
-  const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
-  const ballots = await cluster.ballots();
-  const figures = await use(load);
-  const elections = figure([(await cluster.ballots()) - ballots]);
-  load.dispose();
-  return { ...figures, elections, verified: await verified(cluster, load.told, settings) };
-}
-
-async function full(cluster: BenchCluster, load: Load, settings: WorkloadSettings): Promise<Figures & Steady> {
-  load.start(settings.window);
-  const seen = await steady(
-    {
-      reset: () => load.reset(),
-      latenciesMs: () => load.posters.flatMap((poster) => poster.latenciesMs),
-      deliveries: () => load.deliveries,
-      serverCpuMs: () => cluster.cpuMs().servers,
-      writtenBytes: () => cluster.writtenBytes(),
-    },
-    settings,
-  );
-  await load.finish();
-  return { ...seen };
-}
+import type { ClusterReport } from '../../src/cli/status';
+import type { BenchCluster } from '../lib/cluster';
+import { figure } from '../lib/figures';
+import { Load } from '../lib/load';
+import { verified } from '../lib/verify';
+import type { Figures, WorkloadSettings } from '../lib/workload';
 
 /** Takes the leader away again and again under load, and measures how long nothing was acknowledged. */
-async function failover(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
+export async function failover(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
   load.start(settings.window);
   await sleep(settings.warmUpSeconds * 1000);
@@ -107,7 +35,7 @@ async function failover(cluster: BenchCluster, settings: WorkloadSettings): Prom
 }
 
 /** The same with the balancer that has most clients, out of two. */
-async function balancers(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
+export async function balancers(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
   const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
   load.start(settings.window);
   await sleep(settings.warmUpSeconds * 1000);

@@ -1,6 +1,6 @@
 /** What was seen at one size of the history, and how it is printed: as rows of a table in Markdown. */
 
-import { tableHead, tableLine } from './table';
+import { tableHead, tableLine } from '../lib/table';
 
 export interface HistoryRow {
   readonly messages: number;

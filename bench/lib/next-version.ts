@@ -1,10 +1,10 @@
 /** A stand-in for the version after this one, for tests and measurements of upgrades: this build with higher version numbers. */
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { FORMAT } from '../src/storage/folder';
-import { PROTOCOL_VERSION } from '../src/wire/frames';
+import { FORMAT } from '../../src/storage/folder';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 
-const ROOT = path.join(__dirname, '..');
+const ROOT = path.join(__dirname, '../..');
 
 /** Copies the build into a folder. It uses the dependencies of this checkout. @returns its executable */
 export function installNextVersion(folder: string): string {

@@ -1,5 +1,5 @@
 /** Figures over several runs, and how they are printed. */
-import { type ComparedPeer, showPeers } from './peers/table';
+import { type ComparedPeer, showPeers } from '../peers/table';
 
 export interface Figure {
   readonly median: number;

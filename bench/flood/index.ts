@@ -2,11 +2,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Client } from '../src/client/session/client';
-import type { BenchCluster } from './cluster';
-import { figure, quantile } from './figures';
+import type { Client } from '../../src/client/session/client';
+import type { BenchCluster } from '../lib/cluster';
+import { figure, quantile } from '../lib/figures';
+import type { Figures, WorkloadSettings } from '../lib/workload';
 import { FLOODS, type FloodKind } from './floods';
-import type { Figures, WorkloadSettings } from './workloads';
 
 /** What each of the others posts. */
 const POSTS_A_SECOND = 20;

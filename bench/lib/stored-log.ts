@@ -1,15 +1,15 @@
 /** Every event that a stopped server has on its disk: those of its history, and those of its log that come after. */
 
-import type { ChatEvent } from '../src/chat/events';
-import { eventsOf } from '../src/chat/events';
-import { ChatState } from '../src/chat/state';
-import { openFolderOf } from '../src/cli/folders';
-import type { ClusterConfig, ServerConfig } from '../src/config/schema';
-import { loadStored, type StoredServer } from '../src/data-folder/stored';
-import { runsOf } from '../src/history/block';
-import { readVolume } from '../src/history/volume';
-import { finish } from '../src/storage/work';
-import { decodeBatch } from '../src/wire/batch';
+import type { ChatEvent } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/events';
+import { ChatState } from '../../src/chat/state';
+import { openFolderOf } from '../../src/cli/folders';
+import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
+import { loadStored, type StoredServer } from '../../src/data-folder/stored';
+import { runsOf } from '../../src/history/block';
+import { readVolume } from '../../src/history/volume';
+import { finish } from '../../src/storage/work';
+import { decodeBatch } from '../../src/wire/batch';
 
 /** Some at a time, each once; those of the history room by room. @throws StorageError, HistoryError */
 export async function* storedEvents(

@@ -1,18 +1,18 @@
 /** Fills the data folders of a cluster that does not run: by the real state machine and history, without the sockets. */
 
 import { existsSync, linkSync, readdirSync, rmSync } from 'node:fs';
-import { type Command, type Entry, toGroupCommands } from '../src/chat/commands';
-import { ChatState } from '../src/chat/state';
-import { identityOf } from '../src/cli/folders';
-import type { ClusterConfig } from '../src/config/schema';
-import { snapshotChunks } from '../src/data-folder/snapshot-file';
-import { History } from '../src/history/history';
-import { writeVolume } from '../src/history/volume';
-import { type Random, randomInt, seededRandom } from '../src/lib/prng';
-import { KINDS } from '../src/storage/files';
-import { openStorage } from '../src/storage/server-storage';
-import type { Storage } from '../src/storage/storage';
-import { finish } from '../src/storage/work';
+import { type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
+import { ChatState } from '../../src/chat/state';
+import { identityOf } from '../../src/cli/folders';
+import type { ClusterConfig } from '../../src/config/schema';
+import { snapshotChunks } from '../../src/data-folder/snapshot-file';
+import { History } from '../../src/history/history';
+import { writeVolume } from '../../src/history/volume';
+import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
+import { KINDS } from '../../src/storage/files';
+import { openStorage } from '../../src/storage/server-storage';
+import type { Storage } from '../../src/storage/storage';
+import { finish } from '../../src/storage/work';
 
 const SPEAKERS = 10;
 const BATCH = 500;

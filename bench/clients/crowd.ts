@@ -1,9 +1,9 @@
 /** Very many clients, in as many processes as their sockets need. */
 import { type ChildProcess, fork } from 'node:child_process';
 import path from 'node:path';
+import { cpuMsOf, residentMbOf } from '../lib/usage';
+import { type Acknowledged, together } from '../lib/verify';
 import type { CrowdAnswer, CrowdOrder, CrowdReport } from './crowd-part';
-import { cpuMsOf, residentMbOf } from './usage';
-import { type Acknowledged, together } from './verify';
 
 export interface CrowdSettings {
   /** The file of the cluster's configuration. */

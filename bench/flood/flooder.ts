@@ -3,19 +3,19 @@
  * other, says `ready` to whoever started it, and at any answer begins. It counts how many frames it tried to send.
  */
 import { randomBytes } from 'node:crypto';
-import { toGroupCommands } from '../src/chat/commands';
-import { clientSecurity } from '../src/cli/security';
-import { Client } from '../src/client/session/client';
-import { loadConfig } from '../src/config/load';
-import { thisMachine } from '../src/lib/machine';
-import { seededRandom } from '../src/lib/prng';
-import type { Dealer, Frames, Transport } from '../src/transport/transport';
-import { createZeroMqTransport } from '../src/transport/zeromq';
-import { encodeEntry } from '../src/wire/batch';
-import { createClientCodec } from '../src/wire/client';
-import { decodeToClient, encodeClient, PROTOCOL_VERSION } from '../src/wire/frames';
+import { toGroupCommands } from '../../src/chat/commands';
+import { clientSecurity } from '../../src/cli/security';
+import { Client } from '../../src/client/session/client';
+import { loadConfig } from '../../src/config/load';
+import { thisMachine } from '../../src/lib/machine';
+import { seededRandom } from '../../src/lib/prng';
+import type { Dealer, Frames, Transport } from '../../src/transport/transport';
+import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { encodeEntry } from '../../src/wire/batch';
+import { createClientCodec } from '../../src/wire/client';
+import { decodeToClient, encodeClient, PROTOCOL_VERSION } from '../../src/wire/frames';
+import { newSigner } from '../lib/signer';
 import { FLOODS, type FloodKind } from './floods';
-import { newSigner } from './signer';
 
 /** What it says before, so that there are pages to read: lines, and their bytes. */
 const SAID = { lines: 150, bytes: 3500 };

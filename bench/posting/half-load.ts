@@ -1,10 +1,10 @@
 /** How soon what is posted is read at half of what could be posted at most: nothing queues up there. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { figure, quantile } from './figures';
-import type { Load } from './load';
-import { Pacer } from './pacer';
-import type { SteadySettings } from './steady';
-import type { Figures } from './workloads';
+import { figure, quantile } from '../lib/figures';
+import type { Load } from '../lib/load';
+import { Pacer } from '../lib/pacer';
+import type { SteadySettings } from '../lib/steady';
+import type { Figures } from '../lib/workload';
 
 /** @param mostPerSec posts that were acknowledged without any pause */
 export async function halfLoad(

@@ -6,15 +6,15 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { spawn } from '@lydell/node-pty';
 import { Command } from 'commander';
-import { MAX_LINES_SCROLLED } from '../src/client/model/lines';
-import { BenchCluster } from './cluster';
-import { endWith, progress } from './command';
-import { Load } from './load';
-import { Pacer } from './pacer';
-import { type PhaseReport, SignalReader } from './window/signals';
-import { FIRST_SIZE, Typist } from './window/typist';
+import { MAX_LINES_SCROLLED } from '../../src/client/model/lines';
+import { BenchCluster } from '../lib/cluster';
+import { endWith, progress } from '../lib/command';
+import { Load } from '../lib/load';
+import { Pacer } from '../lib/pacer';
+import { type PhaseReport, SignalReader } from './signals';
+import { FIRST_SIZE, Typist } from './typist';
 
-const PROGRAM = path.join(__dirname, 'window', 'program.ts');
+const PROGRAM = path.join(__dirname, 'program.ts');
 /** A key press that waits longer is felt. */
 const TARGET_MS = 50;
 /** What a draw ends with. */

@@ -1,11 +1,11 @@
 /** The product's client, as the benchmarks use it. */
 
-import { Client, type ConnectOptions } from '../src/client/session/client';
-import type { ClientEvent } from '../src/client/session/events';
-import type { ClusterConfig } from '../src/config/schema';
-import { thisMachine } from '../src/lib/machine';
-import type { Signer } from '../src/lib/signer';
-import type { Transport } from '../src/transport/transport';
+import { Client, type ConnectOptions } from '../../src/client/session/client';
+import type { ClientEvent } from '../../src/client/session/events';
+import type { ClusterConfig } from '../../src/config/schema';
+import { thisMachine } from '../../src/lib/machine';
+import type { Signer } from '../../src/lib/signer';
+import type { Transport } from '../../src/transport/transport';
 
 /** Makes clients of one cluster in this process. */
 export type NewClient = (nick: string, onEvent: (event: ClientEvent) => void) => Client;

@@ -1,7 +1,7 @@
 /** One client that posts, and what came back to it. */
 
-import type { Client } from '../src/client/session/client';
-import type { ClientEvent } from '../src/client/session/events';
+import type { Client } from '../../src/client/session/client';
+import type { ClientEvent } from '../../src/client/session/events';
 import type { NewClient } from './client';
 import { ageMs, stamped } from './stamp';
 import { Tally, type TallySum } from './tally';

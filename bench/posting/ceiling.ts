@@ -6,8 +6,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import path from 'node:path';
 import { curveKeyPair, Dealer } from 'zeromq';
-import { defaultLimits } from '../src/config/limits';
-import type { KeyPair } from '../src/transport/security';
+import { defaultLimits } from '../../src/config/limits';
+import type { KeyPair } from '../../src/transport/security';
+import { removeFolder, temporaryFolder } from '../lib/folders';
+import { freePorts } from '../lib/ports';
+import { steady } from '../lib/steady';
+import { cpuMsOf } from '../lib/usage';
+import type { Figures, WorkloadSettings } from '../lib/workload';
 import {
   ACKNOWLEDGED,
   address,
@@ -20,11 +25,6 @@ import {
   POSTS,
   postBytes,
 } from './ceiling-parts';
-import { removeFolder, temporaryFolder } from './folders';
-import { freePorts } from './ports';
-import { steady } from './steady';
-import { cpuMsOf } from './usage';
-import type { Figures, WorkloadSettings } from './workloads';
 
 export interface CeilingSettings extends WorkloadSettings {
   readonly servers: number;

@@ -1,8 +1,8 @@
 /** Every line of some rooms as a client reads them, page by page: of a cluster that has nothing on its disks. */
 
-import type { Client } from '../src/client/session/client';
-import type { ClientEvent, HistoryEvent, MessageEvent } from '../src/client/session/events';
-import { MAX_PAGE_LINES } from '../src/client/session/limits';
+import type { Client } from '../../src/client/session/client';
+import type { ClientEvent, HistoryEvent, MessageEvent } from '../../src/client/session/events';
+import { MAX_PAGE_LINES } from '../../src/client/session/limits';
 import type { NewClient } from './client';
 
 /** Some at a time, each once; those of a room from the last to the first page. */

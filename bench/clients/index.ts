@@ -1,10 +1,10 @@
 /** What it costs that the same lines are said by very many clients instead of a few. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BenchCluster } from './cluster';
+import type { BenchCluster } from '../lib/cluster';
+import { type Figure, figure, quantile } from '../lib/figures';
+import { type Acknowledged, together, verified } from '../lib/verify';
+import type { Figures, WorkloadSettings } from '../lib/workload';
 import { Crowd } from './crowd';
-import { type Figure, figure, quantile } from './figures';
-import { type Acknowledged, together, verified } from './verify';
-import type { Figures, WorkloadSettings } from './workloads';
 
 /** Of all clients of a room, each of whom posts once in so many seconds. */
 const MEMBERS = 100;

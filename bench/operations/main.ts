@@ -6,14 +6,14 @@ import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { loadConfig } from '../src/config/load';
-import { BenchCluster } from './cluster';
-import { endWith, progress } from './command';
-import { figure } from './figures';
-import { Load } from './load';
-import { installNextVersion } from './next-version';
-import { freePorts } from './ports';
-import { tableHead, tableLine } from './table';
+import { loadConfig } from '../../src/config/load';
+import { BenchCluster } from '../lib/cluster';
+import { endWith, progress } from '../lib/command';
+import { figure } from '../lib/figures';
+import { Load } from '../lib/load';
+import { installNextVersion } from '../lib/next-version';
+import { freePorts } from '../lib/ports';
+import { tableHead, tableLine } from '../lib/table';
 
 const RUNS = 5;
 /** How long to go on watching after each piece of work, milliseconds. */

@@ -2,15 +2,15 @@
  * Some of the clients of a crowd, in a process of their own: `crowd-part.ts`, and then orders come as messages, each of
  * which is answered when it is carried out.
  */
-import { clientSecurity } from '../src/cli/security';
-import { loadConfig } from '../src/config/load';
-import { seededRandom } from '../src/lib/prng';
-import { createZeroMqTransport } from '../src/transport/zeromq';
-import { clientsOf } from './client';
-import { Load, type LoadSettings } from './load';
-import { Pacer } from './pacer';
-import { newSigner } from './signer';
-import type { Acknowledged } from './verify';
+import { clientSecurity } from '../../src/cli/security';
+import { loadConfig } from '../../src/config/load';
+import { seededRandom } from '../../src/lib/prng';
+import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { clientsOf } from '../lib/client';
+import { Load, type LoadSettings } from '../lib/load';
+import { Pacer } from '../lib/pacer';
+import { newSigner } from '../lib/signer';
+import type { Acknowledged } from '../lib/verify';
 
 export type CrowdOrder =
   | { readonly type: 'come'; readonly config: string; readonly load: LoadSettings }

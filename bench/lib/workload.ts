@@ -1,0 +1,15 @@
+/** A workload runs on a cluster of its own, and gives figures. */
+import type { BenchCluster } from './cluster';
+import type { Figure } from './figures';
+import type { LoadSettings } from './load';
+import type { SteadySettings } from './steady';
+
+export interface WorkloadSettings extends Omit<LoadSettings, 'name'>, SteadySettings {
+  /** Servers to kill, for `failover`. */
+  readonly kills: number;
+  /** Posts of each client that are sent and not acknowledged. */
+  readonly window: number;
+}
+
+export type Figures = Readonly<Record<string, Figure>>;
+export type Workload = (cluster: BenchCluster, settings: WorkloadSettings) => Promise<Figures>;

@@ -1,0 +1,51 @@
+/** Clients that post without pause: how many posts and deliveries, and how soon. */
+import type { BenchCluster } from '../lib/cluster';
+import { figure } from '../lib/figures';
+import { Load } from '../lib/load';
+import { type Steady, steady } from '../lib/steady';
+import { verified } from '../lib/verify';
+import type { Figures, WorkloadSettings } from '../lib/workload';
+import { halfLoad } from './half-load';
+
+/** Posts without pause for a while, several times. */
+export function posting(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
+  return onLoad(cluster, settings, (load) => full(cluster, load, settings));
+}
+
+/** The same, and then half as much of it. */
+export function delivery(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
+  return onLoad(cluster, settings, async (load) => {
+    const most = await full(cluster, load, settings);
+    return { ...most, ...(await halfLoad(load, most.postsPerSec.median, settings)) };
+  });
+}
+
+/** Has clients for it, and counts the elections meanwhile. */
+async function onLoad(
+  cluster: BenchCluster,
+  settings: WorkloadSettings,
+  use: (load: Load) => Promise<Figures>,
+): Promise<Figures> {
+  const load = await Load.online(cluster.client, { ...settings, name: 'bench' });
+  const ballots = await cluster.ballots();
+  const figures = await use(load);
+  const elections = figure([(await cluster.ballots()) - ballots]);
+  load.dispose();
+  return { ...figures, elections, verified: await verified(cluster, load.told, settings) };
+}
+
+async function full(cluster: BenchCluster, load: Load, settings: WorkloadSettings): Promise<Figures & Steady> {
+  load.start(settings.window);
+  const seen = await steady(
+    {
+      reset: () => load.reset(),
+      latenciesMs: () => load.posters.flatMap((poster) => poster.latenciesMs),
+      deliveries: () => load.deliveries,
+      serverCpuMs: () => cluster.cpuMs().servers,
+      writtenBytes: () => cluster.writtenBytes(),
+    },
+    settings,
+  );
+  await load.finish();
+  return { ...seen };
+}
