@@ -48,7 +48,7 @@ process.once('disconnect', () => void Promise.resolve(cluster?.stop()).finally((
 async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
-  await cluster.startAll();
+  await cluster.serve();
   // A post is quicker at the leader, and chance decides who leads. So if one client posts, each server gets one, and they take turns.
   const loads: Load[] = [];
   while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {

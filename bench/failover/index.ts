@@ -14,13 +14,13 @@ export async function failover(cluster: BenchCluster, settings: WorkloadSettings
   await sleep(settings.warmUpSeconds * 1000);
   const killed = await gapsWithout(cluster, load, settings, {
     name: 'kill',
-    take: (leader) => cluster.kill(leader),
+    take: (leader) => cluster.signal(`server ${leader}`, 'SIGKILL'),
     giveBack: (leader) => cluster.startServer(leader),
   });
   const stopped = await gapsWithout(cluster, load, settings, {
     name: 'stop',
-    take: (leader) => cluster.signal(leader, 'SIGSTOP'),
-    giveBack: (leader) => cluster.signal(leader, 'SIGCONT'),
+    take: (leader) => cluster.signal(`server ${leader}`, 'SIGSTOP'),
+    giveBack: (leader) => cluster.signal(`server ${leader}`, 'SIGCONT'),
   });
   await cluster.until(isWhole);
   await load.finish();
@@ -43,8 +43,9 @@ export async function balancers(cluster: BenchCluster, settings: WorkloadSetting
     const { ofClients } = await gapsWithout(cluster, load, settings, {
       name: signal,
       whom: (report) => report.balancers.find((one) => 'pid' in one && 2 * one.clients >= settings.clients)?.id ?? 0,
-      take: (id) => cluster.signalBalancer(id, signal),
-      giveBack: (id) => (signal === 'SIGSTOP' ? cluster.signalBalancer(id, 'SIGCONT') : cluster.startBalancer(id)),
+      take: (id) => cluster.signal(cluster.nameOf('balancer', id), signal),
+      giveBack: (id) =>
+        signal === 'SIGSTOP' ? cluster.signal(cluster.nameOf('balancer', id), 'SIGCONT') : cluster.startBalancer(id),
       // Clients are more patient for a minute after a silence.
       ...(signal === 'SIGSTOP' && { times: 1 }),
     });

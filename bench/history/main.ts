@@ -3,7 +3,6 @@
  * posting beside it, and bringing all of it back to a server that lost its disk.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
@@ -60,7 +59,7 @@ async function measure(messages: number, folder: string): Promise<HistoryRow> {
   return onCluster(async (cluster) => {
     await fill(cluster.config, { messages, size: flags.size, rooms: ROOMS, folder, progress });
     const diskMb = Math.round(sizeOf(cluster.dataDir(1)));
-    await cluster.startAll();
+    await cluster.serve();
     const startMs = await startOf(cluster, 3);
     const pages = await readPages(cluster, messages);
     const restored = await restore(cluster);
@@ -118,7 +117,7 @@ async function startOf(cluster: BenchCluster, id: number): Promise<number> {
   const times: number[] = [];
   for (let turn = 1; turn <= TURNS; turn += 1) {
     progress(`starting, ${turn} of ${TURNS}`);
-    await cluster.end(id);
+    await cluster.signal(`server ${id}`, 'SIGKILL');
     const [program, ...args] = synod(['--version']);
     const nodeMs = elapsed(() => spawnSync(program, args));
     const startedAt = performance.now();
@@ -195,7 +194,7 @@ async function restore(
 
 /** @returns megabytes a second, from the start of its process until it votes */
 async function wipedAndBack(cluster: BenchCluster, id: number, load?: Load): Promise<number> {
-  await cluster.end(id);
+  await cluster.signal(`server ${id}`, 'SIGKILL');
   cluster.wipe(id);
   await sleep(WARM_UP_MS);
   load?.reset();

@@ -2,13 +2,12 @@
  * `npm run bench:irc`: what the door for IRC clients costs. How long a line takes from one IRC client to another, compared with two
  * clients of the chat, in turns on the same cluster; and the memory of the door for each of many users.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
-import { childEnv, synod } from '../../src/cli/supervise';
 import type { ClientEvent } from '../../src/client/session/events';
 import { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
@@ -37,16 +36,14 @@ endWith(run());
 async function run(): Promise<void> {
   const cluster = await BenchCluster.start({ servers: 3, storage: 'disk' });
   const port = await freePorts(1);
-  const [program, ...args] = synod(['door', '--shared', '--config', cluster.config.file, '--port', String(port)]);
-  const env = { ...childEnv(), SYNOD_LOG: 'error' };
-  const door = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'], env });
+  const door = cluster.start('door', ['door', '--shared', '--port', String(port)]);
   try {
     const say = await ircPair(port);
     await compareLatency(cluster, say);
     if (flags.abuse) await measureAbuse(door, port, say);
     else await measureUsers(door, port, say);
   } finally {
-    door.kill();
+    await cluster.signal('door', 'SIGTERM');
     await cluster.stop();
   }
 }

@@ -1,11 +1,6 @@
 /** A cluster of its own for a measurement: real processes, fresh data folders, gone at the end. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { init } from '../../src/cli/init';
 import { statusKeys } from '../../src/cli/security';
 import { type ClusterReport, look, type ServerReport } from '../../src/cli/status';
-import { childEnv, synod } from '../../src/cli/supervise';
 import { DEFAULT_LIMITS } from '../../src/config/limits';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
@@ -14,8 +9,8 @@ import { keyText, type Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/transport/transport';
 import { createZeroMqTransport } from '../../src/transport/zeromq';
 import { clientsOf, type NewClient } from './client';
-import { removeFolder, temporaryFolder } from './folders';
-import { freePorts } from './ports';
+import { temporaryFolder } from './folders';
+import { type End, type Launch, RealCluster } from './real-cluster';
 import { newSigner } from './signer';
 import { cpuMsOf, residentMbOf, writtenBytesOn } from './usage';
 
@@ -31,17 +26,14 @@ export interface ClusterSettings {
   readonly storage: 'disk' | 'memory';
   /** Of the longest post, when that is longer than usual. */
   readonly textBytes?: number;
-  /** Each process that starts serves its metrics at the next of these ports. */
-  readonly metricsPorts?: readonly number[];
 }
 
-export class BenchCluster {
-  /** The executable of the processes that are started from now on; undefined: that of this checkout. */
-  bin: string | undefined;
-  private readonly children = new Map<string, ChildProcess>();
-  private readonly transport: Transport;
+export class BenchCluster extends RealCluster {
+  // `create` sets these three.
+  config!: ClusterConfig;
+  private transport!: Transport;
   /** A client in this process, of somebody who is not limited. The next one is of somebody else. */
-  readonly client: NewClient;
+  client!: NewClient;
   /** Which of the processes ended by itself. */
   private failure: string | undefined;
   private onBroken: (error: Error) => void = () => {};
@@ -50,53 +42,42 @@ export class BenchCluster {
     this.onBroken = reject;
   });
 
-  private constructor(
-    private readonly folder: string,
-    readonly config: ClusterConfig,
-    people: readonly Signer[],
-    private readonly metricsPorts: number[],
-  ) {
-    const { security } = statusKeys(config, {}, () => {});
-    this.transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
-    let clients = 0;
-    this.client = clientsOf(config, this.transport, () => {
-      clients += 1;
-      return people[clients % people.length] as Signer;
-    });
+  private constructor() {
+    super(temporaryFolder('bench'));
     this.broken.catch(() => {}); // Not everybody waits for it.
   }
 
   /** Starts all processes and waits until clients are served. */
   static async start(settings: ClusterSettings): Promise<BenchCluster> {
     const cluster = await BenchCluster.create(settings);
-    await cluster.startAll();
+    await cluster.serve();
     return cluster;
   }
 
   /** Only the configuration; nothing runs yet. */
-  static async create({
-    servers,
-    balancers = 1,
-    storage,
-    textBytes = 0,
-    metricsPorts = [],
-  }: ClusterSettings): Promise<BenchCluster> {
-    const folder = temporaryFolder('bench');
+  static async create({ servers, balancers = 1, storage, textBytes = 0 }: ClusterSettings): Promise<BenchCluster> {
+    const cluster = new BenchCluster();
     const people = Array.from({ length: PEOPLE }, newSigner);
     const unlimited = people.map(({ key }) => keyText(key));
-    const [operator = ''] = unlimited;
-    const basePort = await freePorts(2 * (balancers + servers));
-    await init({ servers, balancers, basePort, out: folder, storage, operator });
-    const file = path.join(folder, 'cluster.json');
-    const limits = { textBytes: Math.max(DEFAULT_LIMITS.textBytes, textBytes) };
-    const written = JSON.parse(readFileSync(file, 'utf8'));
-    writeFileSync(file, JSON.stringify({ ...written, people: { unlimited, guests: true }, limits }));
-    return new BenchCluster(folder, loadConfig(file), people, [...metricsPorts]);
+    await cluster.init(servers, balancers, `--storage=${storage}`, `--operator=${unlimited[0]}`);
+    cluster.configure((written) => {
+      written.people = { unlimited, guests: true };
+      written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
+    });
+    const config = loadConfig(cluster.file);
+    const { security } = statusKeys(config, {}, () => {});
+    const transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
+    let clients = 0;
+    const client = clientsOf(config, transport, () => people[++clients % people.length] as Signer);
+    cluster.config = config;
+    cluster.transport = transport;
+    cluster.client = client;
+    return cluster;
   }
 
-  async startAll(): Promise<void> {
-    for (const { id } of this.config.balancers) this.startBalancer(id);
-    for (const { id } of this.config.servers) this.startServer(id);
+  /** Starts all processes and waits until clients are served. */
+  async serve(): Promise<void> {
+    this.startAll();
     await this.until(
       ({ leader, balancer, servers: all }) =>
         leader !== 0 &&
@@ -105,60 +86,10 @@ export class BenchCluster {
     );
   }
 
-  startBalancer(id: number): void {
-    this.spawn(`balancer ${id}`, ['balancer', ...(id === 1 ? [] : ['--id', String(id)])]);
-  }
-
-  async restartBalancer(): Promise<void> {
-    await this.end(1, 'SIGTERM', 'balancer');
-    this.startBalancer(1);
-  }
-
-  /** Returns at once. */
-  signalBalancer(id: number, signal: NodeJS.Signals): void {
-    this.children.get(`balancer ${id}`)?.kill(signal);
-    // Its exit status is no failure.
-    if (signal === 'SIGTERM') this.children.delete(`balancer ${id}`);
-  }
-
-  startServer(id: number): void {
-    this.spawn(`server ${id}`, ['server', '--id', String(id)]);
-  }
-
-  /** Ends a server as a power cut would; returns at once. */
-  kill(id: number): void {
-    this.children.get(`server ${id}`)?.kill('SIGKILL');
-  }
-
-  /** Stops a server in the middle of what it does, or has it go on; returns at once. */
-  signal(id: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
-    this.children.get(`server ${id}`)?.kill(signal);
-  }
-
-  /** What is on the disk of a server is gone. It must not run. */
-  wipe(id: number): void {
-    rmSync(this.dataDir(id), { recursive: true, force: true });
-  }
-
-  dataDir(id: number): string {
-    return this.config.servers.find((server) => server.id === id)?.dataDir ?? '';
-  }
-
-  /** Ends a server, as a power cut would unless another signal is named, and waits until it is gone. */
-  async end(id: number, signal: NodeJS.Signals = 'SIGKILL', kind = 'server'): Promise<void> {
-    const name = `${kind} ${id}`;
-    const child = this.children.get(name);
-    if (!child) return;
-    this.children.delete(name);
-    const ended = new Promise((resolve) => child.once('exit', resolve));
-    child.kill(signal);
-    await ended;
-  }
-
   /** What the balancer and the servers have used of the processors so far, milliseconds. */
   cpuMs(): { readonly balancer: number; readonly servers: number } {
     const servers = this.config.servers.reduce((sum, { id }) => sum + cpuMsOf(this.pidOf(`server ${id}`)), 0);
-    return { balancer: cpuMsOf(this.pidOf('balancer 1')), servers };
+    return { balancer: cpuMsOf(this.pidOf('balancer')), servers };
   }
 
   /** What each server has written to its disk so far, on average; NaN where the kernel does not say. */
@@ -168,7 +99,7 @@ export class BenchCluster {
 
   /** Resident memory of the balancer. */
   balancerMb(): number {
-    return residentMbOf(this.pidOf('balancer 1'));
+    return residentMbOf(this.pidOf('balancer'));
   }
 
   /** The same of the balancer and all servers. */
@@ -209,34 +140,18 @@ export class BenchCluster {
     return stateOf(servers[0] as ServerReport);
   }
 
-  async stop(): Promise<void> {
-    const running = [...this.children.values()].filter(({ exitCode, signalCode }) => exitCode === null && !signalCode);
-    const ended = running.map((child) => new Promise((resolve) => child.once('exit', resolve)));
-    for (const child of running) child.kill('SIGKILL');
-    await Promise.all(ended);
+  override async stop(): Promise<void> {
+    await super.stop();
     await this.transport.close();
-    removeFolder(this.folder);
   }
 
-  private pidOf(name: string): number {
-    return this.children.get(name)?.pid ?? 0;
+  protected override launchOf(): Launch {
+    return { env: { SYNOD_LOG: 'error' }, log: 'inherit' };
   }
 
-  private spawn(name: string, args: readonly string[]): void {
-    const env = { ...childEnv(), SYNOD_LOG: 'error' };
-    const metrics = this.metricsPorts.splice(0, 1).map((port) => `--metrics=${port}`);
-    const words = [...args, ...metrics, '--config', this.config.file];
-    const [program, ...rest] = this.bin ? ([process.execPath, this.bin, ...words] as const) : synod(words);
-    const child = spawn(program, rest, {
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-      env,
-    });
-    child.once('exit', (status) => {
-      if (!status || this.children.get(name) !== child) return;
-      this.failure = `${name} ended with ${status}`;
-      this.onBroken(new Error(this.failure));
-    });
-    this.children.set(name, child);
+  protected override onUnexpectedEnd(name: string, end: End): void {
+    this.failure = `${name} ended with ${end}`;
+    this.onBroken(new Error(this.failure));
   }
 }
 

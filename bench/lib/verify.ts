@@ -49,7 +49,7 @@ interface Line {
 async function* linesOf(cluster: BenchCluster, rooms: readonly string[]): AsyncGenerator<readonly Line[], void> {
   const { config } = cluster;
   if (config.storage === 'memory') return yield* pagedLines(cluster.client, rooms);
-  await Promise.all(config.servers.map(({ id }) => cluster.end(id, 'SIGTERM')));
+  await Promise.all(config.servers.map(({ id }) => cluster.signal(`server ${id}`, 'SIGTERM')));
   const [first] = config.servers;
   if (!first) return;
   for await (const events of storedEvents(config, first)) yield events.filter(({ kind }) => kind === 'message');

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { loadConfig } from '../../src/config/load';
+import { EXIT } from '../../src/lib/exit';
 import { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
 import { figure } from '../lib/figures';
@@ -47,7 +48,7 @@ async function run(cluster: BenchCluster): Promise<void> {
   const command = (...words: string[]) => {
     return promisify(execFile)(process.execPath, [next, ...words, '--config', file]);
   };
-  await cluster.startAll();
+  await cluster.serve();
   cluster.bin = next;
   const load = await Load.online(cluster.client, { clients: 8, size: 100, rooms: 8, name: 'work' });
   load.start(1);
@@ -63,7 +64,7 @@ async function run(cluster: BenchCluster): Promise<void> {
   await measure('nothing', () => sleep(AFTER_MS));
   const restartAll = async (pauseMs: number) => {
     for (const { id } of cluster.config.servers) {
-      await cluster.end(id, 'SIGTERM');
+      await cluster.signal(`server ${id}`, 'SIGTERM');
       cluster.startServer(id);
       await cluster.until(({ servers }) => servers.every(({ state }) => state === 'leader' || state === 'follower'));
       await sleep(pauseMs);
@@ -71,7 +72,9 @@ async function run(cluster: BenchCluster): Promise<void> {
   };
   await measure('upgrade all servers', () => restartAll(INSTALL_MS));
   await measure('restart them without a pause', () => restartAll(0));
-  await measure('upgrade the only balancer', () => cluster.restartBalancer());
+  await measure('upgrade the only balancer', () =>
+    cluster.signal('balancer', 'SIGTERM').then(() => cluster.startBalancer()),
+  );
   await measure('back up', () => command('backup', path.join(folder, 'backup')));
   const port = await freePorts(4);
   await measure('grow from 3 to 5', async () => {
@@ -80,6 +83,7 @@ async function run(cluster: BenchCluster): Promise<void> {
     for (const id of [4, 5]) cluster.startServer(id);
     await done;
   });
+  for (const id of [1, 2]) cluster.allow(`server ${id}`, EXIT.removed);
   await measure('shrink from 5 to 3', () => command('members', 'remove', '1', '2'));
   await load.finish();
   load.dispose();

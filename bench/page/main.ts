@@ -4,7 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
-import { spawnBound, synod } from '../../src/cli/supervise';
+import { synod } from '../../src/cli/supervise';
 import { launchBrowser } from '../lib/browser';
 import { BenchCluster } from '../lib/cluster';
 import { endWith } from '../lib/command';
@@ -45,8 +45,7 @@ async function run(): Promise<void> {
   const { file } = cluster.config;
   const port = await freePorts(1);
   const flags = ['--config', file, '--identity', `${file}.pem`];
-  process.env.SYNOD_LOG = 'error';
-  const door = spawnBound(synod(['door', ...flags, '--port', '0', '--web-port', String(port)]), 'inherit');
+  cluster.start('door', ['door', '--identity', `${file}.pem`, '--port', '0', '--web-port', String(port)]);
   try {
     const writer = cluster.client('writer', () => {});
     let lines = 0;
@@ -61,7 +60,7 @@ async function run(): Promise<void> {
     await measureHistory(browser, link);
     await measureFlood(browser, link, post);
   } finally {
-    door.kill();
+    await cluster.signal('door', 'SIGTERM');
     await browser.close();
     await cluster.stop();
   }

@@ -4,26 +4,21 @@ import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePorts } from '../../bench/lib/ports';
+import { type End, type Launch, RealCluster } from '../../bench/lib/real-cluster';
 import { EXIT } from '../../src/lib/exit';
-import { BIN } from '../e2e/constants';
 import type { Network } from './network';
-import type { Processes } from './processes';
 import { PATIENCE_S, run, untilNone } from './tools';
 
 /** Small, so that snapshots are taken and sent all the time, although people post slowly. */
 const LIMITS = { snapshotBytes: 64 * 1024 };
-
-interface Configuration {
-  balancers: { id: number; clients: string; servers: string }[];
-  servers: { id: number; pub: string; rep: string; dataDir: string }[];
-}
+const WRONG_CLOCK = path.join(__dirname, 'wrong-clock.js');
 
 function idOf(name: string): string {
   return name.replace(/^\D+/, '');
 }
 
-export class Cluster {
-  readonly config: string;
+export class Cluster extends RealCluster {
+  readonly config = this.file;
   readonly balancers = ['balancer-1', 'balancer-2'];
   doorPort = 0;
   /** The last one that `synod status` has named. */
@@ -36,11 +31,11 @@ export class Cluster {
 
   /** @param hosts with them, each server has a network namespace and a file system of its own */
   constructor(
-    readonly folder: string,
-    readonly processes: Processes,
+    folder: string,
+    private readonly fail: (why: string) => void,
     private readonly hosts?: { readonly network: Network; readonly diskBytes: number },
   ) {
-    this.config = path.join(folder, 'cluster.json');
+    super(folder);
   }
 
   get network(): Network {
@@ -54,27 +49,27 @@ export class Cluster {
 
   /** The process ids of all workers that the door has had. */
   private get workers(): number[] {
-    const log = readFileSync(this.processes.logOf('door'), 'utf8');
+    const log = readFileSync(this.logOf('door'), 'utf8');
     return [...log.matchAll(/worker (\d+) is ready/g)].map(([, pid]) => Number(pid));
   }
 
   async create(servers: number): Promise<void> {
-    await run(process.execPath, [BIN, 'init', '--servers', `${servers}`, '--balancers', '2', '--out', this.folder]);
+    await this.init(servers, this.balancers.length);
     this.lastId = servers;
     const config = this.read();
     const addresses = async (name: string) => {
       const { host, port } = await this.addHost(name);
       return [`tcp://${host}:${port}`, `tcp://${host}:${port + 1}`] as const;
     };
-    for (const one of config.balancers) [one.clients, one.servers] = await addresses(`balancer-${one.id}`);
+    for (const one of config.balancers ?? []) [one.clients, one.servers] = await addresses(`balancer-${one.id}`);
     for (const server of config.servers) [server.pub, server.rep] = await addresses(`server-${server.id}`);
-    writeFileSync(this.config, JSON.stringify({ ...config, limits: LIMITS }, null, 2));
-    for (const balancer of this.balancers) this.startBalancer(balancer);
+    this.configure((written) => Object.assign(written, config, { limits: LIMITS }));
+    for (const balancer of this.balancers) this.restart(balancer);
     for (const server of this.servers) await this.install(server);
     this.watch();
     await this.untilHealthy();
     this.doorPort = await this.freePair();
-    this.processes.start('door', [process.execPath, ...this.command('door', '--port', `${this.doorPort}`)]);
+    this.start('door', ['door', '--port', `${this.doorPort}`]);
     await this.untilDoorWorks();
   }
 
@@ -87,8 +82,8 @@ export class Cluster {
       const { host, port } = await this.addHost(name);
       words.push(`${idOf(name)}=${host}:${port}`);
     }
-    for (const name of leavers) this.processes.allow(name, EXIT.removed);
-    await this.processes.kill('status');
+    for (const name of leavers) this.allow(name, EXIT.removed);
+    await this.kill('status');
     await Promise.all([
       this.synod('members', action, ...words, '--timeout', `${PATIENCE_S}`),
       ...newcomers.map(async (name) => {
@@ -96,7 +91,7 @@ export class Cluster {
         await this.install(name);
       }),
     ]);
-    for (const name of leavers) await this.processes.untilEnded(name);
+    for (const name of leavers) await this.untilEnded(name);
     this.watch();
   }
 
@@ -115,16 +110,45 @@ export class Cluster {
       await run('mount', ['--bind', data, this.dataOf(server)]);
     }
     this.setClock(server, 0);
-    this.startServer(server);
+    this.restart(server);
   }
 
-  startServer(name: string): void {
-    const args = ['--require', path.join(__dirname, 'wrong-clock.js'), ...this.command('server', '--id', idOf(name))];
-    this.processes.start(name, [...this.nodeOn(name), ...args], { WRONG_CLOCK_FILE: this.clockOf(name) });
+  /** Starts a server or a balancer that does not run. */
+  restart(name: string): void {
+    if (this.balancers.includes(name)) this.startBalancer(Number(idOf(name)));
+    else this.startServer(Number(idOf(name)));
   }
 
-  startBalancer(name: string): void {
-    this.processes.start(name, [...this.nodeOn(name), ...this.command('balancer', '--id', idOf(name))]);
+  kill(name: string): Promise<void> {
+    return this.signal(name, 'SIGKILL');
+  }
+
+  shutDown(name: string): Promise<void> {
+    void this.signal(name, 'SIGTERM');
+    return this.untilEnded(name);
+  }
+
+  untilEnded(name: string): Promise<void> {
+    return untilNone(() => (this.endOf(name) === undefined ? [`${name} has not ended`] : []));
+  }
+
+  /** Also the name of its network namespace, and of its log file. */
+  override nameOf(kind: string, id: number): string {
+    return `${kind}-${id}`;
+  }
+
+  protected override launchOf(name: string): Launch {
+    const isServer = name.startsWith('server');
+    const hasHost = isServer || this.balancers.includes(name);
+    return {
+      log: { file: this.logOf(name) },
+      ...(hasHost && this.hosts && { wrapper: this.hosts.network.enter(name) }),
+      ...(isServer && { preload: WRONG_CLOCK, env: { WRONG_CLOCK_FILE: this.clockOf(name) } }),
+    };
+  }
+
+  protected override onUnexpectedEnd(name: string, end: End): void {
+    this.fail(`${name} ended with ${end}: see ${this.logOf(name)}`);
   }
 
   /** The door starts the next one by itself. */
@@ -139,8 +163,7 @@ export class Cluster {
   }
 
   dataOf(server: string): string {
-    const { dataDir = server } = this.read().servers.find(({ id }) => `${id}` === idOf(server)) ?? {};
-    return path.resolve(this.folder, dataDir);
+    return this.dataDir(Number(idOf(server)));
   }
 
   /** A folder on the same file system as the server's data. */
@@ -151,22 +174,19 @@ export class Cluster {
   /** Puts the data folders on the real disk, where they outlast the namespaces. */
   async keepData(): Promise<void> {
     for (const server of this.servers.filter((one) => existsSync(this.diskOf(one)))) {
-      await this.processes.kill(server);
+      await this.kill(server);
       await run('umount', [this.dataOf(server)]);
       await cp(path.join(this.diskOf(server), 'data'), this.dataOf(server), { recursive: true });
     }
   }
 
   synod(...args: string[]): Promise<string> {
-    return run(process.execPath, this.command(...args));
+    return run(process.execPath, [this.bin, ...args, '--config', this.file]);
   }
 
   /** Follows the status of the servers that the configuration has now. */
   private watch(): void {
-    const { stdout } = this.processes.start('status', [
-      process.execPath,
-      ...this.command('status', '--json', '--watch'),
-    ]);
+    const { stdout } = this.start('status', ['status', '--json', '--watch'], 'pipe');
     if (!stdout) return;
     createInterface({ input: stdout }).on('line', (line) => {
       const { leader, problems } = JSON.parse(line);
@@ -183,9 +203,9 @@ export class Cluster {
     await untilNone(() => (this.reports < fresh ? ['synod status prints nothing'] : this.problems));
     // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
-    if (damaged) throw new Error(`${damaged} set its data aside: see ${this.processes.logOf(damaged)}`);
+    if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
     if (this.doorPort !== 0 && this.workers.length > this.killedWorkers + 1) {
-      throw new Error(`a worker of the door ended by itself: see ${this.processes.logOf('door')}`);
+      throw new Error(`a worker of the door ended by itself: see ${this.logOf('door')}`);
     }
   }
 
@@ -202,19 +222,11 @@ export class Cluster {
     }
   }
 
-  private nodeOn(host: string): string[] {
-    return [...(this.hosts?.network.enter(host) ?? []), process.execPath];
-  }
-
-  private command(...args: string[]): string[] {
-    return [BIN, ...args, '--config', this.config];
+  private logOf(name: string): string {
+    return path.join(this.folder, `${name}.log`);
   }
 
   private clockOf(server: string): string {
     return path.join(this.folder, `${server}.clock`);
-  }
-
-  private read(): Configuration {
-    return JSON.parse(readFileSync(this.config, 'utf8'));
   }
 }

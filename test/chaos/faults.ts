@@ -64,28 +64,27 @@ async function killServer(scene: Scene): Promise<void> {
 }
 
 async function whileDead({ cluster, victim }: Scene, act: (data: string) => Promise<void>): Promise<void> {
-  await cluster.processes.kill(victim);
+  await cluster.kill(victim);
   await act(cluster.dataOf(victim));
-  cluster.startServer(victim);
+  cluster.restart(victim);
 }
 
 async function killBalancer(scene: Scene): Promise<void> {
-  await scene.cluster.processes.kill(scene.victim);
+  await scene.cluster.kill(scene.victim);
   await last(scene);
-  scene.cluster.startBalancer(scene.victim);
+  scene.cluster.restart(scene.victim);
 }
 
 async function stop(scene: Scene): Promise<void> {
-  scene.cluster.processes.signal(scene.victim, 'SIGSTOP');
+  await scene.cluster.signal(scene.victim, 'SIGSTOP');
   await last(scene);
-  scene.cluster.processes.signal(scene.victim, 'SIGCONT');
+  await scene.cluster.signal(scene.victim, 'SIGCONT');
 }
 
 async function restartAll({ cluster, random }: Scene): Promise<void> {
   for (const name of shuffled(random, [...cluster.servers, ...cluster.balancers])) {
-    await cluster.processes.shutDown(name);
-    if (cluster.balancers.includes(name)) cluster.startBalancer(name);
-    else cluster.startServer(name);
+    await cluster.shutDown(name);
+    cluster.restart(name);
     await cluster.untilHealthy();
   }
 }
@@ -105,7 +104,7 @@ async function replaceServer({ cluster, random, tell }: Scene): Promise<void> {
   const old = pick(random, cluster.servers);
   const isDead = random.next() < 0.5;
   tell(`${old}, ${isDead ? 'killed first' : 'alive'}; ${cluster.leader} leads`);
-  if (isDead) await cluster.processes.kill(old);
+  if (isDead) await cluster.kill(old);
   await cluster.changeMembers('replace', [old], 1);
 }
 
@@ -165,13 +164,13 @@ function degrade(...options: string[]): Fault['happen'] {
 async function fillDisk(scene: Scene): Promise<void> {
   const { cluster, victim } = scene;
   const ballast = path.join(cluster.diskOf(victim), 'ballast');
-  cluster.processes.allow(victim, EXIT.disk);
+  cluster.allow(victim, EXIT.disk);
   // Again and again, as the server deletes files.
   const filling = setInterval(() => fill(ballast), 100);
-  await cluster.processes.untilEnded(victim).finally(() => clearInterval(filling));
+  await cluster.untilEnded(victim).finally(() => clearInterval(filling));
   await last(scene);
   await rm(ballast);
-  cluster.startServer(victim);
+  cluster.restart(victim);
 }
 
 function fill(file: string): void {

@@ -10,7 +10,6 @@ import { type HistoryEvent, toJsonLines, violationsOf } from './history';
 import { Network } from './network';
 import { People, withoutPadding } from './people';
 import { aim, episodesOf } from './plan';
-import { Processes } from './processes';
 import { type Lacks, run } from './tools';
 import { type Episode, tableOf, unavailabilityIn } from './unavailability';
 
@@ -47,7 +46,7 @@ async function main(): Promise<number> {
   const hosts = lacks.namespaces
     ? undefined
     : { network: await Network.create(path.join(folder, 'badlink')), diskBytes: (32 + minutes) * 1024 * 1024 };
-  const cluster = new Cluster(folder, new Processes(folder, fail), hosts);
+  const cluster = new Cluster(folder, fail, hosts);
   try {
     await Promise.race([failed, talk(cluster).then(() => check(cluster))]);
     return EXIT.ok;
@@ -108,7 +107,7 @@ async function check(cluster: Cluster): Promise<void> {
   }
   note(`checker: no violation in ${history.filter(({ type }) => type === 'ack').length} acknowledged posts`);
   if (!lacks.porcupine) note(`Porcupine: ${await run(path.join(folder, 'porcupine'), [], toJsonLines(history))}`);
-  await Promise.all(cluster.servers.map((server) => cluster.processes.shutDown(server)));
+  await Promise.all(cluster.servers.map((server) => cluster.shutDown(server)));
   note(`synod verify: ${(await cluster.synod('verify')).split('\n').at(-1)}`);
 }
 

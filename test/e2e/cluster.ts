@@ -1,10 +1,10 @@
 /** A real cluster for the end-to-end tests: processes on free ports, data in a temporary folder, all gone at the end. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
-import { childEnv } from '../../src/cli/supervise';
+import { type Launch, RealCluster } from '../../bench/lib/real-cluster';
 import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
 
@@ -58,12 +58,6 @@ export interface StatusReport {
   };
 }
 
-/** What the tests change of a configuration, and look up in it. */
-interface Configuration extends Record<string, unknown> {
-  people: { operators: readonly string[]; listed?: readonly string[] };
-  limits: Record<string, number>;
-}
-
 export interface ClusterSettings {
   readonly servers?: number;
   readonly balancers?: number;
@@ -76,29 +70,21 @@ export interface ClusterSettings {
   readonly limited?: boolean;
 }
 
-export class Cluster {
-  readonly folder = mkdtempSync(path.join(tmpdir(), 'synod-e2e-'));
-  readonly config = path.join(this.folder, 'cluster.json');
-  /** The executable of the processes that are started from now on. */
-  bin = BIN;
-  private readonly running = new Map<string, ChildProcess>();
+export class Cluster extends RealCluster {
+  readonly config = this.file;
   private readonly clients: JsonClient[] = [];
-  private readonly disks = new Map<number, FaultyDisk>();
-  /** What each process wrote to standard error, for a failing test to show. */
-  readonly logs = new Map<string, string>();
+  private readonly disks = new Map<string, FaultyDisk>();
   /** More options for `balancer` or `server N`, from its next start on. */
   readonly options = new Map<string, readonly string[]>();
 
-  private constructor(private readonly settings: ClusterSettings) {}
+  private constructor(private readonly settings: ClusterSettings) {
+    super(mkdtempSync(path.join(tmpdir(), 'synod-e2e-')));
+  }
 
   /** Writes a configuration on free ports; starts nothing. */
   static async create(settings: ClusterSettings = {}): Promise<Cluster> {
     const cluster = new Cluster(settings);
-    const servers = settings.servers ?? 3;
-    const balancers = settings.balancers ?? 1;
-    const basePort = await freePorts(2 * (balancers + servers));
-    const sizes = ['--servers', String(servers), '--balancers', String(balancers)];
-    await synod(['init', ...sizes, '--base-port', String(basePort), '--out', cluster.folder]);
+    await cluster.init(settings.servers ?? 3, settings.balancers ?? 1);
     cluster.configure((written) => {
       written.limits = settings.limited ? {} : { postsPerSecond: 1_000_000, postBurst: 1_000_000 };
     });
@@ -113,43 +99,26 @@ export class Cluster {
     return cluster;
   }
 
-  get serverIds(): number[] {
-    return Array.from({ length: this.settings.servers ?? 3 }, (_, index) => index + 1);
-  }
-
   private get security(): readonly string[] {
     return this.settings.insecure ? ['--insecure'] : [];
   }
 
-  startAll(): void {
-    for (let id = 1; id <= (this.settings.balancers ?? 1); id += 1) this.startBalancer(id);
-    for (const id of this.serverIds) this.startServer(id);
-  }
-
-  /** The first one is called `balancer`, the others `balancer N`. */
-  startBalancer(id = 1): void {
-    const name = id === 1 ? 'balancer' : `balancer ${id}`;
-    this.spawn(name, [
-      'balancer',
-      '--config',
-      this.config,
-      ...(id === 1 ? [] : ['--id', String(id)]),
-      ...this.security,
-    ]);
-  }
-
-  /** @param config another file than the cluster's */
-  startServer(id: number, config = this.config): void {
-    const storage = this.settings.storage ? ['--storage', this.settings.storage] : [];
-    const disk = this.disks.get(id);
-    this.spawn(`server ${id}`, ['server', '--config', config, '--id', String(id), ...storage, ...this.security], disk);
+  protected override launchOf(name: string): Launch {
+    const { storage, supervised = false } = this.settings;
+    const disk = this.disks.get(name);
+    const stored = storage && name.startsWith('server') ? ['--storage', storage] : [];
+    return {
+      supervised,
+      flags: [...stored, ...this.security, ...(this.options.get(name) ?? [])],
+      ...(disk && { preload: FAULTY_DISK, env: { FAULTY_DISK_FILE: disk.file } }),
+    };
   }
 
   /** Opens a door for IRC clients. @returns its port */
   async startDoor(...flags: readonly string[]): Promise<number> {
     const port = await freePorts(1);
     this.logs.delete('door');
-    this.spawn('door', ['door', '--config', this.config, '--port', String(port), ...flags, ...this.security]);
+    this.start('door', ['door', '--port', String(port), ...flags]);
     await this.untilLogged('door', /open for IRC clients/);
     return port;
   }
@@ -171,51 +140,14 @@ export class Cluster {
 
   /** From its next start on the server has a disk that does as it is told. */
   faultyDisk(id: number): FaultyDisk {
-    const disk = this.disks.get(id) ?? new FaultyDisk(path.join(this.folder, `disk-${id}`));
-    this.disks.set(id, disk);
+    const disk = this.disks.get(`server ${id}`) ?? new FaultyDisk(path.join(this.folder, `disk-${id}`));
+    this.disks.set(`server ${id}`, disk);
     return disk;
-  }
-
-  /** Sends a signal to `balancer` or `server N`; waits for its end unless it is only stopped or continued. */
-  async signal(name: string, signal: NodeJS.Signals): Promise<void> {
-    const child = this.running.get(name);
-    if (!child) throw new Error(`${name} does not run`);
-    if (signal === 'SIGSTOP' || signal === 'SIGCONT') {
-      child.kill(signal);
-      return;
-    }
-    const ended = this.ended(name);
-    child.kill(signal);
-    await ended;
-  }
-
-  /** The exit status, or the signal, with which a process ends. */
-  ended(name: string): Promise<number | NodeJS.Signals> {
-    const child = this.running.get(name);
-    if (!child) throw new Error(`${name} does not run`);
-    if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve(endOf(child));
-    return new Promise((resolve) => child.once('exit', () => resolve(endOf(child))));
-  }
-
-  /** What a data folder holds is gone. The server must not run. */
-  wipe(id: number): void {
-    const { servers } = JSON.parse(readFileSync(this.config, 'utf8')) as { servers: { id: number; dataDir: string }[] };
-    const server = servers.find((candidate) => candidate.id === id);
-    if (!server) throw new Error(`no server ${id}`);
-    rmSync(path.resolve(this.folder, server.dataDir), { recursive: true, force: true });
-  }
-
-  /** Changes the configuration file. */
-  configure(change: (config: Configuration) => void): void {
-    const config = JSON.parse(readFileSync(this.config, 'utf8')) as Configuration;
-    change(config);
-    writeFileSync(this.config, JSON.stringify(config, null, 2));
   }
 
   /** The key of whoever made it. */
   get operator(): string {
-    const { people } = JSON.parse(readFileSync(this.config, 'utf8')) as Configuration;
-    return people.operators[0] ?? '';
+    return this.read().people.operators?.[0] ?? '';
   }
 
   client(nick: string, ...flags: string[]): JsonClient {
@@ -275,34 +207,10 @@ export class Cluster {
     return [...this.logs].map(([name, text]) => `--- ${name}\n${text.slice(-3000)}`).join('\n');
   }
 
-  async stop(): Promise<void> {
+  override async stop(): Promise<void> {
     await Promise.all(this.clients.map((client) => client.kill()));
-    for (const child of this.running.values()) child.kill(this.settings.supervised ? 'SIGTERM' : 'SIGKILL');
-    await Promise.all([...this.running.keys()].map((name) => this.ended(name)));
-    rmSync(this.folder, { recursive: true, force: true });
+    await super.stop();
   }
-
-  private spawn(name: string, args: readonly string[], disk?: FaultyDisk): void {
-    // With a channel to this process, so that it ends with it however the test ends.
-    const env = { ...childEnv(), ...(disk && { FAULTY_DISK_FILE: disk.file }) };
-    const before = disk ? ['--require', FAULTY_DISK] : [];
-    const supervise = this.settings.supervised ? ['supervise', '--'] : [];
-    const child = spawn(
-      process.execPath,
-      [...before, this.bin, ...supervise, ...args, ...(this.options.get(name) ?? [])],
-      {
-        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-        env,
-      },
-    );
-    this.running.set(name, child);
-    child.stderr?.setEncoding('utf8');
-    child.stderr?.on('data', (text: string) => this.logs.set(name, (this.logs.get(name) ?? '') + text));
-  }
-}
-
-function endOf(child: ChildProcess): number | NodeJS.Signals {
-  return child.signalCode ?? child.exitCode ?? 0;
 }
 
 /** What a command printed and how it ended; never rejects. */

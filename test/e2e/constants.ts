@@ -1,6 +1,4 @@
-import path from 'node:path';
-
-export const BIN = path.resolve(__dirname, '../../src/bin.js');
+export { BIN } from '../../bench/lib/real-cluster';
 
 /** Generous: what a test waits for comes as an event; this is only the bound at which it is given up. */
 export const PATIENCE_MS = 60_000;
