@@ -2,9 +2,9 @@
 import { Command, Option } from 'commander';
 import { compareWith, showAgainst } from './against';
 import { endWith } from './lib/command';
-import { showResult } from './lib/figures';
 import { measure, WORKLOADS } from './measure';
 import { checkPeers } from './peers';
+import { showResult } from './result';
 
 interface Flags {
   readonly workload: string;

@@ -6,12 +6,12 @@ import { balancers, failover } from './failover';
 import { flood } from './flood';
 import { BenchCluster } from './lib/cluster';
 import { progress } from './lib/command';
-import type { Result } from './lib/figures';
 import type { Figures, Workload, WorkloadSettings } from './lib/workload';
 import { peers } from './peers';
 import { compare } from './peers/table';
 import { delivery, posting } from './posting';
 import { ceiling } from './posting/ceiling';
+import type { Result } from './result';
 
 /** What `--workload` can name. Each has a folder. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
