@@ -1,9 +1,12 @@
 /** What other programs rely on is in the documents: every JSON object that goes in or comes out, and every exit status. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { z } from 'zod';
 import { Entry, GroupCommand } from '../src/chat/commands';
 import { EventKind } from '../src/chat/events';
 import { parseJsonInput } from '../src/client/commands/input';
+import { LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../src/config/limits';
+import { clusterSchema } from '../src/config/schema';
 import { EXIT } from '../src/lib/exit';
 import { FORMAT } from '../src/storage/folder';
 import { ChatRecord, readRecords } from '../src/transfer/records';
@@ -14,25 +17,25 @@ import { tableOf } from './described';
 
 const root = path.join(__dirname, '..');
 const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
-const client = read('docs/CLIENT.md');
+const bots = read('docs/BOTS.md');
 
 /** Steps of a post, which only the window is told. */
 const NOT_PRINTED = ['sent', 'restored', 'cancelled'];
 
-test('docs/CLIENT.md has each type of JSON input', () => {
+test('docs/BOTS.md has each type of JSON input', () => {
   const { action } = parseJsonInput('{"type":"?"}', 'lobby');
   const allowed = 'message' in action ? action.message.split('allowed: ')[1]?.split(', ') : undefined;
   expect(allowed?.length).toBeGreaterThan(10);
-  const part = client.slice(client.indexOf('## What you can send'), client.indexOf('## What you get'));
+  const part = bots.slice(bots.indexOf('## What you can send'), bots.indexOf('## What you get'));
   for (const type of allowed ?? []) expect(part).toContain(`\`${type}\``);
 });
 
-test('docs/CLIENT.md has each type of event', () => {
+test('docs/BOTS.md has each type of event', () => {
   const types = [...read('src/client/session/events.ts').matchAll(/^ {2}readonly type: '([a-z-]+)'/gm)].map(
     ([, type]) => type as string,
   );
   expect(types.length).toBeGreaterThan(15);
-  const part = client.slice(client.indexOf('## What you get'));
+  const part = bots.slice(bots.indexOf('## What you get'));
   for (const type of types) if (!NOT_PRINTED.includes(type)) expect(part).toContain(`\`${type}\``);
 });
 
@@ -44,6 +47,36 @@ test('docs/EXPORT.md has each field of each record, and an example that can be r
   }
   const example = lines.filter((line) => line.startsWith('{'));
   expect([...readRecords('the example', example)]).toHaveLength(3);
+});
+
+describe('the table in docs/CONFIGURATION.md', () => {
+  const table = read('docs/CONFIGURATION.md').split('\n## ')[1] ?? '';
+
+  interface Described {
+    readonly properties?: Readonly<Record<string, Described>>;
+    readonly items?: Described;
+  }
+
+  /** Such as `servers[].id`. `balancer` has the keys of `balancers`, which the table does not repeat. */
+  function keysOf({ properties, items }: Described, key = ''): readonly string[] {
+    if (items?.properties) return keysOf(items, `${key}[]`);
+    if (!properties || key === 'balancer') return [key];
+    return Object.entries(properties).flatMap(([name, inner]) => keysOf(inner, key ? `${key}.${name}` : name));
+  }
+
+  test('has each key of a configuration, and no other', () => {
+    const listed = (table.match(/^\| `[^|]*/gm) ?? []).flatMap((cell) => cell.match(/[\w.[\]]+/g) ?? []);
+    expect(listed.sort()).toEqual(keysOf(z.toJSONSchema(clusterSchema, { io: 'input' }) as Described).toSorted());
+  });
+
+  test('has the default and the range of each timeout and limit', () => {
+    for (const [section, settings] of Object.entries({ timeouts: TIMEOUT_SETTINGS, limits: LIMIT_SETTINGS })) {
+      for (const [name, numbers] of Object.entries<readonly number[]>(settings)) {
+        const [least, most, fallback] = numbers.map((number) => number.toLocaleString('en'));
+        expect(table).toContain(`| \`${section}.${name}\` | ${fallback} | ${least} to ${most} |`);
+      }
+    }
+  });
 });
 
 test('docs/OPERATIONS.md has each exit status', () => {
@@ -83,6 +116,7 @@ test('the documents name files that there are', () => {
   const folders = ['.', 'src', 'test', 'src/client'];
   for (const document of [
     'README.md',
+    'CONTRIBUTING.md',
     'docs/ARCHITECTURE.md',
     'docs/TESTING.md',
     'docs/LIBRARY.md',

@@ -1,5 +1,5 @@
 /**
- * The events of a client. `--json` prints them as they are, so their fields are a contract: docs/CLIENT.md has them all. Times
+ * The events of a client. `--json` prints them as they are, so their fields are a contract: docs/BOTS.md has them all. Times
  * are milliseconds since the epoch.
  */
 import type { Command, LineKind, PersonKey } from '../../chat/commands';
