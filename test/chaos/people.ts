@@ -1,5 +1,5 @@
 /** People who talk in #lobby through windows, `--json` and the door for IRC, and the history of what they do and see. */
-import { mkdirSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { ChatWindow } from '../e2e/chat-window';
 import { IrcClient } from '../e2e/irc-client';
@@ -22,7 +22,7 @@ const PEOPLE = [
 const MAX_WAITING = 16;
 /** Added to posts with `--json`. A full disk shows only when a file has to grow, and a snapshot needs enough bytes. */
 const PADDING = ' and so on'.repeat(36);
-const READ_LOG_MS = 250;
+const READ_LINES_MS = 250;
 
 export function withoutPadding(line: string): string {
   return line.replace(PADDING, '');
@@ -131,46 +131,35 @@ async function withIrc(person: Person, { doorPort }: Cluster): Promise<Say> {
 }
 
 /**
- * The tick on the screen is the acknowledgement. Lines can scroll by between two pictures, so what the window has shown
- * is read from its log of the room.
+ * The tick on the screen is the acknowledgement. Lines can scroll by between two pictures, so they are also
+ * written to a file as the window gets them (window-lines.js).
  */
 async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
   const { nick, waiting } = person;
-  const logs = path.join(folder, `home-${nick}`, 'logs');
-  const settings = path.join(folder, `home-${nick}`, '.config', 'synod');
-  for (const one of [logs, settings]) mkdirSync(one, { recursive: true });
-  writeFileSync(path.join(settings, 'config.json'), JSON.stringify({ logs }));
-  const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24 });
+  const preload = path.join(__dirname, 'window-lines.js');
+  const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));
   // Each picture ends by restoring the cursor. Half a picture could have the tick of one line before the text of another.
   window.terminal.parser.registerEscHandler({ final: '8' }, () => {
     const screen = window.text;
     for (const text of waiting) if (screen.includes(`✓ ${nick}: ${text}`)) person.ack(text);
-    if (/✗|LINES MISSING|HISTORY DIFFERS/.test(screen)) person.fail(`the window shows\n${screen}`);
+    if (/✗|LINES MISSING/.test(screen)) person.fail(`the window shows\n${screen}`);
     return false;
   });
-  followLogs(logs, (line) => {
-    const [, text] = / (\w+-\d+\..*)$/.exec(line) ?? [];
-    if (text === undefined) return;
+  follow(path.join(folder, `home-${nick}`, 'lines'), (text) => {
     if (waiting.has(text)) person.ack(text);
     person.saw(text);
   });
   return (text) => window.say(text);
 }
 
-/** There is a file for each day. */
-function followLogs(folder: string, onLine: (line: string) => void): void {
-  const opened = new Map<string, number>();
+function follow(name: string, onLine: (line: string) => void): void {
+  const file = openSync(name, 'a+');
   let rest = '';
   setInterval(() => {
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.log'));
-    for (const name of names.sort()) {
-      const file = opened.get(name) ?? openSync(path.join(folder, name), 'r');
-      opened.set(name, file);
-      const lines = (rest + readFileSync(file, 'utf8')).split('\n');
-      rest = lines.pop() ?? '';
-      lines.forEach(onLine);
-    }
-  }, READ_LOG_MS);
+    const lines = (rest + readFileSync(file, 'utf8')).split('\n');
+    rest = lines.pop() ?? '';
+    lines.forEach(onLine);
+  }, READ_LINES_MS);
 }

@@ -14,6 +14,8 @@ export interface ChatWindowOptions {
   readonly flags?: readonly string[];
   readonly columns?: number;
   readonly rows?: number;
+  /** A script that Node loads first. */
+  readonly preload?: string;
 }
 
 export class ChatWindow {
@@ -24,11 +26,12 @@ export class ChatWindow {
   private hasEnded = false;
   private onChange: () => void = () => {};
 
-  constructor({ config, folder, nick, flags = [], columns = 80, rows = 24 }: ChatWindowOptions) {
+  constructor({ config, folder, nick, flags = [], columns = 80, rows = 24, preload }: ChatWindowOptions) {
     const home = path.join(folder, `home-${nick}`);
     mkdirSync(home, { recursive: true });
     this.terminal = new Terminal({ cols: columns, rows, allowProposedApi: true });
-    this.pty = spawn(process.execPath, [BIN, 'chat', '--config', config, '--nick', nick, ...flags], {
+    const before = preload ? ['--require', preload] : [];
+    this.pty = spawn(process.execPath, [...before, BIN, 'chat', '--config', config, '--nick', nick, ...flags], {
       cols: columns,
       rows,
       env: {
