@@ -1,12 +1,11 @@
 /**
  * A build under load: its own cluster, and clients of its own code in this process, which post only when they are told to.
- * `--against` copies this file into the other build. So it uses nothing but what `cluster.ts`, `load.ts` and `figures.ts` have
- * had since commit 9afb8e9.
+ * Each build runs its own version of this file. So keep its path, and only add to the messages that it takes and sends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BenchCluster } from '../cluster';
-import { quantile } from '../figures';
-import { Load } from '../load';
+import { BenchCluster } from '../lib/cluster';
+import { quantile } from '../lib/figures';
+import { Load } from '../lib/load';
 
 export interface SideSettings {
   readonly servers: number;
@@ -17,8 +16,6 @@ export interface SideSettings {
   readonly window: number;
   /** Bytes of a post. */
   readonly size: number;
-  /** One for each process, if they serve metrics. */
-  readonly metricsPorts?: readonly number[];
 }
 
 /** Posts for a while; what happens in the first part of it does not count. */
@@ -51,7 +48,7 @@ process.once('disconnect', () => void Promise.resolve(cluster?.stop()).finally((
 async function start(settings: SideSettings): Promise<SideReady> {
   cluster = await BenchCluster.create({ ...settings, textBytes: settings.size });
   cluster.broken.catch(fail);
-  await cluster.startAll();
+  await cluster.serve();
   // A post is quicker at the leader, and chance decides who leads. So if one client posts, each server gets one, and they take turns.
   const loads: Load[] = [];
   while (loads.length < (settings.clients === 1 ? settings.servers : 1)) {

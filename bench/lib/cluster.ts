@@ -1,0 +1,160 @@
+/** A cluster of its own for a measurement: real processes, fresh data folders, gone at the end. */
+import { statusKeys } from '../../src/cli/security';
+import { type ClusterReport, look, type ServerReport } from '../../src/cli/status';
+import { DEFAULT_LIMITS } from '../../src/config/limits';
+import { loadConfig } from '../../src/config/load';
+import type { ClusterConfig } from '../../src/config/schema';
+import { seededRandom } from '../../src/lib/prng';
+import { keyText, type Signer } from '../../src/lib/signer';
+import type { Transport } from '../../src/transport/transport';
+import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { clientsOf, type NewClient } from './client';
+import { temporaryFolder } from './folders';
+import { type End, type Launch, RealCluster } from './real-cluster';
+import { newSigner } from './signer';
+import { cpuMsOf, residentMbOf, writtenBytesOn } from './usage';
+
+const START_MS = 300_000;
+/** How many clients are of somebody new, each in rooms of their own. */
+const PEOPLE = 256;
+/** Between two looks at the status, unless the looking itself would disturb. */
+const LOOK_MS = 50;
+
+export interface ClusterSettings {
+  readonly servers: number;
+  readonly balancers?: number;
+  readonly storage: 'disk' | 'memory';
+  /** Of the longest post, when that is longer than usual. */
+  readonly textBytes?: number;
+}
+
+export class BenchCluster extends RealCluster {
+  // `create` sets these three.
+  config!: ClusterConfig;
+  private transport!: Transport;
+  /** A client in this process, of somebody who is not limited. The next one is of somebody else. */
+  client!: NewClient;
+  /** Which of the processes ended by itself. */
+  private failure: string | undefined;
+  private onBroken: (error: Error) => void = () => {};
+  /** Rejects when one does. */
+  readonly broken = new Promise<never>((_, reject) => {
+    this.onBroken = reject;
+  });
+
+  private constructor() {
+    super(temporaryFolder('bench'));
+    this.broken.catch(() => {}); // Not everybody waits for it.
+  }
+
+  /** Starts all processes and waits until clients are served. */
+  static async start(settings: ClusterSettings): Promise<BenchCluster> {
+    const cluster = await BenchCluster.create(settings);
+    await cluster.serve();
+    return cluster;
+  }
+
+  /** Only the configuration; nothing runs yet. */
+  static async create({ servers, balancers = 1, storage, textBytes = 0 }: ClusterSettings): Promise<BenchCluster> {
+    const cluster = new BenchCluster();
+    const people = Array.from({ length: PEOPLE }, newSigner);
+    const unlimited = people.map(({ key }) => keyText(key));
+    await cluster.init(servers, balancers, `--storage=${storage}`, `--operator=${unlimited[0]}`);
+    cluster.configure((written) => {
+      written.people = { unlimited, guests: true };
+      written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
+    });
+    const config = loadConfig(cluster.file);
+    const { security } = statusKeys(config, {}, () => {});
+    const transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
+    let clients = 0;
+    const client = clientsOf(config, transport, () => people[++clients % people.length] as Signer);
+    cluster.config = config;
+    cluster.transport = transport;
+    cluster.client = client;
+    return cluster;
+  }
+
+  /** Starts all processes and waits until clients are served. */
+  async serve(): Promise<void> {
+    this.startAll();
+    await this.until(
+      ({ leader, balancer, servers: all }) =>
+        leader !== 0 &&
+        balancer.phase === 'serving' &&
+        all.every(({ state }) => state === 'leader' || state === 'follower'),
+    );
+  }
+
+  /** What the balancer and the servers have used of the processors so far, milliseconds. */
+  cpuMs(): { readonly balancer: number; readonly servers: number } {
+    const servers = this.config.servers.reduce((sum, { id }) => sum + cpuMsOf(this.pidOf(`server ${id}`)), 0);
+    return { balancer: cpuMsOf(this.pidOf('balancer')), servers };
+  }
+
+  /** What each server has written to its disk so far, on average; NaN where the kernel does not say. */
+  writtenBytes(): number {
+    return writtenBytesOn(this.folder) / this.config.servers.length;
+  }
+
+  /** Resident memory of the balancer. */
+  balancerMb(): number {
+    return residentMbOf(this.pidOf('balancer'));
+  }
+
+  /** The same of the balancer and all servers. */
+  totalMb(): number {
+    return this.config.servers.reduce(
+      (sum, { id }) => sum + residentMbOf(this.pidOf(`server ${id}`)),
+      this.balancerMb(),
+    );
+  }
+
+  /** How many ballots there have been: as many more later are as many elections. */
+  async ballots(): Promise<number> {
+    const { servers } = await this.status();
+    return Math.max(...servers.map((server) => ('ballot' in server ? Number.parseInt(server.ballot, 10) : 0)));
+  }
+
+  status(): Promise<ClusterReport> {
+    return look(this.config, this.transport);
+  }
+
+  /** Asks for the status until it is as wanted. */
+  async until(wanted: (report: ClusterReport) => boolean, lookMs = LOOK_MS): Promise<ClusterReport> {
+    const deadline = performance.now() + START_MS;
+    for (;;) {
+      const report = await this.status();
+      if (this.failure) throw new Error(this.failure);
+      if (wanted(report)) return report;
+      if (performance.now() > deadline) throw new Error(`the cluster did not come to be: ${JSON.stringify(report)}`);
+      await new Promise((resolve) => setTimeout(resolve, lookMs));
+    }
+  }
+
+  /** Until every server has the same state. @returns which */
+  async untilEqual(): Promise<string> {
+    const { servers } = await this.until((report) => {
+      return report.servers.every((server) => 'pid' in server) && new Set(report.servers.map(stateOf)).size === 1;
+    });
+    return stateOf(servers[0] as ServerReport);
+  }
+
+  override async stop(): Promise<void> {
+    await super.stop();
+    await this.transport.close();
+  }
+
+  protected override launchOf(): Launch {
+    return { env: { SYNOD_LOG: 'error' }, log: 'inherit' };
+  }
+
+  protected override onUnexpectedEnd(name: string, end: End): void {
+    this.failure = `${name} ended with ${end}`;
+    this.onBroken(new Error(this.failure));
+  }
+}
+
+function stateOf(server: ServerReport): string {
+  return 'pid' in server ? `position ${server.position}, digest ${server.digest}` : server.state;
+}

@@ -1,0 +1,45 @@
+/** Every event that a stopped server has on its disk: those of its history, and those of its log that come after. */
+
+import type { ChatEvent } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/events';
+import { ChatState } from '../../src/chat/state';
+import { openFolderOf } from '../../src/cli/folders';
+import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
+import { loadStored, type StoredServer } from '../../src/data-folder/stored';
+import { runsOf } from '../../src/history/block';
+import { readVolume } from '../../src/history/volume';
+import { finish } from '../../src/storage/work';
+import { decodeBatch } from '../../src/wire/batch';
+
+/** Some at a time, each once; those of the history room by room. @throws StorageError, HistoryError */
+export async function* storedEvents(
+  config: ClusterConfig,
+  server: ServerConfig,
+): AsyncGenerator<readonly ChatEvent[], void> {
+  const storage = await openFolderOf(config, server);
+  try {
+    const stored = await loadStored(storage);
+    for (const volume of stored.snapshot?.volumes ?? []) {
+      for (const block of await finish(readVolume(volume), storage)) yield eventsOf(runsOf(block));
+    }
+    yield inLog(stored);
+  } finally {
+    await storage.close();
+  }
+}
+
+/** By letting its rounds happen again. */
+function inLog({ log, snapshot }: StoredServer): readonly ChatEvent[] {
+  const events: ChatEvent[] = [];
+  const chat = snapshot?.chat ?? new ChatState();
+  let next = snapshot?.round ?? 0;
+  for (const { round, value } of log?.accepted ?? []) {
+    if (round < next) continue;
+    if (round > next) break;
+    next += 1;
+    // Elections leave rounds without a batch.
+    const batch = decodeBatch(value);
+    if (!('bad' in batch)) events.push(...eventsOf(chat.apply(round, batch).runs));
+  }
+  return events;
+}
