@@ -35,7 +35,7 @@ export class GreedyMember {
   private readonly clients: Client[];
   private readonly greed: Greed;
   /** As far as it has heard. */
-  private readonly rooms = new Set<string>();
+  private rooms = new Set<string>();
   private readonly nicks = new Set<string>();
 
   constructor(
@@ -83,7 +83,8 @@ export class GreedyMember {
     const client = clientOf(this.seat, this.appetite.mostBytes, (event) => {
       if (event.type === 'ack') this.outcomes.applied += 1;
       else if (event.type === 'error') this.outcomes.refused += 1;
-      else if (event.type === 'presence' && at === 0) this.onPresence(event);
+      else if (event.type === 'welcome') this.rooms = new Set(event.rooms);
+      else if (event.type === 'presence') this.onPresence(event);
       else if (event.type === 'ended') {
         client.dispose();
         this.clients[at] = this.connect(at);
