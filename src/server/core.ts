@@ -137,8 +137,8 @@ export class ServerCore {
     this.balancers = new Balancers(this.parts, this.housekeeping);
     this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
     this.divergence = new Divergence(this.parts);
-    this.fileSender = new FileSender(this.parts, this.checkpoints, (file) => this.restoring.mend(file));
     this.restoring = new Restoring(this.parts, this.checkpoints);
+    this.fileSender = new FileSender(this.parts, this.checkpoints, this.restoring);
     this.logs = new PeerLogs(this.parts, (peer) => this.onForked(peer));
     this.founding = new Founding(
       this.parts,

@@ -5,11 +5,11 @@
  * and there are pauses between them.
  */
 import type { QuestionId } from '../paxos/effects';
-import type { KeptFile } from '../storage/storage';
 import { call } from '../storage/work';
 import type { FetchPiece } from '../wire/peer';
 import type { Checkpoints } from './checkpoints';
 import type { ServerParts } from './parts';
+import type { Restoring } from './restoring';
 
 const NOTHING = new Uint8Array(0);
 /** How long a peer has to wait if its piece is not ready, milliseconds. */
@@ -26,7 +26,7 @@ export class FileSender {
   constructor(
     private readonly parts: ServerParts,
     private readonly checkpoints: Checkpoints,
-    private readonly onDamaged: (file: KeptFile) => void,
+    private readonly restoring: Pick<Restoring, 'find' | 'mend'>,
   ) {}
 
   onFindSnapshot(from: number, question: QuestionId): void {
@@ -41,7 +41,7 @@ export class FileSender {
       const message = { type: 'FilePiece', name, offset, bytes, waitMs } as const;
       this.parts.send({ type: 'reply', to: from, question, message });
     };
-    const file = this.checkpoints.find(name);
+    const file = this.checkpoints.find(name) ?? this.restoring.find(name);
     if (!file) return tell(NOTHING, 0);
     const waitMs = this.reading ? BUSY_MS : Math.min(BUSY_MS, this.restMs());
     if (waitMs > 0) return tell(NOTHING, waitMs);
@@ -57,7 +57,7 @@ export class FileSender {
     this.parts.files.runOnce(
       () => call('readPiece', name, offset, length),
       (bytes) => {
-        if (bytes && bytes.length < length) this.onDamaged(file);
+        if (bytes && bytes.length < length) this.restoring.mend(file);
         this.reading = false;
         const nowMs = this.nowMs();
         const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;

@@ -51,6 +51,8 @@ export class Restoring {
   private readonly fetching: Fetching;
   /** By the names of the files. */
   private readonly damaged = new Map<string, Damage>();
+  /** The files that the job has got so far, by name. */
+  private readonly fetched = new Map<string, FileInfo>();
 
   constructor(
     private readonly parts: ServerParts,
@@ -75,6 +77,11 @@ export class Restoring {
   get permille(): number | undefined {
     if (this.job?.committed === undefined) return undefined;
     return this.job.snapshot ? Math.floor(1000 * this.fetching.share) : 0;
+  }
+
+  /** A file that this server has got and does not use yet. Its sender's copy may have been damaged since. */
+  find(name: string): FileInfo | undefined {
+    return this.fetched.get(name);
   }
 
   /** Starts a job. This peer said that it no longer has the rounds that are missing here. */
@@ -139,6 +146,7 @@ export class Restoring {
   private stop(): void {
     this.job = undefined;
     this.checkpoints.keepsAll = false;
+    this.fetched.clear();
     this.forgetFiles();
   }
 
@@ -171,6 +179,7 @@ export class Restoring {
     if (this.damaged.has(file.name)) this.onMended(file.name);
     const { job } = this;
     if (!job) return;
+    this.fetched.set(file.name, file);
     if (job.file?.name === file.name) return this.open(job, file);
     if (job.missing.delete(file.name) && job.missing.size === 0) this.findSnapshot(job);
   }

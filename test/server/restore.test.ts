@@ -5,6 +5,7 @@ import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/lim
 import { seededRandom } from '../../src/lib/prng';
 import { loadStored } from '../../src/server/stored';
 import type { MemoryDisk } from '../../src/storage/memory-disk';
+import type { PeerMessage } from '../../src/wire/peer';
 import { VirtualCluster, type VirtualOptions } from './virtual';
 
 const { server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
@@ -391,4 +392,27 @@ test('servers have the same files, wherever they joined and however often they r
   await cluster.pass(1000);
   const [first, ...others] = await Promise.all(cluster.ids.map((id) => filesOf(cluster.disk(id))));
   for (const files of others) expect([...files.keys()]).toEqual([...(first?.keys() ?? [])]);
+});
+
+test('a server that is being restored gives back a volume whose only other copy is gone', async () => {
+  let [server, withheld] = [0, ''];
+  const loses = (_: number, to: number, message: PeerMessage) =>
+    message.type === 'FilePiece' && message.name === withheld && to !== server;
+  const cluster = await VirtualCluster.start({ limits: LIMITS, loses });
+  server = cluster.leader();
+  const [restored, other] = followers(cluster);
+  await cluster.enter(server, 1);
+  cluster.kill(restored);
+  await cluster.say(server, 1, 2, LINES);
+  await cluster.pass(1000);
+  const [first = '', ...later] = (await cluster.disk(server).list('history')).sort().map((name) => `history/${name}`);
+  withheld = later.at(-1) ?? '';
+  await cluster.startServer(restored);
+  await cluster.pass(3000);
+  expect(cluster.core(restored).status().state).toBe('restoring');
+  for (const id of [server, other]) await cluster.disk(id).remove(first);
+  cluster.request(server, 1, { type: 'history', id: 1, room: 'lobby', before: 2, limit: 1 });
+  const answer = () => cluster.told.find(({ message }) => message.type === 'history' || message.type === 'error');
+  await cluster.until('an answer', () => answer() !== undefined);
+  expect(answer()?.message.type).toBe('history');
 });
