@@ -100,6 +100,8 @@ export class Journal {
   static async create(disk: Disk): Promise<void> {
     for (const name of await disk.list(JOURNAL)) await disk.remove(`${JOURNAL}/${name}`);
     await (await Witness.create(disk)).close();
+    // Otherwise the folder could be called ready, and have lost the witness.
+    await disk.syncFolder('');
   }
 
   /** @throws StorageError `corrupt`, and the system's errors */
