@@ -25,8 +25,8 @@ class Server {
 
   constructor(private readonly random: Random) {}
 
-  async live(ending: Ending): Promise<void> {
-    const storage = await this.start(this.dyingAfter(randomInt(this.random, 0, 60), ending));
+  async live(ending: Ending, calls = randomInt(this.random, 0, 60)): Promise<void> {
+    const storage = await this.start(this.dyingAfter(calls, ending));
     if (storage) await this.work(storage);
     if (ending === 'power loss') this.files.losePower(this.random);
   }
@@ -130,6 +130,16 @@ test.each(['killed', 'failed', 'power loss'] as const)('%s at any call, again an
       await server.check();
     } catch (error) {
       throw new Error(`seed ${seed}`, { cause: error });
+    }
+  }
+});
+
+test('a loss of power at any call of the first start leaves a folder that can be used', async () => {
+  for (let calls = 1; calls <= 40; calls += 1) {
+    for (const seed of seeds(20)) {
+      const server = new Server(seededRandom(seed));
+      await server.live('power loss', calls);
+      await server.check();
     }
   }
 });
