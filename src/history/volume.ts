@@ -25,7 +25,7 @@ import { indexKey, isIndex, TargetIndex } from './targets';
 
 /** A chunk with so many bytes is full. What is read of a volume is whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
-const VERSION = 1;
+const VERSION = 2;
 const HEADER_WORDS = 2;
 const ROOM_WORDS = 2;
 const CHUNK_WORDS = 4;

@@ -16,9 +16,9 @@ import { failure, systemFailure } from './failures';
 import { StorageError, type StorageIdentity } from './storage';
 
 /** Raised when the layout of the folder changes, or of the values in the log. */
-export const FORMAT = 15;
+export const FORMAT = 16;
 /** Folders of every format from this one on open. One keeps its format until the log switches on what is new. */
-export const OLDEST_FORMAT = 15;
+export const OLDEST_FORMAT = 16;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';

@@ -160,7 +160,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       'chunk 1 of the snapshot is of an unknown kind',
     ],
     ['more after the end', (chunks) => chunks.push([11, 'end']), `chunk 11 ${OUT}`],
-    ['another version', field([0, 1], 3), 'the snapshot has version 3, not 10'],
+    ['another version', field([0, 1], 3), 'the snapshot has version 3, not 11'],
     ['fewer than it says', field([0, 3, 3], 3), 'the snapshot has 2 sessions, not 3'],
     ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
     ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],

@@ -25,7 +25,7 @@ import { SavedSession } from '../session/saved-session';
 import { MAX_DRAFT_UNITS } from './input/draft';
 
 /** Files of other versions are not read. */
-const VERSION = 3;
+const VERSION = 4;
 const FILE_MODE = 0o600;
 /** How often a window touches its files, and after what time without a touch they are taken over. Milliseconds. */
 export const TOUCH_MS = 5000;

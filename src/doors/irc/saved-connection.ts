@@ -17,7 +17,7 @@ import { Credentials } from '../doorkeeper';
 import { Profile } from './cache';
 
 /** Raise it with each change below. Clients with another version have to connect again. */
-const VERSION = 2;
+const VERSION = 3;
 
 /** A text of several lines that the client is still sending. */
 const OpenBatch = record({

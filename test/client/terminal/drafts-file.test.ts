@@ -47,7 +47,7 @@ describe('the file', () => {
 
   test.each([
     ['{', 'it is not JSON'],
-    [JSON.stringify({ version: 3, content: [['lobby', 7]] }), 'text: not a text'],
+    [JSON.stringify({ version: 4, content: [['lobby', 7]] }), 'text: not a text'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x', text: 'x'.repeat(65_537) }]), 'text: not a text of at most 65536'],
   ])('is put aside if it is damaged: %.40s', (content, why) => {

@@ -187,7 +187,7 @@ test('files of other clusters and people are left alone', () => {
 test.each([
   ['{"version":', 'it is not JSON'],
   ['[]', 'it has no version'],
-  [KEPT_TEXT.replace('"version":3', '"version":1'), 'an earlier synod wrote it'],
+  [KEPT_TEXT.replace('"version":4', '"version":1'), 'an earlier synod wrote it'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers do not fit'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, birth: 'x'.repeat(16) }), 'birth: not a birth id'],
   [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
@@ -206,7 +206,7 @@ test.each([
 });
 
 test('a file of a later version stays where it is', () => {
-  const file = abandoned(KEPT_TEXT.replace('"version":3', '"version":4'));
+  const file = abandoned(KEPT_TEXT.replace('"version":4', '"version":5'));
   expect(open(NAME).warnings[0]).toContain('a later synod wrote it');
   expect(files()).toContain(path.basename(file));
 });
