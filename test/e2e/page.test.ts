@@ -145,7 +145,7 @@ testWith(
     await conversation.talk(4, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
     await conversation.talk(4, () => cluster.replaceWorker('killed'));
     await conversation.expectComplete(() => cluster.history());
-    expect(await shown(pages.bob, '.notice, .seam, .failed')).toBe('');
+    expect(await shown(pages.bob, '.notice, .outage, .failed')).toBe('');
     const spoken = await pages.bob.locator('[role=log] p').allTextContents();
     expect([spoken.includes('irs: line-irs-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
   },
