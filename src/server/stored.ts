@@ -23,6 +23,7 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   if (!log) return NOTHING_STORED;
   const files = new Set((await storage.list('history')).map(({ name }) => name));
   let damage = 'there is none';
+  let best: StoredServer | undefined;
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file);
     if ('bad' in snapshot) {
@@ -31,9 +32,12 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     }
     if (snapshot.round < log.first) break;
     const missing = snapshot.volumes.filter(({ name }) => !files.has(name));
-    // A snapshot ahead of the log came from a peer. It only counts once all of its volumes are here.
-    if (missing.length === 0 || snapshot.round <= log.state.committed) return { log, snapshot, missing };
+    if (missing.length === 0) return { log, snapshot, missing };
+    // It may have come from a peer, without all its volumes yet. Then an older one lacks fewer, and the log has the rest.
+    const isBetter = snapshot.round <= log.state.committed && missing.length < (best?.missing.length ?? Infinity);
+    if (isBetter) best = { log, snapshot, missing };
   }
+  if (best) return best;
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
   const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
   throw new StorageError('corrupt', what);

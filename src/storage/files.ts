@@ -33,6 +33,8 @@ export class KeptFiles {
   private made = 0;
   /** What came so far of files that peers send, if their pieces came in order. So they need not be read again for their hash. */
   private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
+  /** The last call of `complete` for each file, while it is under way. */
+  private readonly completing = new Map<string, Promise<boolean>>();
   /** What is being done with files. */
   private readonly running = new Set<Promise<unknown>>();
   private isStopping = false;
@@ -100,7 +102,17 @@ export class KeptFiles {
     });
   }
 
-  complete({ name, bytes }: KeptFile): Promise<boolean> {
+  complete(file: KeptFile): Promise<boolean> {
+    // A transfer that was given up may still be completing the file. Only one of two could rename it.
+    const before = this.completing.get(file.name);
+    const done = before ? before.then(() => this.completeNow(file)) : this.completeNow(file);
+    this.completing.set(file.name, done);
+    const forget = () => this.completing.get(file.name) === done && this.completing.delete(file.name);
+    done.then(forget, forget);
+    return done;
+  }
+
+  private completeNow({ name, bytes }: KeptFile): Promise<boolean> {
     return this.writing(async () => {
       const kind = kindOf(this.checked(name));
       const received = this.received.get(name);

@@ -240,6 +240,14 @@ export function filesContract(name: string, harness: StorageHarness): void {
       await from.close();
     });
 
+    test('a file that is completed twice at once is there', async () => {
+      const from = await harness.create();
+      const file = await from.keep('history', 5, text('words'));
+      await storage.receive(file.name, 0, await from.readPiece(file.name, 0, 100));
+      expect(await Promise.all([storage.complete(file), storage.complete(file)])).toEqual([true, true]);
+      await from.close();
+    });
+
     test('pieces of a file stay while it is wanted', async () => {
       const from = await harness.create();
       const file = await from.keep('history', 5, text('words'));

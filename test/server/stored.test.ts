@@ -63,6 +63,19 @@ test('a snapshot of a peer does not count before all of its volumes are there', 
   expect((await load()).snapshot).toBeUndefined();
 });
 
+test('a snapshot that lacks volumes gives way to an older one that has them: the log has the rest', async () => {
+  const { disk, load } = await storeWith([5]);
+  const [own] = await disk.list('history');
+  const storage = await storageOn(disk);
+  const { chat } = played(rounds.slice(0, 8));
+  const volumes = [{ name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 1, after: 0, through: chat.position }];
+  const head = { round: 8, position: chat.position, size: 0, volumes };
+  await storage.keep('snapshots', 8, snapshotChunks(head, chat.beginSnapshot()));
+  expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });
+  await disk.remove(`history/${own}`);
+  expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: volumes });
+});
+
 test('a log that begins after the last snapshot counts as damage', async () => {
   const { load } = await storeWith([3], { first: 5 });
   await expect(load()).rejects.toMatchObject({
