@@ -15,7 +15,7 @@ export interface SourceFile {
 type Grant = 'all' | 'types' | readonly string[];
 
 /** Of the chat: what commands, texts and events are, and how they are put together. Not how they are applied. */
-const WHAT_IS_SAID: readonly string[] = ['commands', 'text', 'events', 'limits', 'digest', 'birth', 'epochs'];
+const WHAT_IS_SAID: readonly string[] = ['commands', 'ids', 'text', 'events', 'kinds', 'queries', 'limits', 'digest', 'birth', 'epochs'];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
 /** Of the client: what runs in a browser as well. */
@@ -82,7 +82,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     doors: 'all',
     client: ['session/saved-session', 'text/dates', 'text/events'],
     wire: 'types',
-    chat: NAMES_AND_SAID,
+    chat: [...NAMES_AND_SAID, 'features/'],
   },
   'doors/web': {
     lib: 'all',
@@ -94,7 +94,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   page: {
     lib: 'all',
     client: SHARED_CLIENT,
-    chat: ['names'],
+    chat: ['names', 'commands'],
     config: ['preferences'],
     transport: 'types',
     'doors/web': 'types',
@@ -161,7 +161,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     keys: ['identity', 'key-file'],
     transport: ['zeromq'],
     client: ['session/chat-session', 'session/client'],
-    chat: ['names'],
+    chat: ['names', 'commands', 'text'],
   },
   'main.ts': { cli: 'all', lib: 'all' },
 };

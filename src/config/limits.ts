@@ -41,6 +41,8 @@ export const LIMIT_SETTINGS = {
   postsPerSecond: [1, 1_000_000, 100],
   /** How many it may send at once after a quiet time. */
   postBurst: [1, 1_000_000, 200],
+  /** The most bytes of one round; never more than `snapshotBytes`. */
+  batchBytes: [8192, DEFAULT_PAXOS_LIMITS.batchBytes, DEFAULT_PAXOS_LIMITS.batchBytes],
   /** A snapshot is taken after this many bytes of values or work. The log in memory and on disk gets up to twice as large. */
   snapshotBytes: [64 * 1024, 1024 * 1024 * 1024, 8 * 1024 * 1024],
 } as const satisfies Readonly<Record<string, Setting>>;
@@ -104,7 +106,7 @@ export const QUEUES_BYTES = 120 * MIB;
 export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSettings): Limits {
   const times = (factor: number) => Math.round(factor * electionTimeoutMs);
   const [questionTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
-  const batchBytes = Math.min(DEFAULT_PAXOS_LIMITS.batchBytes, settings.snapshotBytes);
+  const batchBytes = Math.min(settings.batchBytes, settings.snapshotBytes);
   const limits: Limits = {
     paxos: {
       ...DEFAULT_PAXOS_LIMITS,

@@ -98,8 +98,10 @@ function isWithin(inner: string, outer: string): boolean {
 }
 
 /** No round is larger than what a snapshot covers, and the longest text has to fit in a round. */
-function tooSmall({ snapshotBytes, textBytes }: LimitSettings): readonly BrokenRelation[] {
-  const least = textBytes + OVERHEAD_BYTES;
+function tooSmall(limits: LimitSettings): readonly BrokenRelation[] {
+  const least = limits.textBytes + OVERHEAD_BYTES;
   const allowed = `at least ${least} (limits.textBytes and ${OVERHEAD_BYTES} more)`;
-  return snapshotBytes < least ? [{ path: ['limits', 'snapshotBytes'], found: snapshotBytes, allowed }] : [];
+  return (['batchBytes', 'snapshotBytes'] as const)
+    .filter((name) => limits[name] < least)
+    .map((name) => ({ path: ['limits', name], found: limits[name], allowed }));
 }

@@ -33,7 +33,7 @@ describe('the chunks of a snapshot', () => {
     const walk = world.state.beginSnapshot();
     const chunks = chunksOf(walk, 2) as unknown as [number, string, readonly unknown[]][];
     expect(chunks.map(([number, kind]) => [number, kind])).toEqual([
-      [0, 10],
+      [0, 11],
       [1, 'rulings'],
       [2, 'claims'],
       [3, 'claims'],

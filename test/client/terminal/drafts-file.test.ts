@@ -61,7 +61,7 @@ describe('the file', () => {
 
   test('stays where it is if a later version wrote it', () => {
     open().save(DRAFTS);
-    writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), '{"version":4,"other":true}');
+    writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), '{"version":5,"other":true}');
     expect(open().warnings.join()).toContain('a later synod wrote it');
     expect(readdirSync(folder).join()).toMatch(/\.json$/);
   });

@@ -6,7 +6,7 @@ test('somebody from elsewhere has an account only while they are known not to be
   const cache = new DoorCache();
   const accountOf = (nick: string, author: number) => cache.profileOf({ nick, author }).account;
   cache.onPresence(presence({ event: 'join', nick: 'ann', author: 1, text: '' }));
-  cache.onPresence(presence({ event: 'join', nick: 'gus', author: 2, text: 'guest' }));
+  cache.onPresence(presence({ event: 'join', nick: 'gus', author: 2, guest: true }));
   expect([accountOf('ann', 1), accountOf('gus', 2), accountOf('stranger', 3)]).toEqual(['ann', '', '']);
   // An old line of a guest who had her nick.
   expect([accountOf('ann', 4), accountOf('anna', 1)]).toEqual(['', 'anna']);

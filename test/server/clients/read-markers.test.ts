@@ -21,7 +21,7 @@ test('all sessions of a person, and nobody else, can ask how far that person has
   server.pass(100);
   for (const attachment of [2, 3]) server.request(attachment, { type: 'query', id: 5, what: 'markers', name: '' });
   expect(server.toldTo(3, 'answer')).toEqual([
-    { type: 'answer', id: 5, rows: [{ name: 'lobby', text: '', count: 2 }] },
+    { type: 'answer', id: 5, what: 'markers', rows: [{ room: 'lobby', index: 2 }] },
   ]);
-  expect(server.toldTo(2, 'answer')).toEqual([{ type: 'answer', id: 5, rows: [] }]);
+  expect(server.toldTo(2, 'answer')).toEqual([{ type: 'answer', id: 5, what: 'markers', rows: [] }]);
 });
