@@ -197,10 +197,11 @@ export class Restoring {
           // The peer may run another version.
           return this.setAside(job, job.namedBy);
         }
-        const isRefused = ({ name }: FileInfo) => (this.damaged.get(name)?.refusedBy ?? 'nobody') !== 'nobody';
-        if (!this.active && snapshot.volumes.some(isRefused)) {
+        const refusals = this.active ? [] : snapshot.volumes.map(({ name }) => this.damaged.get(name)?.refusedBy);
+        if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
-          return this.onUseless(job, job.namedBy);
+          // A peer that was silent may have the volume. Then this snapshot helps later, and nothing is given up.
+          return refusals.includes('all') ? this.onUseless(job, job.namedBy) : this.setAside(job, job.namedBy);
         }
         job.snapshot = snapshot;
         job.missing.clear();

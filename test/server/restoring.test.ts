@@ -1,24 +1,42 @@
 /** A server that continues from a peer's snapshot. restore.test.ts has whole clusters. */
+
+import { History } from '../../src/history/history';
 import type { Checkpoints } from '../../src/server/checkpoints';
 import { FileWork } from '../../src/server/file-work';
 import type { ServerEffect, ServerParts } from '../../src/server/parts';
 import { Restoring } from '../../src/server/restoring';
+import { snapshotChunks } from '../../src/server/snapshot-file';
 import { memoryStorage } from '../../src/storage/server-storage';
+import type { KeptFile, Storage } from '../../src/storage/storage';
 import { carryOut } from '../../src/storage/work';
 import { LIMITS } from './harness';
+import { played, roundsOf } from './rounds';
 
 const TICK_MS = 10;
 
-test('a snapshot that this server cannot open is asked for again only now and then', async () => {
+interface Peers {
+  readonly files: Storage;
+  /** Their latest snapshot. */
+  readonly file: KeptFile;
+  readonly isSilent?: (peer: number, name: string) => boolean;
+}
+
+/** Runs the restoring of server 1 for so many question timeouts. @returns its log */
+async function logOf(
+  peers: Peers,
+  timeouts: number,
+  begin: (restoring: Restoring) => void,
+  more: Partial<ServerParts> = {},
+) {
   let nowMs = 0;
-  const [own, peers] = [memoryStorage(), memoryStorage()];
-  const file = await peers.keep('snapshots', 9, [Buffer.from('of another version')]);
+  const own = memoryStorage();
   const effects: ServerEffect[] = [];
   const send = (effect: ServerEffect) => effects.push(effect);
   const files = new FileWork(send, LIMITS.server, () => {});
   const options = { id: 1, servers: [1, 2, 3], clock: { monotonicMs: () => nowMs }, limits: LIMITS };
   const view = () => ({ standing: 'voter', committed: 5 });
-  const restoring = new Restoring({ options, files, send, view } as unknown as ServerParts, {} as Checkpoints);
+  const parts = { options, files, send, view, ...more } as unknown as ServerParts;
+  const restoring = new Restoring(parts, {} as Checkpoints);
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
     if (effect.type === 'files') files.onResult(effect.id, await carryOut(effect.task, own));
@@ -26,19 +44,47 @@ test('a snapshot that this server cannot open is asked for again only now and th
     if (effect.type !== 'ask') return;
     const { to, message } = effect;
     if (message.type === 'FindSnapshot') {
-      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 9, file });
-    } else if (message.type === 'FetchPiece') {
+      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 9, file: peers.file });
+    } else if (message.type === 'FetchPiece' && !peers.isSilent?.(to, message.name)) {
       const { name, offset } = message;
-      const bytes = await peers.readPiece(name, offset, 1000);
+      const bytes = name === peers.file.name ? await peers.files.readPiece(name, offset, 1000) : new Uint8Array(0);
       restoring.onPiece(to, { type: 'FilePiece', name, offset, bytes, waitMs: 0 });
     }
   };
-  restoring.start(2);
-  for (; nowMs < 12 * LIMITS.paxos.questionTimeoutMs; nowMs += TICK_MS) {
+  begin(restoring);
+  for (; nowMs < timeouts * LIMITS.paxos.questionTimeoutMs; nowMs += TICK_MS) {
     restoring.tick();
     for (let effect = effects.shift(); effect; effect = effects.shift()) await perform(effect);
   }
+  return logs;
+}
+
+test('a snapshot that this server cannot open is asked for again only now and then', async () => {
+  const files = memoryStorage();
+  const file = await files.keep('snapshots', 9, [Buffer.from('of another version')]);
+  const logs = await logOf({ files, file }, 12, (restoring) => restoring.start(2));
   const refusals = logs.filter((text) => text.startsWith('cannot use'));
   expect(refusals.length).toBeGreaterThan(1);
   expect(refusals.length).toBeLessThanOrEqual(6);
+});
+
+test('a volume that the peers have replaced is not given up while a silent one may have what their snapshot needs', async () => {
+  const { chat } = played(roundsOf(9));
+  const volumeAt = (after: number) => {
+    return {
+      name: `history/${String(after).padStart(15, '0')}-${'f'.repeat(32)}`,
+      bytes: 9,
+      after,
+      through: after + 2,
+    };
+  };
+  const [needed, replaced] = [volumeAt(0), volumeAt(2)];
+  const files = memoryStorage();
+  const head = { round: 9, position: chat.position, size: 0, volumes: [needed] };
+  const file = await files.keep('snapshots', 9, snapshotChunks(head, chat.beginSnapshot()));
+  const isSilent = (peer: number, name: string) => peer === 2 && name === needed.name;
+  const mendBoth = (restoring: Restoring) => [replaced, needed].map((volume) => restoring.mend(volume));
+  const history = new History([needed, replaced], 4);
+  const logs = await logOf({ files, file, isSilent }, 100, mendBoth, { chat, history });
+  expect(logs.filter((text) => !text.endsWith('gets it from another server'))).toEqual([]);
 });
