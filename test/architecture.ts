@@ -15,7 +15,18 @@ export interface SourceFile {
 type Grant = 'all' | 'types' | readonly string[];
 
 /** Of the chat: what commands, texts and events are, and how they are put together. Not how they are applied. */
-const WHAT_IS_SAID: readonly string[] = ['commands', 'ids', 'text', 'events', 'kinds', 'queries', 'limits', 'digest', 'birth', 'epochs'];
+const WHAT_IS_SAID: readonly string[] = [
+  'commands',
+  'ids',
+  'text',
+  'events',
+  'kinds',
+  'queries',
+  'limits',
+  'digest',
+  'birth',
+  'epochs',
+];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
 /** Of the client: what runs in a browser as well. */
