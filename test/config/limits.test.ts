@@ -23,6 +23,7 @@ const BOUNDS = {
   nameChars: [16, 128],
   postsPerSecond: [1, 1_000_000],
   postBurst: [1, 1_000_000],
+  batchBytes: [8192, 262_144],
   snapshotBytes: [65_536, 1_073_741_824],
 } as const satisfies Record<keyof LimitSettings, readonly [number, number]>;
 const NAMES = Object.keys(BOUNDS) as (keyof LimitSettings)[];

@@ -284,7 +284,7 @@ testWith(['chromium'], 'history loads as one scrolls, and search and links lead 
   await page.click('.found a');
   await sees(page, 'number 77.', '.highlighted');
   await sees(page, 'number 1.');
-  await page.click('.highlighted [aria-label="🎉 ann"]');
+  await page.click('.highlighted [title="🎉 ann"]');
   await sees(page, '🎉 2', '.highlighted [aria-pressed=true]');
   await page.hover('.highlighted');
   await page.click('.highlighted .actions button');

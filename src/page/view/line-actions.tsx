@@ -28,7 +28,6 @@ export function Badges({ chat, line }: Props) {
           key={at}
           type="button"
           title={inertLine(title)}
-          aria-label={inertLine(title)}
           aria-pressed={isOwn}
           onClick={() => send(command)}
         >

@@ -5,7 +5,6 @@ import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/
 import { loadStored } from '../../../src/data-folder/stored';
 import { seededRandom } from '../../../src/lib/prng';
 import type { MemoryDisk } from '../../../src/storage/memory-disk';
-import type { PeerMessage } from '../../../src/wire/peer';
 import { VirtualCluster, type VirtualOptions } from '../virtual';
 
 const { server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
@@ -396,7 +395,7 @@ test('servers have the same files, wherever they joined and however often they r
 
 test('a server that is being restored gives back a volume whose only other copy is gone', async () => {
   let [server, withheld] = [0, ''];
-  const loses = (_: number, to: number, message: PeerMessage) =>
+  const loses: VirtualOptions['loses'] = (_, to, message) =>
     message.type === 'FilePiece' && message.name === withheld && to !== server;
   const cluster = await VirtualCluster.start({ limits: LIMITS, loses });
   server = cluster.leader();
@@ -405,7 +404,7 @@ test('a server that is being restored gives back a volume whose only other copy 
   cluster.kill(restored);
   await cluster.say(server, 1, 2, LINES);
   await cluster.pass(1000);
-  const [first = '', ...later] = (await cluster.disk(server).list('history')).sort().map((name) => `history/${name}`);
+  const [first = '', ...later] = (await cluster.disk(server).list('history')).toSorted().map((name) => `history/${name}`);
   withheld = later.at(-1) ?? '';
   await cluster.startServer(restored);
   await cluster.pass(3000);
