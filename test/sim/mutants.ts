@@ -362,18 +362,18 @@ export const mutants: readonly Mutant[] = [
     to: 'if (!live)',
   }),
   mutant('a-nick-is-whoevers-wants-it', {
-    path: 'src/chat/nicks.ts',
+    path: 'src/chat/claims.ts',
     from: 'if (claim.key !== key && !isOffered) return claim;',
     to: '',
   }),
   mutant('anybody-rules', {
-    path: 'src/chat/moderation.ts',
+    path: 'src/chat/checks.ts',
     from: "if (permissions.isOperator(key)) return undefined;\n  return { code: 'not-operator'",
     to: "if (permissions !== undefined) return undefined;\n  return { code: 'not-operator'",
   }),
   mutant('rulings-without-a-record', {
-    path: 'src/chat/moderation.ts',
-    from: "application.addEvent(roomOfKey(application.state, AUDIT_ROOM, AUDIT_ROOM), { kind: 'audit', author, seq, text });",
+    path: 'src/chat/apply.ts',
+    from: "this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });",
     to: '',
   }),
 ];
