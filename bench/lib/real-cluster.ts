@@ -6,7 +6,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { childEnv } from '../../src/cli/supervise';
+import { childEnv, nodeFlagsOf } from '../../src/cli/supervise';
 import { freePorts } from './ports';
 
 export const BIN = path.resolve(__dirname, '../../src/bin.js');
@@ -111,7 +111,7 @@ export class RealCluster {
   /** Runs a command of synod with this configuration. It ends with this process, however that ends. */
   start(name: string, command: readonly string[], stdout: 'ignore' | 'pipe' = 'ignore'): ChildProcess {
     const { wrapper = [], preload, supervised, flags = [], env, log } = this.launchOf(name);
-    const node = [...wrapper, process.execPath, ...(preload ? ['--require', preload] : [])];
+    const node = [...wrapper, process.execPath, ...nodeFlagsOf(command), ...(preload ? ['--require', preload] : [])];
     const synod = [this.bin, ...(supervised ? ['supervise', '--'] : []), ...command, '--config', this.file, ...flags];
     const [program = '', ...args] = [...node, ...synod];
     const stderr = typeof log === 'object' ? openSync(log.file, 'a') : (log ?? 'pipe');

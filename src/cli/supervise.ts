@@ -125,10 +125,14 @@ class Supervisor {
   }
 }
 
+/** What Node is started with for a synod command. */
+export function nodeFlagsOf([command]: readonly string[]): readonly string[] {
+  return command === 'door' ? DOOR_FLAGS : NODE_FLAGS;
+}
+
 /** The command line that runs a synod command, from the source or from the built files. */
 export function synod(args: readonly string[]): CommandLine {
-  const flags = args[0] === 'door' ? DOOR_FLAGS : NODE_FLAGS;
-  return [process.execPath, ...flags, path.resolve(__dirname, '../../src/bin.js'), ...args];
+  return [process.execPath, ...nodeFlagsOf(args), path.resolve(__dirname, '../../src/bin.js'), ...args];
 }
 
 /**
