@@ -180,6 +180,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
 /** Each third-party package has one home. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['transport/'],
+  uqr: ['cli/invite'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
   zod: ['config/', 'keys/', 'backup/', 'transfer/'],

@@ -68,12 +68,14 @@ export async function restoreInto(
   return { ...snapshot, file };
 }
 
-/** Resets everything in the state that is about the servers of the old cluster. */
+/** Resets everything in the state that is about the servers of the old cluster, and ends all links. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.birth = restoredFrom(new Digest().row([file.name, cluster, members]).hex());
   chat.cluster = NEW_CLUSTER;
   const application = new Application(chat, round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
+  // They may have been used or taken back since the backup.
+  for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
 }
 
 /** All servers count as having voted before. So a majority can begin, and one without data recovers from it. */

@@ -1,13 +1,13 @@
-/** Opens sessions: for people whom the log knows, for new ones, and for devices that somebody has invited. */
+/** Who gets in. Opens sessions: for devices that the log knows, for those with a code, and in an open cluster for new people. */
+import type { AccessRules } from './access';
 import type { Application } from './apply';
-import { refuseAccess } from './checks';
-import { claimNick, refuseNick } from './claims';
+import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
 import type { Refusal } from './events';
-import { madeUpKey, moveRulings } from './forgetting';
-import type { PersonKey } from './ids';
+import { madeUpKey, type PersonKey, withoutCommand } from './ids';
 import { fold, nickName } from './names';
-import { type EditablePerson, hasDevice, newPerson } from './people';
+import { refuseNick } from './nicks';
+import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Person } from './people';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 
@@ -17,6 +17,21 @@ const PROCESS_CHARS = 8;
 const PUT_BACK: Refusal = {
   code: 'log-put-back',
   message: 'the servers were put back to an older copy of the log; later lines are lost',
+};
+
+const NOT_INVITED: Refusal = {
+  code: 'not-invited',
+  message: 'only people who were invited get in; ask somebody in the chat for a link, and run synod chat LINK',
+};
+const NO_GUESTS: Refusal = { code: 'no-guests', message: 'this cluster has no guests' };
+const BAD_CODE: Refusal = {
+  code: 'bad-code',
+  message: 'the link or code is wrong, was used already, was taken back, or is too old; ask for a new one',
+};
+/** For the commands of a session that only reads. */
+export const NOBODY: Refusal = {
+  code: 'not-invited',
+  message: 'this device belongs to nobody in the chat yet; run synod chat on it first',
 };
 
 export function applyOpen(application: Application, open: Open): void {
@@ -34,13 +49,13 @@ export function applyOpen(application: Application, open: Open): void {
     return;
   }
   const known = state.sessions.get(id);
-  const person = known ? state.editPerson(known.person) : personFor(application, open);
+  const person = known?.person ?? personFor(application, open);
   if (!known) {
-    const last = isFull(state, person.key) ? longestOffline(state, person.key) : undefined;
+    const last = isFull(state, person) ? longestOffline(state, person) : undefined;
     if (last) application.end(state.edit(last.id));
     const { key: device } = open;
     const read = open.position || before;
-    state.addSession(newSession({ id, person: person.key, device, since: before, read, lastActive: steady }));
+    state.addSession(newSession({ id, person, device, since: before, read, lastActive: steady }));
   }
   const session = state.edit(id);
   session.server = server;
@@ -48,7 +63,7 @@ export function applyOpen(application: Application, open: Open): void {
   session.lastActive = steady;
   session.read = Math.max(session.read, open.position);
   application.comeOnline(session);
-  forgetPast(state, person);
+  if (state.people.has(person)) forgetPast(state, state.editPerson(person));
   // If a client repeats the `open` of a new session, it did not get the first answer. It still needs all events since then.
   opened.push({ session: id, server, attachment, nick, position: resume ? before : session.since });
 }
@@ -65,58 +80,99 @@ function isOwn(session: Session | undefined, { key }: Open): session is Session 
 }
 
 function refuseOpen({ state, steady }: Application, open: Open): Refusal | undefined {
-  const { session: id, key, code, nick, named, resume } = open;
+  const { session: id, key, code, resume } = open;
   const session = state.sessions.get(id);
-  const owner = state.personOf(key);
-  const known = state.people.get(owner);
+  const known = state.people.get(state.personOf(key));
+  const invited = state.invitedBy(code, steady);
+  if (known && invited && known !== invited) return otherPerson(known);
   // A device that has used its code may repeat it.
-  const isIn = code === '' || (known !== undefined && hasDevice(known, key));
-  const host = state.invitedBy(code, steady) ?? (isIn ? owner : undefined);
-  if (host === undefined)
-    return { code: 'bad-code', message: 'the code is wrong or too old; /devices add gives a new one' };
-  if (known && host !== owner) {
-    const message = `this device belongs to ${known.nick}; with --nick and your nick it gets another key for you`;
-    return { code: 'other-person', message };
+  if (!invited && !(known && hasDevice(known, key))) {
+    const refusal = code !== '' ? BAD_CODE : known ? refuseRevoked(state, known, open) : refuseStranger(state, open);
+    if (refusal) return refusal;
   }
-  const isNamed = !named || code !== '' || state.claims.of(nick)?.key === host;
-  const otherPerson: Refusal = { code: 'other-person', message: `this device belongs to ${state.nickOf(host)}` };
-  if (known && code === '' && !hasDevice(known, key)) {
-    if (!isNamed) return otherPerson;
-    return { code: 'device-removed', message: `${known.nick} has removed this device; /devices add lets it in again` };
-  }
-  const isGuest = state.people.get(host)?.guest ?? open.guest;
-  const refusal = refuseAccess(state, host, isGuest);
-  if (refusal) return refusal;
+  if (known && !mayStay(state.access, known)) return NO_GUESTS;
   if (session ? !isOwn(session, open) : resume || state.hasEnded(id)) return SESSION_GONE;
   if (session) return undefined;
-  const full = (isGuest ? refuseGuest(state, host) : undefined) ?? refuseSession(state, host);
-  if (full) return full;
-  if (!state.people.has(host)) return refuseNick(state, nick, host);
-  return isNamed ? undefined : otherPerson;
+  const person = invited ?? known;
+  const full = refuseSession(state, open, person);
+  if (full || (!person && onlyReads(state, open))) return full;
+  if (!person) {
+    const crowded =
+      state.isFirstOperator(key) || state.isUnlimited(key) ? undefined : refuseNewPerson(state, isGuest(open));
+    return crowded ?? refuseNick(state, open.nick, '');
+  }
+  if (code !== '' || isMeant(state, person, open)) return undefined;
+  return person.cameAs === 'command' ? refuseNick(state, open.nick, person.key) : otherPerson(person);
 }
 
-/** Anybody can be many guests, so they get no session or nick once half of all are taken. */
-function refuseGuest({ people, sessions, claims, limits }: ChatState, key: PersonKey): Refusal | undefined {
-  const message = 'the cluster is too full for guests; an operator can raise limits.clients';
-  if (!people.has(key) && claims.size >= limits.nicks / 2) return { code: 'too-many-nicks', message };
-  return sessions.size >= limits.sessions / 2 ? { code: 'too-many-sessions', message } : undefined;
+/** Whether the client has asked for this person, or for nobody in particular. They may have taken another nick since. */
+function isMeant({ nicks }: ChatState, { key, formerNicks }: Person, { named, nick }: Open): boolean {
+  const holder = nicks.holderOf(nick);
+  return !named || (holder === undefined ? formerNicks.some((one) => fold(one) === fold(nick)) : holder === key);
+}
+
+function otherPerson({ nick }: Person): Refusal {
+  return { code: 'other-person', message: `this device belongs to ${nick}` };
+}
+
+function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
+  const { nick } = person;
+  if (!isMeant(state, person, open)) return otherPerson(person);
+  if (person.state === 'removed') return { code: 'removed', message: `an operator has removed ${nick} from this chat` };
+  const advice = 'a link from another device of yours (/devices add) or from an operator lets it in again';
+  return { code: 'device-removed', message: `this is no longer a device of ${nick}; ${advice}` };
+}
+
+/** Says why a device that the log does not know cannot come in without a code. */
+function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
+  const { access } = state;
+  if (isGuest(open))
+    return mayStay(access, { role: 'guest', cameAs: cameAs(open) }) ? undefined : open.guest ? NO_GUESTS : NOT_INVITED;
+  return access.mode === 'open' || state.isFirstOperator(open.key) ? undefined : NOT_INVITED;
+}
+
+function mayStay({ mode, guests }: AccessRules, { role, cameAs }: Pick<Person, 'role' | 'cameAs'>): boolean {
+  return role !== 'guest' || guests || (mode === 'open' && cameAs === 'passer-by');
+}
+
+function isGuest({ guest, visit }: Open): boolean {
+  return guest || visit === 'passer-by';
+}
+
+function cameAs({ visit }: Open): Person['cameAs'] {
+  return visit === undefined || visit === 'reading' ? 'chat' : visit;
+}
+
+/** Whether a device that the log does not know stays nobody. */
+function onlyReads(state: ChatState, { visit, key }: Open): boolean {
+  return visit === 'reading' || (visit === 'command' && !state.isFirstOperator(key));
 }
 
 /** Refuses another session if the cluster or the person has as many as allowed. */
-function refuseSession(state: ChatState, person: PersonKey): Refusal | undefined {
-  const { sessions, permissions, limits } = state;
-  // Operators and listed people can always get in, even if somebody fills the cluster.
-  if (sessions.size >= limits.sessions && !permissions.isListed(person)) {
+function refuseSession(state: ChatState, open: Open, person: Person | undefined): Refusal | undefined {
+  const { sessions, limits } = state;
+  const key = person?.key ?? open.key;
+  // Anybody can be many guests or readers, so they get no session once half of all are taken.
+  const isPassing = person ? person.role === 'guest' : isGuest(open) || onlyReads(state, open);
+  if (isPassing && sessions.size >= limits.sessions / 2) {
+    return {
+      code: 'too-many-sessions',
+      message: 'the cluster is too full for guests; an operator can raise limits.clients',
+    };
+  }
+  // Operators can always get in, even if somebody fills the cluster.
+  const isSpared = person?.role === 'operator' || state.isFirstOperator(open.key) || state.isUnlimited(key);
+  if (sessions.size >= limits.sessions && !isSpared) {
     return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
   }
-  if (!isFull(state, person) || longestOffline(state, person)) return undefined;
+  if (!isFull(state, key) || longestOffline(state, key)) return undefined;
   const message = `you have ${limits.sessionsPerPerson} sessions, the most allowed; close one first`;
   return { code: 'too-many-sessions', message };
 }
 
 /** Whether the person has as many sessions as allowed. */
 function isFull(state: ChatState, person: PersonKey): boolean {
-  return !state.permissions.isUnlimited(person) && state.sessionsOf(person).length >= state.limits.sessionsPerPerson;
+  return !state.isUnlimited(person) && state.sessionsOf(person).length >= state.limits.sessionsPerPerson;
 }
 
 /** The person's session that has been offline for longest; undefined: all are online. */
@@ -127,36 +183,68 @@ function longestOffline(state: ChatState, person: PersonKey): Session | undefine
   }, undefined);
 }
 
-/** The person who opens a new session, with the device. A new person gets the nick that they ask for. */
-function personFor(application: Application, open: Open): EditablePerson {
-  const { state, round, time, steady } = application;
-  const { key, code } = open;
-  const device = { key, name: open.device, since: time };
-  let owner = state.invitedBy(code, steady) ?? state.personOf(key);
-  const nick = nickName(open.nick, state.limits) ?? '';
-  if (!state.people.has(owner)) {
-    if (open.guest) {
-      owner = madeUpKey('guest', open.session, round, state.position);
-      moveRulings(state, key, owner);
-    }
-    claimNick(application, owner, nick);
-    state.addPerson({ ...newPerson(device, nick, open.guest), key: owner });
+/** The key of whoever opens a new session. Adds the person or the device if they are new. */
+function personFor(application: Application, open: Open): PersonKey {
+  const { state, round, steady, runs, work } = application;
+  const found = state.invitedBy(open.code, steady) ?? state.people.get(state.personOf(open.key));
+  if (!found && onlyReads(state, open)) return madeUpKey('read', open.session, round, state.position);
+  const first = runs.length;
+  const person = found ? state.editPerson(found.key) : addPerson(application, open);
+  if (!hasDevice(person, open.key)) addDevice(application, person, open);
+  if (state.isFirstOperator(open.key) && person.role === 'member') {
+    state.setRights(person, 'operator');
+    application.audit(withoutCommand(person.nick, person.number), 'is the first operator');
   }
-  const person = state.editPerson(owner);
-  if (!hasDevice(person, key)) state.addDevice(person, device);
-  // Somebody who was invited may ask for a nick that is not theirs, and keeps that of the person.
-  if (open.named && state.claims.of(nick)?.key === owner && fold(nick) !== fold(person.nick)) {
-    claimNick(application, owner, nick);
-    const { runs, work } = application;
-    const first = runs.length;
-    application.rename(person, nick);
-    work.charge(owner, runs, first);
+  if (person.cameAs === 'command' && open.visit === undefined) {
+    person.cameAs = 'chat';
+    if (open.code === '' && !isMeant(state, person, open))
+      application.rename(person, nickName(open.nick, state.limits) as string);
   }
-  return person;
+  work.charge(person.key, runs, first);
+  return person.key;
+}
+
+function addPerson({ state, round }: Application, open: Open): EditablePerson {
+  const key = isGuest(open) ? madeUpKey('guest', open.session, round, state.position) : open.key;
+  const person = newPerson(key, nickName(open.nick, state.limits) as string);
+  return state.addPerson({ ...person, role: isGuest(open) ? 'guest' : 'member', cameAs: cameAs(open) });
+}
+
+/** Uses up the code. With their first device, a member comes into the rooms that operators chose. */
+function addDevice(application: Application, person: EditablePerson, { key, code, device }: Open): void {
+  const { state, time } = application;
+  if (code !== person.code) return state.bindPassword(person, code, key);
+  const isNew = person.state === 'invited';
+  state.endCode(person);
+  state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
+  if (!isNew || person.role === 'guest') return;
+  if (person.inviter !== '') {
+    application.audit(
+      withoutCommand(person.nick, person.number),
+      `has joined, invited by ${state.nickOf(person.inviter)}`,
+    );
+  }
+  for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
+    if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
+  }
 }
 
 /** Drops memberships that ended before anything that a client of the person still has to read. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
   const read = state.sessionsOf(person.key).reduce((least, session) => Math.min(least, session.read), state.position);
   if (person.past.some(({ to }) => to <= read)) person.past = person.past.filter(({ to }) => to > read);
+}
+
+/** The configuration has changed who may come in. Members stay. */
+export function applyAccess(application: Application, rules: AccessRules): void {
+  const { state } = application;
+  const { mode, guests, unlimited } = rules;
+  state.setAccess(rules);
+  const text = `access is ${mode}, ${guests ? 'with' : 'without'} guests; ${unlimited.length} unlimited`;
+  application.audit(withoutCommand('configuration'), text);
+  for (const { id, person: key } of [...state.sessions.values()]) {
+    const person = state.people.get(key);
+    if (person ? !mayStay(rules, person) : mode === 'closed')
+      application.end(state.edit(id), person ? NO_GUESTS : NOT_INVITED);
+  }
 }

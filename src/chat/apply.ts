@@ -2,7 +2,7 @@
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
-import { applyOpen } from './apply-open';
+import { applyAccess, applyOpen, NOBODY } from './apply-open';
 import { isBorn } from './birth';
 import { roomOfKey } from './checks';
 import { withChange, withVersion } from './cluster';
@@ -19,11 +19,11 @@ import {
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome, Refusal } from './events';
 import type { CommandDescription, Result } from './feature';
 import { applyLines } from './features/lines';
-import { applyRules } from './features/moderation';
+import { applyRescue } from './features/people';
 import { forgetOverdue, GUEST_MS } from './forgetting';
-import { NO_SESSION, type PersonKey, type SessionId } from './ids';
+import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
-import { AUDIT_ROOM, fold, isConversation } from './names';
+import { AUDIT_ROOM, isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, type Person } from './people';
 import { dueFloor, EVENT_BYTES, markBefore } from './retention';
@@ -130,7 +130,7 @@ export class Application implements Applied {
 
   /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
   addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
-    this.addEvent(room, { session: NO_SESSION, seq: 0, nick, number: by }, happening);
+    this.addEvent(room, withoutCommand(nick, by), happening);
   }
 
   /** Adds such an event to every room that the person is in, in the order of joining. */
@@ -141,6 +141,16 @@ export class Application implements Applied {
   /** Adds a line to the audit room. */
   audit(author: Author, text: string): void {
     this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
+  }
+
+  /** Puts a person into a room. @param author the command with which they join; without it, somebody else did it */
+  enter(person: EditablePerson, room: EditableRoom, author?: Author): undefined {
+    room.members = [...room.members, person.key];
+    room.invited = room.invited.filter((one) => one !== person.key);
+    person.rooms.set(room.key, this.state.position + 1);
+    const happening = { kind: 'join', guest: person.role === 'guest' || undefined } as const;
+    if (author) this.addEvent(room, author, happening);
+    else this.addAbout(room, person, happening);
   }
 
   /** Removes a person from a room without an event. */
@@ -155,7 +165,7 @@ export class Application implements Applied {
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
   }
 
-  /** Calls a person by another nick, which they must own. The people with whom they have conversations see it as well. */
+  /** Calls a person by another nick, which must be free. The people with whom they have conversations see it as well. */
   rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
     const { state } = this;
     const author = { session, seq, nick: person.nick, number: person.number };
@@ -164,9 +174,7 @@ export class Application implements Applied {
       this.addEvent(state.editRoom(key), author, { kind: 'nick', text: nick });
     }
     this.onChanged(person);
-    // A guest has only one nick.
-    if (person.guest && fold(person.nick) !== fold(nick)) state.removeClaim(person);
-    person.nick = nick;
+    state.setNick(person, nick);
   }
 
   /** Any sign of life brings an offline session back online. */
@@ -174,13 +182,21 @@ export class Application implements Applied {
     if (session.online) return;
     if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
     session.online = true;
+    this.noteUse(session);
   }
 
   goOffline(session: EditableSession): void {
     if (!session.online) return;
     session.online = false;
     session.lastActive = this.steady;
+    this.noteUse(session);
     if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+  }
+
+  private noteUse({ person: key, device }: Session): void {
+    if (!this.state.people.has(key)) return;
+    const person = this.state.editPerson(key);
+    person.devices = person.devices.map((one) => (one.key === device ? { ...one, lastUse: this.time } : one));
   }
 
   /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */
@@ -199,7 +215,7 @@ export class Application implements Applied {
     const person = this.state.people.get(key);
     if (!person) return;
     this.onChanged(person);
-    if (person.guest) this.state.editPerson(key).until = this.steady + GUEST_MS;
+    if (person.role === 'guest') this.state.editPerson(key).until = this.steady + GUEST_MS;
   }
 
   /** To be called before the person changes. */
@@ -222,7 +238,9 @@ function applyEntry(application: Application, entry: Entry): void {
   const { state } = application;
   if (entry.type === 'birth') {
     // Only the first birth counts. A leader that did not know it yet may have proposed another.
-    if (!isBorn(state.birth)) state.birth = entry.id;
+    if (isBorn(state.birth)) return;
+    state.birth = entry.id;
+    if (entry.access) state.setAccess(entry.access);
     return;
   }
   if (!isBorn(state.birth)) return;
@@ -239,7 +257,9 @@ function applyEntry(application: Application, entry: Entry): void {
       state.cluster = withChange(state.cluster, entry.change);
       return;
     case 'access':
-      return applyRules(application, entry.rules);
+      return applyAccess(application, entry.rules);
+    case 'rescue':
+      return applyRescue(application, entry.rescue, entry.audited);
     case 'open':
       return applyOpen(application, entry);
     case 'touch':
@@ -314,7 +334,7 @@ function applyGroup(application: Application, { session: id, firstSeq, settled, 
 function limitOutcomes(application: Application, { person, outcomes }: Session): void {
   const { state } = application;
   const { outcomesPerPerson, sessionsPerPerson } = state.limits;
-  if (outcomes.size * sessionsPerPerson <= outcomesPerPerson || state.permissions.isUnlimited(person)) return;
+  if (outcomes.size * sessionsPerPerson <= outcomesPerPerson || state.isUnlimited(person)) return;
   const sessions = state.sessionsOf(person);
   if (sessions.reduce((sum, one) => sum + one.outcomes.size, 0) <= outcomesPerPerson) return;
   const fullest = sessions.reduce((found, one) => (one.outcomes.size > found.outcomes.size ? one : found));
@@ -341,6 +361,11 @@ function applyNewCommand(
   let position = before;
   if (!state.sessions.has(id)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, SESSION_GONE);
+  } else if (!state.people.has(session.person)) {
+    const isEnd = command.type === 'close';
+    for (let left = countOf(command) - repeated; left > 0; left -= 1)
+      addOutcome(1, position, isEnd ? undefined : NOBODY);
+    if (isEnd) application.end(session);
   } else if (command.type === 'lines') {
     const { type, room, texts, kind, tags } = command;
     // Copying field by field is much faster than spreading.
@@ -389,10 +414,10 @@ function applyDetach(application: Application, { session: id, attachment }: Deta
 /** Checks every session, person and room. With the most that are allowed that takes milliseconds, a few times a minute. */
 function applySweep(application: Application): void {
   const { state, steady } = application;
-  for (const { id, online, lastActive } of [...state.sessions.values()]) {
-    if (online) {
-      if (lastActive < steady - state.limits.offlineAfterMs) application.goOffline(state.edit(id));
-    } else if (lastActive < steady - state.limits.sessionTtlMs) application.end(state.edit(id));
+  for (const session of [...state.sessions.values()]) {
+    if (session.lastActive >= steady - state.patienceFor(session)) continue;
+    if (session.online) application.goOffline(state.edit(session.id));
+    else application.end(state.edit(session.id));
   }
   forgetOverdue(application);
   for (const room of state.roomsByKey.values()) {

@@ -2,12 +2,12 @@
 import type { Application } from './apply';
 import type { Refusal } from './events';
 import type { Asking } from './feature';
-import type { PersonKey } from './ids';
-import { fold, isConversation, roomName } from './names';
+import { CODE_HASH, type PersonKey } from './ids';
+import { fold, isConversation } from './names';
 import type { Person } from './people';
 import { type EditableRoom, newRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
-import { excerpt, withReason } from './text';
+import { excerpt } from './text';
 
 /** How many recent posters a slow room remembers, at most. The earliest are forgotten first and may post again. */
 const MAX_RECENT_POSTS = 10_000;
@@ -16,8 +16,7 @@ const MAX_NAMED = 4;
 
 /** The room with this name, if the person is in it. */
 export function roomOf(state: ChatState, { rooms }: Person, name: string): EditableRoom | undefined {
-  // Most clients send the room's key as they got it, which needs no normalization.
-  const key = rooms.has(name) ? name : fold(roomName(name, state.limits) ?? '');
+  const key = state.roomNamed(name)?.key ?? '';
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
@@ -56,6 +55,20 @@ export function notInRoom(name: string): Refusal {
   return { code: 'not-in-room', message };
 }
 
+export function nameTaken(name: string): Refusal {
+  return { code: 'room-exists', message: `the name #${name} is taken; choose another one` };
+}
+
+/** Scripts may still post to an earlier name of a room. So only those who run that room can give the name to another one. */
+export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
+  return requireOwner(state, holder, key, '') && nameTaken(name);
+}
+
+/** The key for a new room with this name. One that was renamed or deleted may have the plain one. */
+export function newRoomKey({ roomsByKey, position }: ChatState, name: string): string {
+  return roomsByKey.has(fold(name)) ? `${fold(name)}#${position}` : fold(name);
+}
+
 /** The room with this key. Creates it if necessary. */
 export function roomOfKey(state: ChatState, key: string, name: string, founder?: Person): EditableRoom {
   if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state, founder));
@@ -64,36 +77,52 @@ export function roomOfKey(state: ChatState, key: string, name: string, founder?:
 
 /** Refuses a new room or conversation if its founder has used up their share, or the cluster is full. */
 export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
-  const { roomsByKey, permissions, limits } = state;
+  const { roomsByKey, limits } = state;
   if (roomsByKey.has(key)) return undefined;
   const raise = 'an operator can raise limits.rooms';
-  if (state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson && !permissions.isUnlimited(founder.key)) {
+  if (state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson && !state.isUnlimited(founder.key)) {
     const who = shareOf(founder, key) === founder.key ? 'you' : 'guests';
     const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
   // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
-  const most = founder.guest ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size < most || permissions.isOperator(founder.key)) return undefined;
+  const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
+  if (roomsByKey.size < most || state.isOperator(founder.key)) return undefined;
   return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
 }
 
 /** Who is not in an invite-only room, and may join it: its operators, then whoever is invited. */
 export function invitedTo({ people }: ChatState, { key, rules, operators, invited }: Room): readonly PersonKey[] {
   if (!rules.includes('invite-only')) return [];
-  return [...new Set([...operators, ...invited])].filter((one) => people.get(one)?.rooms.has(key) === false);
+  return [...new Set([...operators, ...invited])].filter((one) => {
+    const person = people.get(one);
+    return person !== undefined && person.state !== 'removed' && !person.rooms.has(key);
+  });
 }
 
 /** Whether a person who is not in a room may join it. Operators of the cluster always may. */
 export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
-  if (!room.rules.includes('invite-only') || state.permissions.isOperator(key)) return true;
+  if (!room.rules.includes('invite-only') || state.isOperator(key)) return true;
   return invitedTo(state, room).includes(key);
 }
 
-/** @param what completes `only operators of #lobby may …` */
+/** The operators of a room who were neither removed nor forgotten. */
+function operatorsOf({ people }: ChatState, { operators }: Room): readonly PersonKey[] {
+  return operators.filter((one) => (people.get(one)?.state ?? 'removed') !== 'removed');
+}
+
+/** Like `requireOperator`, for what is too grave to leave to everybody in a room without operators. */
+export function requireOwner(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+  const isOrphan = operatorsOf(state, room).length === 0;
+  return isOrphan || room.rules.includes('auto-join')
+    ? requireClusterOperator(state, key, what)
+    : requireOperator(state, room, key, what);
+}
+
+/** In a room without operators everybody may. @param what completes `only operators of #lobby may …` */
 export function requireOperator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  const present = room.operators.filter((one) => state.people.has(one));
-  if (present.length === 0 || present.includes(key) || state.permissions.isOperator(key)) return undefined;
+  const present = operatorsOf(state, room);
+  if (present.length === 0 || present.includes(key) || state.isOperator(key)) return undefined;
   const named = present.slice(0, MAX_NAMED).map((one) => state.nickOf(one));
   const who = [...named, ...(present.length > MAX_NAMED ? ['…'] : [])].join(', ');
   return { code: 'not-operator', message: `only operators of #${room.name} (${who}) may ${what}` };
@@ -105,9 +134,12 @@ export function refuseInRoom(application: Application, key: PersonKey, room: Edi
 }
 
 /** Says why a person cannot post in this room although they can elsewhere; undefined: they can. */
-export function requireVoice({ permissions }: ChatState, room: Room, key: PersonKey): Refusal | undefined {
+export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
   const { name, quiet, rules, operators, speakers } = room;
-  if ((quiet.length === 0 && rules.length === 0) || permissions.isOperator(key)) return undefined;
+  if (quiet.length === 0 && rules.length === 0) return undefined;
+  if (rules.includes('archived'))
+    return { code: 'archived', message: `#${name} is archived; its operators can /unarchive it` };
+  if (state.isOperator(key)) return undefined;
   if (quiet.includes(key)) return { code: 'muted', message: `an operator of #${name} has muted you there` };
   if (!rules.includes('moderated') || operators.includes(key) || speakers.includes(key)) return undefined;
   return { code: 'muted', message: `#${name} is moderated: only its operators and those whom they let speak may post` };
@@ -123,7 +155,7 @@ export function refusePosting(
   rooms: Iterable<string>,
 ): Refusal | undefined {
   const muted = refuseMuted(state, key);
-  if (muted || state.permissions.isOperator(key)) return muted;
+  if (muted || state.isOperator(key)) return muted;
   const slow: EditableRoom[] = [];
   for (const room of rooms) if ((state.roomsByKey.get(room)?.pauseMs ?? 0) > 0) slow.push(state.editRoom(room));
   for (const { name, pauseMs, recentPosts } of slow) {
@@ -146,29 +178,27 @@ export function refusePosting(
  * Refuses everybody who is not an operator.
  * @param what completes `only operators may …`
  */
-export function requireClusterOperator({ permissions }: ChatState, key: PersonKey, what: string): Refusal | undefined {
-  if (permissions.isOperator(key)) return undefined;
-  return { code: 'not-operator', message: `only operators may ${what}; your key is ${key}` };
+export function requireClusterOperator(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
+  if (state.isOperator(key)) return undefined;
+  return { code: 'not-operator', message: `only operators of the cluster may ${what}` };
 }
 
-/** Says why a person cannot have a session; undefined: the person can. @param guest whether they are or would be a guest */
-export function refuseAccess(
-  { permissions, people }: ChatState,
-  key: PersonKey,
-  guest = people.get(key)?.guest ?? false,
-): Refusal | undefined {
-  // The configuration outranks earlier rulings.
-  if (permissions.isOperator(key)) return undefined;
-  const ban = permissions.ruling('ban', key);
-  if (ban) return { code: 'banned', message: `you are banned by ${withReason(ban.by, ban.text)}` };
-  if (guest && !permissions.rules.guests) return { code: 'no-guests', message: 'this cluster has no guests' };
-  if (guest || permissions.mode === 'open' || permissions.isListed(key)) return undefined;
-  const message = `only people on the list may use this cluster; ask an operator to /admit ${key}, which is your key`;
-  return { code: 'not-listed', message };
+/** Refuses one more person if the cluster is full. Anybody can be many guests, so they get only half of it. */
+export function refuseNewPerson({ people, limits }: ChatState, isGuest: boolean): Refusal | undefined {
+  if (people.size < (isGuest ? limits.people / 2 : limits.people)) return undefined;
+  const what = isGuest ? 'too full for guests' : `full: it allows ${limits.people} people`;
+  return { code: 'too-many-people', message: `the cluster is ${what}; an operator can raise limits.clients` };
+}
+
+/** Refuses the hash of a new code if it is none, or somebody has it already. */
+export function refuseCode(state: ChatState, code: string): Refusal | undefined {
+  return CODE_HASH.test(code) && !state.hasCode(code)
+    ? undefined
+    : { code: 'bad-code', message: 'this code cannot be used' };
 }
 
 /** Says why a person cannot post at all; undefined: the person is not muted. */
-export function refuseMuted({ permissions }: ChatState, key: PersonKey): Refusal | undefined {
-  const mute = permissions.isOperator(key) ? undefined : permissions.ruling('mute', key);
-  return mute && { code: 'muted', message: `you are muted by ${withReason(mute.by, mute.text)}` };
+export function refuseMuted({ people }: ChatState, key: PersonKey): Refusal | undefined {
+  const muted = people.get(key)?.muted;
+  return muted ? { code: 'muted', message: `you are muted by ${muted}` } : undefined;
 }

@@ -11,6 +11,7 @@ import {
   listOf,
   numberedUnion,
   type Of,
+  oneOf,
   optional,
   record,
   type Schema,
@@ -19,13 +20,13 @@ import {
   typed,
   union,
 } from '../lib/schema';
+import { AccessRules } from './access';
 import { BirthId, isBorn } from './birth';
 import { numbered } from './feature';
 import { FEATURES } from './features';
 import { type Lines, Say } from './features/lines';
-import { ID, Name, PersonKey, SessionId } from './ids';
+import { CODE_HASH, ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
-import { AccessRules } from './permissions';
 import { Texts } from './text';
 
 /** The most servers that vote. */
@@ -108,6 +109,8 @@ const Birth = typed('birth', {
   id: checked(BirthId, isBorn, 'a birth id that is not complete'),
   /** The restored folders that begin the log, as their tickets call them. */
   disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
+  /** Who may come in, so that this holds from the first session on. */
+  access: optional(AccessRules),
 });
 
 /** What a client has seen of the log, for comparison when it reconnects (epochs.ts). */
@@ -121,6 +124,15 @@ const seen = {
 };
 export type Seen = Of<typeof Seen>;
 const Seen = record(seen);
+
+/**
+ * A session that is no chat, and what it makes of a device that the log does not know.
+ * - `reading`: nobody. It may only read.
+ * - `command`: the same, unless it is the device of the first operator.
+ * - `passer-by`: a guest, even in an open cluster without other guests: whoever has the key file could be a member there.
+ */
+export const Visit = oneOf(['reading', 'command', 'passer-by']);
+export type Visit = Of<typeof Visit>;
 
 /**
  * Opens or resumes a session when a client attaches to a server. This is in the log, so all servers know who serves
@@ -147,6 +159,7 @@ const Open = typed('open', {
   /** Whether the session must exist already: it is refused if it has ended, instead of opened as a new one. */
   resume: flag,
   ...seen,
+  visit: optional(Visit),
 });
 export type Open = Of<typeof Open>;
 
@@ -169,6 +182,10 @@ export const MemberChange = checked(
 );
 export type MemberChange = Of<typeof MemberChange>;
 
+/** Whoever has the key of a server makes somebody an operator, and gives them a new code (features/people.ts). */
+export const Rescue = record({ nick: Name, code: textLike(CODE_HASH, 'the hash of a code') });
+export type Rescue = Of<typeof Rescue>;
+
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -184,11 +201,13 @@ export const Entry = union(
   typed('sweep', {}),
   /** Sets the limits from here on. The leader proposes those of its configuration. */
   typed('limits', { limits: ChatLimits }),
-  /** Sets who may do what, from the leader's configuration. */
+  /** Sets who may come in, from the leader's configuration. */
   typed('access', { rules: AccessRules }),
   /** Switches on what is new in a version of the protocol. All members speak it. */
   typed('version', { version: count }),
   typed('members', { change: MemberChange }),
+  /** It counts only while the audit room has so many lines. It adds one there, so a late copy does nothing. */
+  typed('rescue', { rescue: Rescue, audited: count }),
 );
 export type Entry = Of<typeof Entry>;
 

@@ -34,6 +34,8 @@ export interface ChatEvent {
   readonly details?: string | undefined;
   /** Only in what a client gets. It names a conversation for both of its people, whatever they are called. */
   readonly conversation?: number | undefined;
+  /** Only in a line that a client gets from the history: what its author is called now, if that differs. */
+  readonly nickNow?: string | undefined;
 }
 
 /**
@@ -58,16 +60,15 @@ export const RefusalCode = oneOf([
   'too-many-sessions',
   'session-gone',
   'log-put-back',
-  'too-many-nicks',
-  'not-your-nick',
+  'too-many-people',
   'no-such-person',
   'not-operator',
-  'not-listed',
-  'banned',
+  'not-invited',
+  'removed',
   'muted',
-  'room-shut',
+  'archived',
   'slow-mode',
-  'too-many-rulings',
+  'list-full',
   'is-operator',
   'deletes-lines',
   'other-person',
@@ -79,6 +80,10 @@ export const RefusalCode = oneOf([
   'too-many-devices',
   'invite-only',
   'already-in-room',
+  'last-operator',
+  'no-such-room',
+  'room-exists',
+  'room-renamed',
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
 
@@ -197,5 +202,6 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
     target,
     details,
     conversation,
+    nickNow: run.nickNow,
   };
 }

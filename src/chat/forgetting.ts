@@ -3,9 +3,9 @@
  * that the log made up and never makes again, so nobody can inherit what is left of them.
  */
 import type { Application } from './apply';
-import type { PersonKey, SessionId } from './ids';
-import { type EditablePerson, hasLink, type Person } from './people';
-import { RULING_KINDS } from './permissions';
+import type { Refusal } from './events';
+import type { PersonKey } from './ids';
+import type { EditablePerson, Person } from './people';
 import { partnerIn } from './rooms';
 import type { ChatState } from './state';
 
@@ -16,27 +16,18 @@ export const MAX_ORPHANED = 256;
 /** How many people a sweep forgets, at most. The round's budget may allow fewer. */
 const MAX_FORGOTTEN = 2000;
 
-/** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
-export function madeUpKey(kind: 'guest' | 'link', session: SessionId, round: number, step: number): PersonKey {
-  const digits = (number: number, length: number) => number.toString(36).padStart(length, '0');
-  // Not every character can end a key.
-  return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;
-}
-
-/** Whether a sweep would forget the person, or end their link. @param steady now, on the log's steady clock */
+/** Whether a sweep would forget the person, or end their code. @param steady now, on the log's steady clock */
 export function isOverdue(state: ChatState, person: Person, steady: number): boolean {
   if (person.until > 0) return person.until < steady && !state.isOnline(person.key);
-  return hasLink(person) && person.codeUntil < steady;
+  return person.code !== '' && person.codeUntil < steady;
 }
 
 export function forgetOverdue(application: Application): void {
   const { state, steady, work } = application;
   const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, steady));
-  for (const { key, guest } of overdue.slice(0, MAX_FORGOTTEN)) {
+  for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
     if (work.isSpent) return;
-    // They may have gone with the guest who invited them.
-    if (!state.people.has(key)) continue;
-    if (guest) forget(application, state.editPerson(key), 'was away for too long');
+    if (role === 'guest') forget(application, state.editPerson(key), 'was away for too long');
     else endLink(application, state.editPerson(key));
   }
 }
@@ -44,37 +35,24 @@ export function forgetOverdue(application: Application): void {
 /** The link that was made for this person stops working. If it made the person and was never used, they are forgotten. */
 export function endLink(application: Application, person: EditablePerson): void {
   if (person.until > 0) forget(application, person, '');
-  else application.state.invite(person, '', 0);
+  else application.state.endCode(person);
 }
 
 /** Ends all links that a person has made. */
-export function endLinksOf(application: Application, inviter: PersonKey): void {
+export function endLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
-  for (const key of state.linksOf(inviter)) endLink(application, state.editPerson(key));
+  for (const key of state.linksOf(maker)) endLink(application, state.editPerson(key));
 }
 
-/** @param text the reason that others see */
-export function forget(application: Application, person: EditablePerson, text: string): void {
+/** @param text the reason that others see @param refusal the reason that their clients get */
+export function forget(application: Application, person: EditablePerson, text: string, refusal?: Refusal): void {
   const { state } = application;
-  const { key, devices } = person;
-  for (const { id } of state.sessionsOf(key)) application.end(state.edit(id));
+  const { key } = person;
+  for (const { id } of state.sessionsOf(key)) application.end(state.edit(id), refusal);
   application.removeEverywhere(person, text, 'quit');
-  endLinksOf(application, key);
-  for (const claim of state.claims.ownedBy(key)) state.removeClaim(claim);
   state.removePerson(key);
-  moveRulings(state, key, devices[0]?.key);
   for (const { room } of person.past) dropForgotten(state, room);
   for (const room of [...state.conversations(key)]) endOrphaned(state, room, partnerIn(room, key));
-}
-
-/** What operators decided about a guest stays with the guest's device. @param to undefined: it ends */
-export function moveRulings(state: ChatState, from: PersonKey, to: PersonKey | undefined): void {
-  for (const kind of RULING_KINDS) {
-    const ruling = state.permissions.ruling(kind, from);
-    if (!ruling) continue;
-    state.removeRuling(kind, from);
-    if (to !== undefined) state.addRuling({ ...ruling, key: to });
-  }
 }
 
 /** Takes forgotten people off the lists of a room. Those who were never in it go when a list is next changed. */

@@ -14,12 +14,31 @@ export type SessionId = string;
 /** The session of events that no command caused. */
 export const NO_SESSION: SessionId = '0000000000000000';
 
+/** The author of an event that no command caused. @param number of the person; 0 for nobody */
+export function withoutCommand(nick: string, number = 0) {
+  return { session: NO_SESSION, seq: 0, nick, number };
+}
+
 /**
- * An Ed25519 public key, 43 characters of base64url. Each device has one. That of a person's first device identifies the person
- * (people.ts).
+ * An Ed25519 public key, 43 characters of base64url. Each device has one, and each person is named by one (people.ts).
  */
 export const PersonKey = textLike(PERSON_KEY, "a person's key");
 export type PersonKey = string;
+
+/** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
+export function madeUpKey(kind: 'guest' | 'link' | 'read', session: SessionId, round: number, step: number): PersonKey {
+  const digits = (number: number, length: number) => number.toString(36).padStart(length, '0');
+  // Not every character can end a key.
+  return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;
+}
+
+/** Whether this key stands for nobody: a device that only reads (`Visit` in commands.ts). */
+export function isReader(key: PersonKey): boolean {
+  return key.endsWith('-read0');
+}
+
+/** The hash of a code that lets a device in (wire/proof.ts). */
+export const CODE_HASH = /^[0-9a-f]{32}$/;
 
 /** The name of a room, nick or epoch. The chat's own limit is lower (`nameChars`). */
 export const Name = textTo(MAX_NAME_UNITS);

@@ -36,11 +36,10 @@ export const CHAT_BOUNDS = {
   foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
-  nicksPerPerson: [1, 10_000_000],
-  /** All nicks that belong to somebody. Each person has one, so this limits the people as well. */
-  nicks: [1, 10_000_000],
-  /** All rulings of operators. */
-  rulings: [1, 100_000],
+  /** How many people a member may have invited, whether they have joined or not. */
+  invitedPerPerson: [0, 10_000_000],
+  /** All people, including those who are invited or were removed. Operators can always add more. */
+  people: [1, 10_000_000],
   /** How many outcomes are kept for a session. A client never has more unacknowledged commands. */
   sessionWindow: [2048, 65_536],
   /** How many outcomes the sessions of one person may keep together. Beyond that, the one that keeps most is ended. */
@@ -74,9 +73,8 @@ export const FIRST_LIMITS: ChatLimits = {
   foundedPerPerson: 2000,
   sessions: 100_000,
   sessionsPerPerson: 256,
-  nicksPerPerson: 256,
-  nicks: 200_000,
-  rulings: 10_000,
+  invitedPerPerson: 100,
+  people: 200_000,
   sessionWindow: 4096,
   outcomesPerPerson: 8192,
   roundWork: 2 * 1024 * 1024,

@@ -1,19 +1,31 @@
 /**
- * People. A person is in rooms, has a nick and conversations, and uses any number of devices. Each device has a key of its own.
- * The key of the first device names the person, also after that device was removed. Guests, and people who were invited by a link,
- * have a key that the log made up (forgetting.ts).
+ * People (ADR 36). A person has one nick, a role, rooms and conversations, and any number of devices. Each device has a key of its
+ * own, and an IRC password counts as a device. A person's key is that of their first device, or one that the log made up. It only
+ * names them, and lets nobody in.
  */
-import { converted, count, flag, listOf, type Of, record, text } from '../lib/schema';
+
+import { converted, count, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import type { Refusal } from './events';
 import { PersonKey } from './ids';
 import type { Editable } from './state';
+import { clipped } from './text';
 
+/** A guest is forgotten a minute after leaving. Nobody else who has joined ever is. */
+export const Role = oneOf(['operator', 'member', 'guest']);
+export type Role = Of<typeof Role>;
+
+/** `invited`: has never had a device. `removed`: by an operator, who can undo that. */
+export const PersonState = oneOf(['invited', 'active', 'removed']);
+export type PersonState = Of<typeof PersonState>;
+
+/** Its times are the log's. */
 export const Device = record({
   key: PersonKey,
-  /** As the device calls itself; for its owner only. */
+  /** No other device of its person has it. */
   name: text,
-  /** When it was added, by the log's time. */
   since: count,
+  /** When it last came or went; 0: never. */
+  lastUse: count,
 });
 export type Device = Of<typeof Device>;
 
@@ -30,19 +42,23 @@ export type Membership = Of<typeof Membership>;
 const facts = {
   key: PersonKey,
   nick: text,
-  /** Whether the person is forgotten a minute after leaving. */
-  guest: flag,
+  role: Role,
+  state: PersonState,
   /** When the person is forgotten unless they are here, on the steady clock; 0: never. */
   until: count,
   /** The away text; '' if the person is not away. */
   away: text,
+  /** Who muted them everywhere, and why; '' if nobody did. */
+  muted: text,
   /** The hash of the code with which one more device may join; '' for none. It is valid until this time on the steady clock. */
   code: text,
   codeUntil: count,
-  /** Whether the code stays valid when a device has used it. */
-  isCodeReusable: flag,
-  /** The key of whoever invited the person by a link (invitations.ts); '' for nobody. */
+  /** The key of whoever made that code; '' for nobody. */
+  codeBy: text,
+  /** The key of whoever invited the person; '' for nobody. */
   inviter: text,
+  /** How they first came (`Visit` in commands.ts). A `command` chose no nick, so their first chat still may. */
+  cameAs: oneOf(['chat', 'command', 'passer-by']),
   /** Names the person in events. Nobody else ever has it. 0 until `ChatState.addPerson` gives one. */
   number: count,
 };
@@ -56,7 +72,7 @@ export const Person = record({
   /** In the order in which they were added. */
   devices: listOf(Device),
   /** The keys of devices that were removed, the latest last. None is ever dropped: it could come back as somebody new. */
-  removed: listOf(PersonKey),
+  revoked: listOf(PersonKey),
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */
   rooms: converted(
     listOf(record({ room: text, from: count })),
@@ -65,6 +81,10 @@ export const Person = record({
   ),
   /** Rooms that the person has left. Their devices may still have to read events there. */
   past: listOf(Membership),
+  /** Their last few nicks. Anybody may take these. */
+  formerNicks: listOf(text),
+  /** The keys of the rooms that they were in when they were removed. */
+  formerRooms: listOf(text),
 });
 export type Person = Of<typeof Person>;
 
@@ -81,45 +101,42 @@ export const MAX_DEVICES = 64;
 export const MAX_DEVICES_EVER = 1024;
 /** How many ended memberships are kept for a person. */
 const MAX_PAST = 256;
-/** The longest hash of a code. */
-export const MAX_CODE_UNITS = 64;
-export const BAD_CODE: Refusal = { code: 'bad-code', message: 'this code cannot be used' };
+/** How many earlier nicks are kept. */
+export const MAX_FORMER_NICKS = 4;
+/** The longest name of a device, in UTF-16 units. */
+const MAX_DEVICE_UNITS = 64;
 
-export function newPerson(device: Device, nick: string, guest = false): Person {
-  const lists = { devices: [device], removed: [], rooms: new Map(), past: [] };
-  return {
-    key: device.key,
-    number: 0,
-    nick,
-    guest,
-    until: 0,
-    away: '',
-    code: '',
-    codeUntil: 0,
-    isCodeReusable: false,
-    inviter: '',
-    ...lists,
-  };
+/** A member without a device. */
+export function newPerson(key: PersonKey, nick: string): Person {
+  const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [] };
+  const nothing = { until: 0, away: '', muted: '', code: '', codeUntil: 0, codeBy: '', inviter: '', number: 0 };
+  return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists };
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster than spreading. */
 export function editablePerson(person: Person, edition: number): EditablePerson {
-  const { key, nick, guest, away, code, codeUntil, isCodeReusable, inviter, devices, removed, rooms, past } = person;
+  const { key, number, nick, role, state, until, away, muted, code, codeUntil, codeBy, inviter, cameAs } = person;
+  const { devices, revoked, rooms, past, formerNicks, formerRooms } = person;
   return {
     key,
-    number: person.number,
+    number,
     nick,
-    guest,
-    until: person.until,
+    role,
+    state,
+    until,
     away,
+    muted,
     code,
     codeUntil,
-    isCodeReusable,
+    codeBy,
     inviter,
+    cameAs,
     devices,
-    removed,
+    revoked,
     rooms: new Map(rooms),
     past,
+    formerNicks,
+    formerRooms,
     edition,
   };
 }
@@ -137,21 +154,30 @@ export function endMembership(person: EditablePerson, room: string, position: nu
   person.past = [...person.past, { room, from, to: position }].slice(-MAX_PAST);
 }
 
-/** Whether a link that somebody else made lets devices in as this person, or did until it was too old. */
-export function hasLink({ inviter, code, devices, isCodeReusable }: Person): boolean {
-  return inviter !== '' && code !== '' && (devices.length === 0 || isCodeReusable);
-}
-
-/** Says why a person cannot have one more device; undefined: they can. */
-export function refuseDevice({ guest, devices, removed }: Person): Refusal | undefined {
+/** Says why a person cannot have one more device; undefined: they can. @param promised how many may still join with a code */
+export function refuseDevice({ role, devices, revoked }: Person, promised = 0): Refusal | undefined {
   const refusal = (message: string): Refusal => ({ code: 'too-many-devices', message });
-  if (guest) return refusal('a guest has only one device; ask an operator for an invitation');
-  if (devices.length >= MAX_DEVICES)
+  if (role === 'guest') return refusal('a guest has only one device; ask somebody for an invitation');
+  if (devices.length + promised >= MAX_DEVICES)
     return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);
-  if (devices.length + removed.length < MAX_DEVICES_EVER) return undefined;
+  if (devices.length + promised + revoked.length < MAX_DEVICES_EVER) return undefined;
   return refusal(`you have had ${MAX_DEVICES_EVER} devices, the most allowed; use the key of one that you have`);
 }
 
 export function hasDevice({ devices }: Person, key: PersonKey): boolean {
   return devices.some((device) => device.key === key);
+}
+
+/** The first of `laptop`, `laptop 2`, `laptop 3`, … that no device of the person has. */
+export function freeDeviceName({ devices }: Person, wanted: string): string {
+  const plain = clipped(wanted.replace(/[\s\p{Cc}]+/gu, ' ').trim(), MAX_DEVICE_UNITS - 4) || 'device';
+  const taken = new Set(devices.map(({ name }) => name));
+  let name = plain;
+  for (let number = 2; taken.has(name); number += 1) name = `${plain} ${number}`;
+  return name;
+}
+
+/** Stands for a password in the list of devices until its first use. It has the form of a key, but nobody can sign with it. */
+export function unusedPasswordKey(code: string): PersonKey {
+  return `${code.padEnd(32, '-')}-password-0`;
 }

@@ -128,7 +128,8 @@ export function forecast(before: RetainedRoom, retention: Retention, time: numbe
   return { through: floor.index, later: isExpired(room, following, time) ? next.index - floor.index : 0 };
 }
 
-function endOf({ lastPosition, lines, lastTime, bytes }: RetainedRoom, nextTime = 0, nextBytes = 0): Mark {
+/** The mark after the last event. */
+export function endOf({ lastPosition, lines, lastTime, bytes }: RetainedRoom, nextTime = 0, nextBytes = 0): Mark {
   return { position: lastPosition, index: lines, time: lastTime, bytes, nextTime, nextBytes };
 }
 

@@ -1,7 +1,7 @@
 /** Rooms. A conversation of two people is a room that nobody else can see. */
 import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { PersonKey } from './ids';
-import { isConversation } from './names';
+import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
 import type { ChatState, Editable } from './state';
@@ -9,11 +9,13 @@ import type { ChatState, Editable } from './state';
 /**
  * What can be turned on in a room. `invite-only`: only people who were invited can join, and others see neither the room nor what
  * is said there. `free-topic`: everybody in it may set the topic, not only operators. `moderated`: only operators and speakers
- * may post.
+ * may post. `archived`: nobody may post, and the room is not listed. `auto-join`: new members start in it.
  */
-export const ROOM_RULES = ['invite-only', 'free-topic', 'moderated'] as const;
+export const ROOM_RULES = ['invite-only', 'free-topic', 'moderated', 'archived', 'auto-join'] as const;
 export const RoomRule = oneOf(ROOM_RULES);
 export type RoomRule = Of<typeof RoomRule>;
+/** How many rooms may have the rule `auto-join`. */
+export const MAX_AUTO_JOINED = 16;
 
 /** When a person last posted in a room in slow mode. */
 const RecentPost = record({
@@ -23,8 +25,18 @@ const RecentPost = record({
 });
 export type RecentPost = Of<typeof RecentPost>;
 
+const FormerName = record({
+  name: text,
+  /** The position of the last event with this name. */
+  until: count,
+  /** Whether it still leads to the room. */
+  isHeld: flag,
+});
+/** How many earlier names a room keeps. */
+export const MAX_FORMER_NAMES = 8;
+
 const facts = {
-  /** The folded name, or the key of a conversation. */
+  /** Never changes, as the history finds lines by it. It is made of the first name, or of the two people of a conversation. */
   key: text,
   /** As the person who created the room wrote it. */
   name: text,
@@ -40,8 +52,7 @@ const facts = {
   retention: Retention,
   /** Everything up to here is deleted. */
   floor: Mark,
-  /** Whether an operator closed it. */
-  shut: flag,
+  isDeleted: flag,
   /** Slow mode: each person can post once every `pauseMs`; 0: off. */
   pauseMs: count,
   /** The rules that are on, in the order of `ROOM_RULES`. */
@@ -71,6 +82,8 @@ export const StoredRoom = record({
   speakers: listOf(PersonKey),
   /** Who was invited while the room is invite-only, and has not joined since. */
   invited: listOf(PersonKey),
+  /** The earliest first. */
+  formerNames: listOf(FormerName, MAX_FORMER_NAMES),
 });
 
 export interface Room extends Of<typeof StoredRoom> {
@@ -100,7 +113,8 @@ export function newRoom(key: string, name: string, log: Pick<ChatState, 'positio
     retention: KEEP_ALL,
     floor: NO_MARK,
     marks: [],
-    shut: false,
+    isDeleted: false,
+    formerNames: [],
     pauseMs: 0,
     recentPosts: [],
     operators: founder && !isConversation(key) ? [founder.key] : [],
@@ -112,14 +126,14 @@ export function newRoom(key: string, name: string, log: Pick<ChatState, 'positio
 }
 
 /** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
-export function shareOf({ key, guest }: Person, room: string): string {
-  return guest && !isConversation(room) ? 'guests' : key;
+export function shareOf({ key, role }: Person, room: string): string {
+  return role === 'guest' && !isConversation(room) ? 'guests' : key;
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Room, edition: number): EditableRoom {
   const { key, name, topic, lines, lastPosition, lastTime, bytes, members, retention, floor } = room;
-  const { marks, shut, pauseMs, recentPosts, operators, quiet, rules, speakers, invited, founder, since } = room;
+  const { marks, pauseMs, recentPosts, operators, quiet, rules, speakers, invited, founder, since } = room;
   return {
     key,
     name,
@@ -134,7 +148,8 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     retention,
     floor,
     marks,
-    shut,
+    isDeleted: room.isDeleted,
+    formerNames: room.formerNames,
     pauseMs,
     recentPosts,
     operators,
@@ -151,8 +166,20 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
  * Only a conversation with a forgotten person ends all the same, as its key is never used again (forgetting.ts).
  * @param steady now, on the log's steady clock
  */
-export function isAbandoned({ lines, members, shut, lastTime }: Room, steady: number): boolean {
-  return lines === 0 && members.length === 0 && !shut && lastTime < steady - ABANDONED_MS;
+export function isAbandoned({ lines, members, rules, lastTime }: Room, steady: number): boolean {
+  return lines === 0 && members.length === 0 && !rules.includes('auto-join') && lastTime < steady - ABANDONED_MS;
+}
+
+/** The folded names that lead to a room. */
+export function namesOf({ key, name, formerNames, isDeleted }: Of<typeof StoredRoom>): readonly string[] {
+  if (isDeleted || isConversation(key) || key === AUDIT_ROOM) return [];
+  return [name, ...formerNames.filter(({ isHeld }) => isHeld).map((former) => former.name)].map(fold);
+}
+
+/** What a room was called at a position. So a client that catches up sees the same events as one that was there. */
+export function nameAt({ name, formerNames }: Room, position: number): string {
+  for (const former of formerNames) if (position <= former.until) return former.name;
+  return name;
 }
 
 /** The key of the conversation between two people, in either order, or of one with themselves. */

@@ -1,23 +1,22 @@
 /**
  * Snapshots of the chat. A snapshot is a list of chunks, which the caller packs one at a time while the service
- * continues: a head, then rulings, claims, people, sessions, rooms and read markers in the order in which the state has
+ * continues: a head, then people, sessions, rooms and read markers in the order in which the state has
  * them, then an end.
  */
 
-import { count, fromRow, listOf, type Of, oneOf, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
-import { Claim } from './claims';
+import { count, fromRow, listOf, type Of, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
+import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
 import { Epoch } from './epochs';
-import { PersonKey, SessionId } from './ids';
+import { isReader, PersonKey, SessionId } from './ids';
 import { PresentLimits } from './limits';
 import { fold } from './names';
 import { Person } from './people';
-import { ACCESS_MODES, AccessRules, Ruling } from './permissions';
 import { ReadMarker } from './read-markers';
-import { StoredRoom } from './rooms';
+import { namesOf, StoredRoom } from './rooms';
 import { Session } from './sessions';
 
-const VERSION = 11;
+const VERSION = 12;
 
 /** A chunk is full once it has about this many bytes. This keeps each step short; the reader takes chunks of any size. */
 const CHUNK_BYTES = 64 * 1024;
@@ -37,9 +36,7 @@ export const ChatFacts = record({
   limits: PresentLimits,
   /** In the order in which they began. */
   epochs: listOf(Epoch),
-  rules: AccessRules,
-  /** The access mode that an operator set; '' for that of the rules. */
-  mode: oneOf(['', ...ACCESS_MODES]),
+  access: AccessRules,
   cluster: ClusterRecord,
   lastNumber: count,
   /** The latest sessions that ended after they had sent commands. */
@@ -49,8 +46,6 @@ export type ChatFacts = Of<typeof ChatFacts>;
 
 /** The whole state of the chat. Lists are in the order in which their items were added or last changed. */
 export interface ChatImage extends ChatFacts {
-  readonly rulings: readonly Ruling[];
-  readonly claims: readonly Claim[];
   readonly people: readonly Person[];
   readonly sessions: readonly Session[];
   readonly rooms: readonly Of<typeof StoredRoom>[];
@@ -59,8 +54,6 @@ export interface ChatImage extends ChatFacts {
 
 /** The lists of an image, in the order in which chunks have them. */
 export const LISTS = {
-  rulings: Ruling,
-  claims: Claim,
   people: Person,
   sessions: Session,
   rooms: StoredRoom,
@@ -144,7 +137,7 @@ type Items = { readonly [Name in ListName]: Of<(typeof LISTS)[Name]> };
 type Lists = { readonly [Name in ListName]: Items[Name][] };
 
 export function emptyLists(): Lists {
-  return { rulings: [], claims: [], people: [], sessions: [], rooms: [], markers: [] };
+  return { people: [], sessions: [], rooms: [], markers: [] };
 }
 
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
@@ -213,42 +206,30 @@ class Consistency {
   position = 0;
   /** The keys that were seen, by what they name. */
   private readonly seen = new Map<string, Set<string>>();
-  /** The claims by folded nick. */
-  private readonly owners = new Map<string, Claim>();
   /** Rooms that have a member and were not seen yet, each with the nick of one member. */
   private readonly awaited = new Map<string, string>();
   private readonly lines = new Map<string, number>();
 
-  rulings({ kind, key }: Ruling): void {
-    this.once('ruling', `${kind} ${key}`);
-  }
-
-  claims(claim: Claim): void {
-    const folded = fold(claim.nick);
-    if (this.owners.has(folded)) throw twice('claimed nick');
-    this.owners.set(folded, claim);
-  }
-
-  people({ key, nick, devices, removed, code, rooms }: Person): void {
-    const folded = fold(nick);
+  people({ key, nick, devices, revoked, code, rooms }: Person): void {
     this.once('person', key);
-    this.once('nick', folded);
-    for (const device of [...devices.map((one) => one.key), ...removed]) this.once('device', device);
+    this.once('nick', fold(nick));
+    for (const device of [...devices.map((one) => one.key), ...revoked]) this.once('device', device);
     if (code !== '') this.once('code for a device', code);
-    if (this.owners.get(folded)?.key !== key) throw new SchemaError(`${nick} does not belong to whoever is called so`);
     for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
   }
 
   sessions(session: Session): void {
     const { id, person, since } = session;
     this.once('session', id);
-    if (!this.isPerson(person)) throw new SchemaError(`session ${id} belongs to nobody`);
+    if (!this.isPerson(person) && !isReader(person)) throw new SchemaError(`session ${id} belongs to nobody`);
     if (since > this.position) throw new SchemaError(`session ${id} is ahead of the snapshot`);
     checkOutcomes(session);
   }
 
-  rooms({ key, lines, lastPosition }: Items['rooms']): void {
+  rooms(room: Items['rooms']): void {
+    const { key, lines, lastPosition } = room;
     if (this.lines.has(key)) throw twice('room');
+    for (const name of namesOf(room)) this.once('name of a room', name);
     if (lastPosition > this.position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
     this.lines.set(key, lines);
     this.awaited.delete(key);
@@ -263,9 +244,6 @@ class Consistency {
   }
 
   end(): void {
-    for (const { nick, key } of this.owners.values()) {
-      if (!this.isPerson(key)) throw new SchemaError(`the nick ${nick} belongs to nobody`);
-    }
     for (const [room, nick] of this.awaited) throw new SchemaError(`${nick} is in ${room}, which does not exist`);
   }
 

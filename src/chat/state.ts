@@ -1,12 +1,13 @@
 /**
- * The state of the chat: people, sessions, rooms, nicks, rulings and read markers. Every server applies the same batches in
+ * The state of the chat: people, sessions, rooms and read markers. Every server applies the same batches in
  * log order and gets the same state. The lines themselves are in src/history.
  */
 
 import { invariant } from '../lib/assert';
+import { addTo, removeFrom } from '../lib/multimap';
 import { toRow } from '../lib/schema';
+import { type AccessRules, OPEN_TO_ALL } from './access';
 import { applyBatch } from './apply';
-import { type Claim, Claims } from './claims';
 import { ClusterRecord, NEW_CLUSTER } from './cluster';
 import type { Batch } from './commands';
 import { Digest } from './digest';
@@ -17,20 +18,21 @@ import type { PersonKey, SessionId } from './ids';
 import { LINES } from './kinds';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
 import { AUDIT_ROOM, fold, isConversation, roomName } from './names';
+import { Nicks } from './nicks';
 import {
   type Device,
   type EditablePerson,
   editablePerson,
-  hasLink,
+  hasDevice,
+  MAX_FORMER_NICKS,
   type Membership,
   ONGOING,
   type Person,
   PersonFacts,
-  refuseDevice,
+  type Role,
+  unusedPasswordKey,
   wasMember,
 } from './people';
-import type { AccessMode, AccessRules, RulingKind } from './permissions';
-import { Permissions, type Ruling } from './permissions';
 import { type ReadMarker, ReadMarkers } from './read-markers';
 import { dueFloor } from './retention';
 import {
@@ -39,9 +41,13 @@ import {
   type EditableRoom,
   editableRoom,
   isAbandoned,
+  MAX_FORMER_NAMES,
+  nameAt,
+  namesOf,
   partnerIn,
   type Room,
   RoomFacts,
+  type RoomRule,
 } from './rooms';
 import { type EditableSession, editableSession, type Session, SessionFacts } from './sessions';
 import { type ChatImage, readSnapshot, SnapshotWalk } from './snapshot';
@@ -76,10 +82,10 @@ export class ChatState {
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
   // Change the next four only through the methods of this class, which note each change for the digest.
-  /** Who may do what. */
-  readonly permissions: Permissions;
-  /** Who owns which nick. */
-  readonly claims: Claims;
+  /** Who may come in. */
+  access = OPEN_TO_ALL;
+  /** Who has which nick. An index of the people. */
+  readonly nicks = new Nicks();
   /** How far each person has read. */
   readonly markers: ReadMarkers;
   /** When server processes started, to recognize a log that was put back. */
@@ -92,14 +98,25 @@ export class ChatState {
   private readonly deviceTable = new Map<PersonKey, PersonKey>();
   /** Who has invited another device, by the hash of the code. */
   private readonly codeTable = new Map<string, PersonKey>();
-  /** For whom each person has made a link that has not ended (`hasLink`). */
+  /** For whom each person has made a code that has not ended. */
   private readonly linkTable = new Map<PersonKey, Set<PersonKey>>();
+  /** Whom each person has invited. */
+  private readonly inviteeTable = new Map<PersonKey, Set<PersonKey>>();
+  private readonly numberTable = new Map<number, PersonKey>();
+  /** The operators who have joined. */
+  private readonly operatorTable = new Set<PersonKey>();
+  /** The people of `access.unlimited`; undefined: they have to be found again. */
+  private unlimited: ReadonlySet<PersonKey> | undefined;
   private readonly sessionTable = new Map<SessionId, EditableSession>();
   /** The sessions of each person, in the order of opening. */
   private readonly sessionsByPerson = new Map<PersonKey, Set<SessionId>>();
   /** The latest sessions that ended after they had sent commands, the oldest first. */
   private readonly endedTable = new Set<SessionId>();
   private readonly roomTable = new Map<string, EditableRoom>();
+  /** The keys of rooms by their folded names, present and earlier ones (`namesOf`). */
+  private readonly nameTable = new Map<string, string>();
+  /** The keys of the rooms that new people start in. */
+  private readonly autoJoinTable = new Set<string>();
   /** The conversations of each person, in the order of creation. An index of `roomTable`. */
   private readonly conversationTable = new Map<PersonKey, string[]>();
   /** How many of the rooms and conversations each person has founded. */
@@ -121,8 +138,6 @@ export class ChatState {
 
   /** @param image the state to start from; without it, that before the first round */
   constructor(image?: ChatImage) {
-    this.permissions = new Permissions((key) => this.personOf(key), image);
-    this.claims = new Claims(image?.claims);
     this.markers = new ReadMarkers(image?.markers.map(({ key, markers }) => [key, markers]));
     this.epochs = new Epochs(image?.epochs);
     if (!image) return;
@@ -134,6 +149,7 @@ export class ChatState {
     this.chain = image.chain;
     this.limits = image.limits;
     this.cluster = image.cluster;
+    this.access = image.access;
     for (const person of image.people) this.addPerson(person);
     for (const session of image.sessions) this.addSession(session);
     for (const id of image.ended) this.endedTable.add(id);
@@ -156,13 +172,11 @@ export class ChatState {
   }
 
   private image(): ChatImage {
-    const { birth, position, time, steady, lastNumber, chain, limits, cluster } = this;
+    const { birth, position, time, steady, lastNumber, chain, limits, cluster, access } = this;
     return {
-      ...{ birth, position, time, steady, lastNumber, chain, limits, cluster },
-      ...this.permissions.image(),
+      ...{ birth, position, time, steady, lastNumber, chain, limits, cluster, access },
       epochs: [...this.epochs],
       ended: [...this.endedTable],
-      claims: [...this.claims],
       people: [...this.personTable.values()],
       sessions: [...this.sessionTable.values()],
       rooms: [...this.roomTable.values()],
@@ -223,16 +237,20 @@ export class ChatState {
     return room;
   }
 
-  /** Adds a person, who must own their nick. */
-  addPerson(person: Person): void {
+  /** Adds a person, whose nick must be free. */
+  addPerson(person: Person): EditablePerson {
     const added = editablePerson(person, this.edition);
+    const { key, code, codeBy, inviter } = person;
     added.number ||= this.newNumber();
-    this.personTable.set(person.key, added);
-    for (const key of keysOf(person)) this.deviceTable.set(key, person.key);
-    if (person.code !== '') this.codeTable.set(person.code, person.key);
-    this.noteLink(person, hasLink(person));
-    this.permissions.onDevices(keysOf(person));
+    this.personTable.set(key, added);
+    this.numberTable.set(added.number, key);
+    this.nicks.add(person);
+    for (const device of keysOf(person)) this.deviceTable.set(device, key);
+    if (code !== '') this.setCode(added, code, person.codeUntil, codeBy);
+    if (inviter !== '') addTo(this.inviteeTable, inviter, key);
+    this.onRights(person);
     this.edited.people.push(added);
+    return added;
   }
 
   /** Numbers follow the log's time. So a log that is restored from an old backup does not give one out again. */
@@ -241,63 +259,92 @@ export class ChatState {
     return this.lastNumber;
   }
 
+  /** Forgets a person altogether. */
   removePerson(key: PersonKey): void {
-    const person = this.personTable.get(key);
-    invariant(person, 'a person who is not there is removed');
+    const person = this.editPerson(key);
     for (const device of keysOf(person)) this.deviceTable.delete(device);
-    this.codeTable.delete(person.code);
+    this.endCode(person);
+    this.nicks.remove(person.nick);
     this.personTable.delete(key);
-    this.noteLink(person, false);
+    this.numberTable.delete(person.number);
+    removeFrom(this.inviteeTable, person.inviter, key);
     this.markers.removeAll(key);
-    this.permissions.onDevices(keysOf(person));
+    this.unlimited = undefined;
     this.edited.notes.push(`no person ${key}`);
   }
 
-  /** Adds a device to a person, and uses up the code with which it joined. */
+  /** The nick must be free. */
+  setNick(person: EditablePerson, nick: string): void {
+    const others = person.formerNicks.filter((one) => fold(one) !== fold(person.nick));
+    person.formerNicks = [...others, person.nick].filter((one) => fold(one) !== fold(nick)).slice(-MAX_FORMER_NICKS);
+    this.nicks.remove(person.nick);
+    person.nick = nick;
+    this.nicks.add(person);
+  }
+
+  setRights(person: EditablePerson, role: Role, state = person.state): void {
+    person.role = role;
+    person.state = state;
+    this.onRights(person);
+  }
+
+  private onRights({ key, role, state }: Person): void {
+    if (role === 'operator' && state === 'active') this.operatorTable.add(key);
+    else this.operatorTable.delete(key);
+    this.unlimited = undefined;
+  }
+
+  setInviter(person: EditablePerson, inviter: PersonKey): void {
+    removeFrom(this.inviteeTable, person.inviter, person.key);
+    person.inviter = inviter;
+    addTo(this.inviteeTable, inviter, person.key);
+  }
+
+  /** With their first device, somebody who was invited has joined. */
   addDevice(person: EditablePerson, device: Device): void {
     person.devices = [...person.devices, device];
-    person.removed = person.removed.filter((key) => key !== device.key);
+    person.revoked = person.revoked.filter((key) => key !== device.key);
     this.deviceTable.set(device.key, person.key);
     person.until = 0;
-    if (!person.isCodeReusable || refuseDevice(person)) this.invite(person, '', 0);
-    this.onDevices(device.key);
+    this.setRights(person, person.role, 'active');
+    this.edited.notes.push(device.key);
   }
 
-  /** Removes a device from a person. A code that it may have made is no longer valid. */
-  removeDevice(person: EditablePerson, key: PersonKey): void {
-    person.devices = person.devices.filter((device) => device.key !== key);
-    person.removed = [...person.removed, key];
-    this.invite(person, '', 0);
-    this.onDevices(key);
+  /** A password is used for the first time. From now on its key counts, and its code no longer does. */
+  bindPassword(person: EditablePerson, code: string, key: PersonKey): void {
+    const unused = unusedPasswordKey(code);
+    const device = person.devices.find((one) => one.key === unused) as Device;
+    person.devices = person.devices.filter((one) => one !== device);
+    this.deviceTable.delete(unused);
+    this.addDevice(person, { ...device, key });
   }
 
-  private onDevices(changed: PersonKey): void {
-    this.permissions.onDevices([changed]);
-    this.edited.notes.push(changed);
+  /** These devices stop working. So does the person's code, which one of them may have made. */
+  revokeDevices(person: EditablePerson, keys: readonly PersonKey[]): void {
+    person.devices = person.devices.filter(({ key }) => !keys.includes(key));
+    person.revoked = [...person.revoked, ...keys];
+    this.endCode(person);
+    this.edited.notes.push(...keys);
   }
 
-  /** Lets one more device join a person. @param code the hash of its code; '' for none @param until on the steady clock */
-  invite(person: EditablePerson, code: string, until: number, isReusable = false): void {
+  /** Lets one more device join a person. @param code the hash of its code @param until on the steady clock */
+  setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
+    this.endCode(person);
+    Object.assign(person, { code, codeUntil: until, codeBy: by });
+    this.codeTable.set(code, person.key);
+    addTo(this.linkTable, by, person.key);
+  }
+
+  endCode(person: EditablePerson): void {
     this.codeTable.delete(person.code);
-    person.code = code;
-    person.codeUntil = until;
-    person.isCodeReusable = isReusable;
-    if (code !== '') this.codeTable.set(code, person.key);
-    this.noteLink(person, hasLink(person));
-  }
-
-  private noteLink({ key, inviter }: Person, isOpen: boolean): void {
-    const links = this.linkTable.get(inviter);
-    if (isOpen) this.linkTable.set(inviter, (links ?? new Set<PersonKey>()).add(key));
-    else if (links?.delete(key) && links.size === 0) this.linkTable.delete(inviter);
+    removeFrom(this.linkTable, person.codeBy, person.key);
+    Object.assign(person, { code: '', codeUntil: 0, codeBy: '' });
   }
 
   addSession(session: Session): void {
     const added = editableSession(session, this.edition);
     this.sessionTable.set(session.id, added);
-    const own = this.sessionsByPerson.get(session.person);
-    if (own) own.add(session.id);
-    else this.sessionsByPerson.set(session.person, new Set([session.id]));
+    addTo(this.sessionsByPerson, session.person, session.id);
     this.edited.sessions.push(added);
   }
 
@@ -306,26 +353,13 @@ export class ChatState {
     invariant(session, 'a session that is not there is removed');
     this.sessionTable.delete(id);
     if (session.lastSeq > 0) this.rememberEnded(id);
-    const own = this.sessionsByPerson.get(session.person);
-    own?.delete(id);
-    if (own?.size === 0) this.sessionsByPerson.delete(session.person);
+    removeFrom(this.sessionsByPerson, session.person, id);
   }
 
   /** @see hasEnded */
   rememberEnded(id: SessionId): void {
     this.endedTable.add(id);
     if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
-  }
-
-  /** Adds a claim, or replaces the one on the same nick. */
-  setClaim(claim: Claim): void {
-    this.claims.set(claim);
-    this.edited.notes.push(`${claim.nick} ${claim.key} ${claim.offered}`);
-  }
-
-  removeClaim({ nick }: Pick<Claim, 'nick'>): void {
-    this.claims.remove(nick);
-    this.edited.notes.push(nick);
   }
 
   /**
@@ -342,25 +376,10 @@ export class ChatState {
     if (this.markers.advance(key, marker)) this.edited.notes.push(`${key} read ${marker.room} ${marker.index}`);
   }
 
-  setRules(rules: AccessRules): void {
-    this.permissions.setRules(rules);
-    this.edited.notes.push(rules.mode, ...rules.operators, ...rules.listed, ...rules.unlimited);
-  }
-
-  setMode(mode: AccessMode): void {
-    this.permissions.setMode(mode);
-    this.edited.notes.push(mode);
-  }
-
-  addRuling(ruling: Ruling): void {
-    this.permissions.add(ruling);
-    this.edited.notes.push(`${ruling.kind} ${ruling.key} ${ruling.by}`);
-  }
-
-  /** @returns whether there was one */
-  removeRuling(kind: RulingKind, key: PersonKey): boolean {
-    this.edited.notes.push(`not ${kind} ${key}`);
-    return this.permissions.remove(kind, key);
+  setAccess(rules: AccessRules): void {
+    this.access = rules;
+    this.unlimited = undefined;
+    this.edited.notes.push(`${rules.mode} ${rules.firstOperator} ${rules.guests}`, ...rules.unlimited);
   }
 
   addRoom(room: Room): void {
@@ -368,6 +387,7 @@ export class ChatState {
     this.roomTable.set(room.key, added);
     this.edited.rooms.push(added);
     this.countFounded(room.founder, 1);
+    this.indexRoom(room);
     if (!isConversation(room.key)) return;
     for (const person of new Set(conversationOf(room.key))) {
       const sofar = this.conversationTable.get(person);
@@ -383,12 +403,57 @@ export class ChatState {
     this.roomTable.delete(key);
     this.edited.notes.push(`no room ${key}`);
     this.countFounded(room.founder, -1);
+    this.unindexRoom(room);
     for (const person of isConversation(key) ? conversationOf(key) : []) {
       const others = this.conversations(person).filter((one) => one !== key);
       if (others.length > 0) this.conversationTable.set(person, others);
       else this.conversationTable.delete(person);
       this.markers.remove(person, key);
     }
+  }
+
+  /** The old name goes on leading to the room. The new one may be an earlier name of any room. */
+  renameRoom(room: EditableRoom, name: string): void {
+    this.releaseName(name);
+    this.unindexRoom(room);
+    const former = { name: room.name, until: this.position, isHeld: fold(room.name) !== fold(name) };
+    room.formerNames = [...room.formerNames, former].slice(-MAX_FORMER_NAMES);
+    room.name = name;
+    this.indexRoom(room);
+  }
+
+  /** If this is an earlier name of a room, it no longer leads there. */
+  releaseName(name: string): void {
+    const holder = this.roomNamed(name);
+    if (!holder || fold(holder.name) === fold(name)) return;
+    const release = (one: Room['formerNames'][number]) => ({
+      ...one,
+      isHeld: one.isHeld && fold(one.name) !== fold(name),
+    });
+    this.editRoom(holder.key).formerNames = holder.formerNames.map(release);
+    this.nameTable.delete(fold(name));
+  }
+
+  setRoomRules(room: EditableRoom, rules: readonly RoomRule[]): void {
+    this.unindexRoom(room);
+    room.rules = rules;
+    this.indexRoom(room);
+  }
+
+  /** Its names are free from now on. The room stays in the state, as the history knows its key. */
+  markDeleted(room: EditableRoom): void {
+    this.unindexRoom(room);
+    room.isDeleted = true;
+  }
+
+  private indexRoom(room: Room): void {
+    for (const name of namesOf(room)) this.nameTable.set(name, room.key);
+    if (room.rules.includes('auto-join') && !room.isDeleted) this.autoJoinTable.add(room.key);
+  }
+
+  private unindexRoom(room: Room): void {
+    for (const name of namesOf(room)) this.nameTable.delete(name);
+    this.autoJoinTable.delete(room.key);
   }
 
   private countFounded(founder: PersonKey, change: number): void {
@@ -404,15 +469,57 @@ export class ChatState {
     return this.deviceTable.get(key) ?? key;
   }
 
-  /** Who has invited whoever knows the code, given its hash; undefined: nobody, or it is too old. */
-  invitedBy(code: string, steady: number): PersonKey | undefined {
+  /** As whom a code lets a new device in, given its hash; undefined: it is wrong, used or too old. */
+  invitedBy(code: string, steady: number): Person | undefined {
     const person = this.people.get(this.codeTable.get(code) ?? '');
-    return person && person.codeUntil >= steady ? person.key : undefined;
+    if (person) return person.codeUntil >= steady ? person : undefined;
+    const unused = unusedPasswordKey(code);
+    const owner = this.people.get(this.personOf(unused));
+    return owner && hasDevice(owner, unused) ? owner : undefined;
   }
 
-  /** For whom a person has made a link that has not ended. Sorted, so that a restored state has the same order. */
-  linksOf(inviter: PersonKey): readonly PersonKey[] {
-    return [...(this.linkTable.get(inviter) ?? [])].sort();
+  /** Whether anybody has this code, valid or not. */
+  hasCode(code: string): boolean {
+    return this.codeTable.has(code) || this.deviceTable.has(unusedPasswordKey(code));
+  }
+
+  /** For whom a person has made a code that has not ended. Sorted, so that a restored state has the same order. */
+  linksOf(maker: PersonKey): readonly PersonKey[] {
+    return [...(this.linkTable.get(maker) ?? [])].sort();
+  }
+
+  /** Whom a person has invited, in any order. */
+  inviteesOf(inviter: PersonKey): ReadonlySet<PersonKey> {
+    return this.inviteeTable.get(inviter) ?? new Set();
+  }
+
+  isOperator(key: PersonKey): boolean {
+    return this.operatorTable.has(key);
+  }
+
+  get operators(): number {
+    return this.operatorTable.size;
+  }
+
+  /** Whether this device would make its person the first operator. */
+  isFirstOperator(device: PersonKey): boolean {
+    return this.operatorTable.size === 0 && device === this.access.firstOperator;
+  }
+
+  isUnlimited(key: PersonKey): boolean {
+    if (this.access.unlimited.length === 0) return false;
+    this.unlimited ??= new Set(this.access.unlimited.map((device) => this.personOf(device)));
+    return this.unlimited.has(key);
+  }
+
+  /**
+   * What the author of an event is called now; undefined: the same as then. A forgotten guest whose nick somebody else has now
+   * gets `_` before it.
+   */
+  nickNow({ nick, author }: Pick<ChatEvent, 'nick' | 'author'>): string | undefined {
+    const now = this.people.get(this.numberTable.get(author) ?? '')?.nick;
+    if (now === undefined) return author > 0 && this.nicks.holderOf(nick) ? `_${nick}` : undefined;
+    return fold(now) === fold(nick) ? undefined : now;
   }
 
   /** A person's nick. Whoever was forgotten is called by a hash of their key, and `_` before it, as no nick begins. */
@@ -491,23 +598,37 @@ export class ChatState {
    * only operators the audit room.
    */
   canRead(person: PersonKey, room: string): boolean {
-    if (room === AUDIT_ROOM) return this.permissions.isOperator(person);
+    if (room === AUDIT_ROOM) return this.isOperator(person);
     if (isConversation(room)) return conversationOf(room).includes(person);
-    if (!this.roomsByKey.get(room)?.rules.includes('invite-only')) return true;
+    const found = this.roomsByKey.get(room);
+    if (found?.isDeleted) return false;
+    if (!found?.rules.includes('invite-only')) return true;
     return this.people.get(person)?.rooms.has(room) ?? false;
   }
 
   /** The key of the conversation with whoever has this nick, whether there is one yet or not; undefined: nobody has it. */
   conversationWith(person: PersonKey, nick: string): string | undefined {
-    const other = this.claims.of(nick)?.key;
+    const other = this.nicks.holderOf(nick);
     if (other !== undefined) return conversationKey(person, other);
     return this.conversations(person).find((key) => this.nameFor(person, key) === `@${nick}`);
   }
 
+  /** The room that has this name, or had it until it was renamed. */
+  roomNamed(name: string): Room | undefined {
+    // Most clients send a name that needs no normalization.
+    const key = this.nameTable.get(name) ?? this.nameTable.get(fold(roomName(name, this.limits) ?? ''));
+    return key === undefined ? undefined : this.roomTable.get(key);
+  }
+
+  /** The rooms that new people start in. Sorted, so that a restored state has the same order. */
+  get autoJoinRooms(): readonly string[] {
+    return [...this.autoJoinTable].sort();
+  }
+
   /** The key of the room that a person calls `lobby`, `#lobby` or `@bob`; undefined: there is none. */
   resolveRoom(person: PersonKey, name: string): string | undefined {
-    const shown = name === AUDIT_ROOM ? name : roomName(name, this.limits);
-    const key = isConversation(name) ? this.conversationWith(person, name.slice(1)) : shown && fold(shown);
+    if (name !== AUDIT_ROOM && !isConversation(name)) return this.roomNamed(name)?.key;
+    const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name.slice(1));
     return key !== undefined && this.roomsByKey.has(key) ? key : undefined;
   }
 
@@ -516,23 +637,27 @@ export class ChatState {
    * @param steady the time of the sweep on the log's steady clock
    */
   sweepDue(steady: number): boolean {
-    const { offlineAfterMs, sessionTtlMs } = this.limits;
-    for (const { online, lastActive } of this.sessions.values()) {
-      if (lastActive < steady - (online ? offlineAfterMs : sessionTtlMs)) return true;
-    }
+    for (const session of this.sessions.values())
+      if (session.lastActive < steady - this.patienceFor(session)) return true;
     for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
     for (const person of this.people.values()) if (isOverdue(this, person, steady)) return true;
     return false;
   }
 
-  /** What a person calls a room, by its key: a conversation has the nick of the other person. */
-  nameFor(person: PersonKey, key: string): string {
-    return isConversation(key) ? `@${this.nickOf(partnerIn(key, person))}` : this.nameOf(key);
+  /** How long a session may be silent before it goes offline, or ends if it is offline already. Milliseconds. */
+  patienceFor({ online, person }: Session): number {
+    return online || !this.people.has(person) ? this.limits.offlineAfterMs : this.limits.sessionTtlMs;
   }
 
-  /** The name of a room by its key. */
-  nameOf(key: string): string {
-    return this.roomsByKey.get(key)?.name ?? key;
+  /** What a person calls a room, by its key: a conversation has the nick of the other person. @see nameOf */
+  nameFor(person: PersonKey, key: string, position?: number): string {
+    return isConversation(key) ? `@${this.nickOf(partnerIn(key, person))}` : this.nameOf(key, position);
+  }
+
+  /** The name of a room by its key. @param position of an event, for the name that the room had then */
+  nameOf(key: string, position = Number.POSITIVE_INFINITY): string {
+    const room = this.roomsByKey.get(key);
+    return room ? nameAt(room, position) : key;
   }
 
   /** A digest for comparing servers. Equal on all that applied the same rounds. */
@@ -550,8 +675,8 @@ export class ChatState {
 }
 
 /** The keys of all devices that a person has or had. */
-function keysOf({ devices, removed }: Person): readonly PersonKey[] {
-  return [...devices.map(({ key }) => key), ...removed];
+function keysOf({ devices, revoked }: Person): readonly PersonKey[] {
+  return [...devices.map(({ key }) => key), ...revoked];
 }
 
 function nothingEdited() {
@@ -575,7 +700,7 @@ interface Edited {
   readonly people: readonly Person[];
   readonly sessions: readonly Session[];
   readonly rooms: readonly Room[];
-  /** Changes to nicks, permissions, epochs and read markers, as texts. */
+  /** Changes to devices, access, epochs and read markers, as texts. */
   readonly notes: readonly string[];
 }
 
@@ -593,8 +718,8 @@ function nextChain(
   for (const run of runs) addRun(digest, run);
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));
   for (const person of people) {
-    const { devices, removed, rooms: present, past } = person;
-    digest.row(toRow(PersonFacts, person)).row([devices.length, removed.length, present.size, past.length]);
+    const { devices, revoked, rooms: present, past } = person;
+    digest.row(toRow(PersonFacts, person)).row([devices.length, revoked.length, present.size, past.length]);
   }
   for (const session of sessions) {
     const { outcomes: known } = session;
@@ -602,7 +727,7 @@ function nextChain(
   }
   for (const room of rooms) {
     const { members, marks, recentPosts, operators, quiet, speakers, invited } = room;
-    digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length]);
+    digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
     digest.row([operators, quiet, speakers, invited]);
     // Only the last entry is new. Earlier ones went into the chain when they were the last.
     const last = recentPosts.at(-1);

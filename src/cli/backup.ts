@@ -89,15 +89,23 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
   const lines: string[] = [];
+  let time = 0;
   await withBackup(folder, 'read', async (from) => {
     for (const server of here) {
       const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server));
+      time = snapshot.chat.time;
       if (lines.length === 0) lines.push(`${folder}: ${contentOf(snapshot)}`);
       lines.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.birth)}`);
     }
   });
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
-  return [...lines, `${others} start the cluster`].join('\n');
+  const undone = [
+    `all that happened after ${new Date(time).toISOString()} is undone:`,
+    '  people and devices that were removed since, and devices from before a recover, get in again; remove them again',
+    '  whoever used an invitation or added a device since is out, and needs a new link',
+    '  all open invitations have ended',
+  ];
+  return [...lines, ...undone, `${others} start the cluster`].join('\n');
 }
 
 /** A host may not know itself by the name that the others use. But its folder has the key of only one server. */
@@ -109,7 +117,7 @@ function serversHere(config: ClusterConfig): readonly ServerConfig[] {
 
 /** What a backup has, for people. */
 export function contentOf({ chat, file, volumes }: Snapshot): string {
-  const all = [...chat.roomsByKey.values()].filter(({ key }) => key !== AUDIT_ROOM);
+  const all = [...chat.roomsByKey.values()].filter(({ key, isDeleted }) => key !== AUDIT_ROOM && !isDeleted);
   const conversations = all.filter(({ key }) => isConversation(key)).length;
   const kept = all.reduce((sum, { lines, floor }) => sum + lines - floor.index, 0);
   return [

@@ -1,5 +1,7 @@
 /** `synod chat`: opens a window if there is a terminal for it, and reads and writes lines if there is none. */
+
 import { hostname } from 'node:os';
+import path from 'node:path';
 import { badNick, badRoom, DEFAULT_ROOM, fold, nickName, roomName } from '../chat/names';
 import { parseLink } from '../client/commands/place';
 import { jsonFormat, plainFormat } from '../client/lines/formats';
@@ -17,22 +19,27 @@ import {
 import type { Limits } from '../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { changePreference, preferencesFile, type ReadPreferences, readPreferences } from '../config/preferences-file';
+import { type KeyFile, writeKeyFile } from '../keys/key-file';
+import { type Invitation, joinedKeyFile, parseInvitation } from '../keys/link';
+import { makeFolder } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
+import { shellWord } from '../lib/format';
 import { writeError } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
 import { keyText } from '../lib/signer';
+import { fileProblem } from '../lib/system-errors';
 import { INSECURE } from '../transport/security';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { tell } from './context';
 import { defaultNicks, type IdentityFlags, keyForFiles, signersFor } from './identity';
 import { INSECURE_WARNING } from './security';
-import { type TargetFlags, targetOf } from './target';
+import { joinedKey, type TargetFlags, targetOf } from './target';
 
 export interface ChatFlags extends TargetFlags, IdentityFlags {
   readonly nick?: string;
   /** The first one is shown, and gets what is typed. */
   readonly room?: readonly string[];
-  /** Opens the window at this place, like /goto. */
+  /** An invitation, or a place at which the window opens, like /goto. */
   readonly link?: string | undefined;
   /** The code with which this device joins its person. */
   readonly join?: string;
@@ -82,12 +89,14 @@ export interface ChatContext {
 
 /** @returns the exit status */
 export async function chat(
-  flags: ChatFlags,
+  given: ChatFlags,
   context: ChatContext = { greeting: [], isTemporary: false },
 ): Promise<number> {
   const { greeting } = context;
+  const invitation = invitationIn(given);
+  const flags = invitation ? withInvitation(given, invitation) : given;
   const isTemporary = context.isTemporary || flags.guest === true;
-  const { endpoints, cluster, limits, security } = targetOf(flags);
+  const { endpoints, cluster, limits, security, wayIn } = targetOf(flags, invitation?.key);
   // Files are named after the first one, so they stay when balancers are added.
   const [endpoint = ''] = endpoints;
   const signers = signersFor(flags, flags.nick ?? '');
@@ -101,6 +110,7 @@ export async function chat(
     preferences,
   );
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+  const keeping: Promise<string>[] = [];
   const connect: Omit<ConnectOptions, 'onEvent'> = {
     endpoints,
     cluster,
@@ -112,6 +122,8 @@ export async function chat(
     named: flags.nick !== undefined,
     guest: flags.guest ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
+    wayIn: () => wayIn,
+    onFirstWelcome: () => keeping.push(keepKey(invitation?.key)),
     history: flags.history ?? preferences.history ?? DEFAULT_HISTORY[mode],
     limits: limits.client,
     transport,
@@ -167,6 +179,34 @@ export async function chat(
     });
   } finally {
     await transport.close(100);
+    for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
+  }
+}
+
+/** The invitation that the command line has, as its argument or with --join. @throws ExitError */
+function invitationIn({ link, join }: ChatFlags): Invitation | undefined {
+  const given = [link, join].find((one) => /^https?:/.test(one ?? ''));
+  if (given === undefined) return undefined;
+  const invitation = parseInvitation(given);
+  if (invitation) return invitation;
+  throw new ExitError(EXIT.usage, 'the link is not a whole invitation; copy all of it, and put it in quotes');
+}
+
+function withInvitation(flags: ChatFlags, { code, nick, room }: Invitation): ChatFlags {
+  const rooms = [...(flags.room ?? []), ...(room === undefined ? [] : [room])];
+  return { ...(nick !== undefined && { nick }), ...flags, link: undefined, join: code, room: rooms };
+}
+
+/** Keeps the key of a link that has worked, so that the next chat needs no link. @returns what to tell; '' for nothing */
+async function keepKey(key: KeyFile | undefined): Promise<string> {
+  if (!key) return '';
+  const file = joinedKeyFile();
+  try {
+    makeFolder(path.dirname(file));
+    await writeKeyFile(file, key);
+    return `next time: synod chat${joinedKey() ? '' : ` --key ${shellWord(file)}`}`;
+  } catch (cause) {
+    return `${fileProblem(file, 'cannot be written', cause)}; next time, use the link again`;
   }
 }
 

@@ -34,7 +34,9 @@ export interface ConfigFlags {
 export function configOf(flags: ConfigFlags): ClusterConfig {
   const named = flags.config ?? (process.env.SYNOD_CONFIG || DEFAULT_CONFIG);
   if (named === DEFAULT_CONFIG && !existsSync(named)) {
-    throw new ConfigError(['no configuration: name one with --config, or create one with synod init']);
+    throw new ConfigError([
+      'no configuration: name one with --config, create one with synod init, or join with synod chat LINK',
+    ]);
   }
   const config = loadConfig(isFolder(named) ? path.join(named, 'cluster.json') : named);
   return { ...config, storage: flags.storage ?? config.storage };

@@ -41,6 +41,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
       balancers: BALANCERS,
       basePort: await freePorts(),
       out: folder,
+      open: true,
       operator: keyText(signerFor(flags).key),
     });
     const config = path.join(folder, 'cluster.json');

@@ -1,20 +1,23 @@
 /** The parts of `synod door` that talk to the cluster: the worker of a door, and `--register`. */
 
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { badNick, nickName } from '../chat/names';
+import { badNick, fold, nickName } from '../chat/names';
+import type { IdentityOptions } from '../client/session/identity';
 import { ConfigError } from '../config/problems';
-import { keyOfPassword } from '../doors/accounts';
+import { keyOfPassword, keyOfSeed, signerOfKey } from '../doors/accounts';
 import { type ClusterLink, connectOver, DoorSession } from '../doors/cluster-link';
 import { PERSONAL_DOOR, sharedDoor } from '../doors/doorkeeper';
 import type { FrontEvent } from '../doors/front';
 import { ircService } from '../doors/irc/service';
 import { pageService } from '../doors/web/page-link';
 import { Worker } from '../doors/worker';
+import { identityFile } from '../keys/identity';
+import { parseInvitation } from '../keys/link';
 import { OWNER_ONLY, requireOwnerOnly, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { logOf } from '../lib/log';
@@ -58,7 +61,7 @@ export async function work(flags: DoorFlags): Promise<number> {
     textBytes: limits.client.textBytes,
     password: passwordOf(flags),
     keeper: flags.shared ? sharedDoor(secretOf(flags), thisMachine) : PERSONAL_DOOR,
-    connect: connectOver(link, (nick) => signersFor(flags, nick)),
+    connect: connectOver(link, (nick) => ownKeys(flags, nick)),
     machine: thisMachine,
     log: logOf('door'),
   });
@@ -77,6 +80,23 @@ export async function work(flags: DoorFlags): Promise<number> {
     if (!process.connected) await settledWithin(GOODBYE_MS, worker.onFrontGone());
   };
   return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
+}
+
+/**
+ * The keys of this machine for a nick. The door makes no key file: some senders take a random nick each time. A nick without one
+ * is a guest, whose key follows from that of the user, so that a client which comes back soon is the same guest.
+ */
+function ownKeys(
+  flags: DoorFlags,
+  nick: string,
+): ReturnType<typeof signersFor> & Pick<IdentityOptions, 'isOtherPassing'> {
+  const keys = signersFor(flags, nick);
+  if (!keys.otherSigner || existsSync(identityFile(fold(nick)))) return keys;
+  const seed = () =>
+    createHash('sha256')
+      .update(signerFor(flags).sign(Buffer.from(`synod guest ${fold(nick)}`)))
+      .digest();
+  return { signer: keys.signer, otherSigner: () => signerOfKey(keyOfSeed(seed())), isOtherPassing: true };
 }
 
 /** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
@@ -99,11 +119,11 @@ function sendPulses({ endpoints, transport }: ClusterLink): void {
   });
 }
 
-function linkTo({ endpoints, cluster, limits, security }: Target): ClusterLink {
+function linkTo({ endpoints, cluster, limits, security, wayIn }: Target): ClusterLink {
   const onName = namesTo(logOf('door'));
   const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   const transport = sharingConnections(sockets, CHANNELS);
-  return { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+  return { endpoints, cluster, limits: limits.client, transport, machine: thisMachine, wayIn: () => wayIn };
 }
 
 // ---- Passwords ----------------------------------------------------------------------------------------------------
@@ -121,7 +141,10 @@ export async function register(flags: DoorFlags, wanted: string): Promise<number
     throw new ExitError(EXIT.usage, '--register: the password is empty; type it, or pass it on standard input');
   const credentials = { nick, key: await keyOfPassword(secret, nick, password), guest: false };
   const connect = connectOver(linkTo(target), (own) => signersFor(flags, own));
-  const session = new DoorSession(connect, credentials, { code: flags.join ?? '', onEvent: () => {} });
+  const session = new DoorSession(connect, credentials, {
+    code: parseInvitation(flags.join ?? '')?.code ?? flags.join ?? '',
+    onEvent: () => {},
+  });
   const stopWaiting = thisMachine.timers.after(CONNECT_MS, () => session.drop());
   const opened = await session.opened;
   stopWaiting();

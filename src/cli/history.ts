@@ -2,7 +2,7 @@
 import { AUDIT_ROOM, badRoom, roomName } from '../chat/names';
 import { MAX_HISTORY } from '../client/commands/look-ups';
 import type { AnswerTo } from '../client/session/chat-session';
-import type { ErrorEvent, MessageEvent } from '../client/session/events';
+import type { MessageEvent } from '../client/session/events';
 import type { Question } from '../client/session/questions';
 import { datedLine } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
@@ -30,7 +30,7 @@ export async function history(flags: HistoryFlags): Promise<number> {
   }
   const { from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
   if (from > to) throw new ExitError(EXIT.usage, `--from ${from}: must not be above --to ${to}`);
-  await withOwnSession(target, flags, async (own) => {
+  await withOwnSession(target, flags, 'reading', async (own) => {
     const reader = new RoomReader(own, room);
     const pages = search === undefined ? reader.lines(from, to) : reader.search(search, from, to);
     for await (const lines of pages) {
@@ -115,8 +115,6 @@ class RoomReader {
   private async ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(
     question: Asked,
   ): Promise<AnswerTo<Asked>> {
-    const answer = await this.own.inTime(this.own.session.ask(question));
-    if (answer.type === 'error') throw new ExitError(EXIT.failure, (answer as ErrorEvent).message);
-    return answer as AnswerTo<Asked>;
+    return (await this.own.done(this.own.session.ask(question))) as AnswerTo<Asked>;
   }
 }

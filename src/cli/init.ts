@@ -33,6 +33,9 @@ export interface InitFlags extends IdentityFlags {
   readonly cluster?: string;
   /** The public key of the cluster's operator. By default that of the user. */
   readonly operator?: string;
+  /** Whether everybody with the clients' key file gets in, invited or not. */
+  readonly open?: boolean;
+  readonly url?: string;
 }
 
 type Configuration = ReturnType<typeof configurationOf>;
@@ -161,7 +164,7 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
 
 /** Uses each port once, even on different hosts, because two names may belong to the same host. */
 function configurationOf(
-  { basePort, storage, cluster }: InitFlags,
+  { basePort, storage, cluster, open, url }: InitFlags,
   hosts: readonly string[],
   count: number,
   operator: string,
@@ -177,8 +180,9 @@ function configurationOf(
     ...(count !== 1 && { balancers: Array.from({ length: count }, (_, at) => ({ id: at + 1, ...balancerAt(at) })) }),
     storage: storage ?? 'disk',
     keys: KEYS,
-    access: 'open',
-    people: { operators: [operator] },
+    access: open ? 'open' : 'closed',
+    ...(url !== undefined && { url }),
+    people: { firstOperator: operator },
     servers: hosts.map((host, index) => ({
       id: index + 1,
       pub: address(host, PORTS_EACH * (index + 1)),
@@ -230,11 +234,11 @@ function cannotWrite(file: string, cause: unknown): ExitError {
   });
 }
 
-function nextSteps(file: string, { servers, balancers, people }: Configuration, ports: string): string {
+function nextSteps(file: string, { servers, balancers, people, access }: Configuration, ports: string): string {
   const config = `--config ${shellWord(file)}`;
   return [
     `${file}: a new cluster of ${servers.length} on this host, ports ${ports}`,
-    `Its operator has the public key ${people.operators[0]}.`,
+    whoGetsIn(access, people.firstOperator),
     'Start each part in a terminal of its own, or with your service manager:',
     ...balancerCommands(balancers, config),
     ...servers.map(({ id }) => `  npx synod server ${config} --id ${id}`),
@@ -244,7 +248,7 @@ function nextSteps(file: string, { servers, balancers, people }: Configuration, 
 
 function nextStepsOnHosts(
   file: string,
-  { servers, balancers, people }: Configuration,
+  { servers, balancers, people, access }: Configuration,
   hosts: readonly string[],
   ports: string,
 ): string {
@@ -254,7 +258,7 @@ function nextStepsOnHosts(
     balancers
       ? `Balancers run on ${hosts.slice(0, balancers.length).join(', ')}. Clients need to reach only one of them.`
       : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
-    `The operator has the public key ${people.operators[0]}.`,
+    whoGetsIn(access, people.firstOperator),
     'Install synod on each host, then copy its folder there:',
     ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
     'Start each part in a terminal of its own, or with your service manager:',
@@ -271,6 +275,11 @@ function nextStepsOnHosts(
   ].join('\n');
 }
 
+function whoGetsIn(access: string, operator: string): string {
+  const who = access === 'open' ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
+  return `${who}. Its first operator has the public key ${operator}.`;
+}
+
 function balancerCommands(balancers: Configuration['balancers'], config: string): readonly string[] {
   const command = `  npx synod balancer ${config}`;
   return balancers?.map(({ id }) => `${command} --id ${id}`) ?? [command];
@@ -279,9 +288,9 @@ function balancerCommands(balancers: Configuration['balancers'], config: string)
 /** @param config the option that names the configuration */
 function usingIt(config: string): readonly string[] {
   return [
-    'Chat, check the servers, and create a key for somebody else:',
-    `  npx synod chat ${config}`,
+    'Chat, check the servers, and invite somebody:',
+    `  npx synod chat ${config} --nick YOU`,
     `  npx synod status ${config}`,
-    `  npx synod keygen ${config} --for client-NAME`,
+    `  npx synod invite NICK ${config}`,
   ];
 }

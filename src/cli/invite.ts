@@ -1,80 +1,65 @@
-/** `synod invite`: prints a link with which somebody takes part in a browser, or takes one back. */
-import { randomBytes } from 'node:crypto';
-import type { Command } from '../chat/commands';
-import { badRoom, DEFAULT_ROOM, fold, roomName } from '../chat/names';
-import type { ChatSession } from '../client/session/chat-session';
+/** `synod invite`: prints a link with which somebody joins, in a browser or at a terminal; or takes one back. */
+import { encode } from 'uqr';
+import { badRoom, fold, roomName } from '../chat/names';
+import { invitationWords } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
-import { hashOfCode } from '../wire/proof';
 import { tell } from './context';
 import type { IdentityFlags } from './identity';
-import { withOwnSession } from './own-session';
+import { type OwnSession, withOwnSession } from './own-session';
 import { type TargetFlags, targetOf } from './target';
 
 export interface InviteFlags extends TargetFlags, IdentityFlags {
-  readonly url: string;
-  readonly room: string;
-  readonly day?: boolean;
+  readonly room?: string;
   readonly revoke?: boolean;
+  readonly json?: boolean;
 }
-
-const CODE_BYTES = 16;
-/** Elsewhere browsers make no keys without TLS. */
-const SECURE = /^(?:https:\/\/[^#]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#]*)?)$/;
 
 /** @returns the exit status */
 export async function invite(nick: string, flags: InviteFlags): Promise<number> {
   const target = targetOf(flags);
-  const { limits } = target;
-  const room = roomName(flags.room, limits.chat);
-  if (room === undefined)
-    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, limits.chat).message}`);
-  if (!SECURE.test(flags.url) || !URL.canParse(flags.url)) {
-    throw new ExitError(
-      EXIT.usage,
-      `--url ${flags.url}: write it like https://chat.example.org, or http://localhost:6680`,
-    );
+  const { chat } = target.limits;
+  const room = flags.room === undefined ? undefined : roomName(flags.room, chat);
+  if (flags.room !== undefined && room === undefined) {
+    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, chat).message}`);
   }
-  await withOwnSession(target, flags, ({ session, inTime }) => inTime(carryOut(session, nick, { ...flags, room })));
+  await withOwnSession(target, flags, 'command', async (own) => {
+    const { session, done } = own;
+    const isSelf = fold(nick) === fold(session.nick);
+    if (flags.revoke) {
+      await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
+      return tell(`the link for ${nick} no longer works`);
+    }
+    const invited = await done(session.invite(isSelf ? { type: 'invite' } : { type: 'invite-person', nick }, room));
+    if (!isSelf && room !== undefined) await letIn(own, nick, room);
+    printLink(nick, invited.link ?? '', invitationWords(invited), flags);
+  });
   return EXIT.ok;
 }
 
-async function carryOut(
-  session: ChatSession,
-  nick: string,
-  { url, room, day = false, revoke }: InviteFlags,
-): Promise<void> {
-  const post = async (command: Command) => {
-    const outcome = await session.post(command);
-    if (outcome.type === 'error') throw new ExitError(EXIT.failure, outcome.message);
-  };
-  await session.opened;
-  const isSelf = fold(nick) === fold(session.nick);
-  if (revoke) {
-    await post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
-    return tell(`the link for ${nick} no longer works`);
+/** Standard output gets only the link. A terminal shows its QR code, too. */
+export function printLink(nick: string, link: string, words: string, { json }: { readonly json?: boolean }): void {
+  if (json) return void process.stdout.write(`${JSON.stringify({ nick, link })}\n`);
+  if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
+  tell(words);
+  process.stdout.write(`${link}\n`);
+}
+
+/** Two rows of the code on each line, black on white in any theme. @returns '' if it does not fit */
+export function qrCode(text: string, columns: number): string {
+  const { data, size } = encode(text, { border: 2 });
+  const lines: string[] = [];
+  for (let row = 0; row < size && size <= columns; row += 2) {
+    const cells = (data[row] ?? []).map((top, at) => ' ▄▀█'[2 * Number(top) + Number(data[row + 1]?.[at] ?? false)]);
+    lines.push(`\x1b[38;5;16;48;5;231m${cells.join('')}\x1b[0m\n`);
   }
-  if (isSelf && day)
-    throw new ExitError(EXIT.usage, `--day: ${nick} is you, and a link for yourself works only once; leave out --day`);
-  const secret = randomBytes(CODE_BYTES).toString('hex');
-  const code = hashOfCode(secret);
-  await post(isSelf ? { type: 'invite', code } : { type: 'invite-person', nick, code, forDay: day });
-  if (!isSelf) await letIn(session, nick, room);
-  const works = isSelf
-    ? 'once, within ten minutes'
-    : day
-      ? 'on any number of devices for a day'
-      : 'once, within a week';
-  tell(`whoever opens this link is ${isSelf ? 'you' : nick}; it works ${works}`);
-  process.stdout.write(`${new URL(url)}#${new URLSearchParams({ join: secret, room })}\n`);
+  return lines.join('');
 }
 
 /** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
-async function letIn(session: ChatSession, nick: string, room: string): Promise<void> {
-  const rules = await session.query('rules', room);
-  // In a new cluster, nobody has made the usual room yet.
-  if (!rules && room === DEFAULT_ROOM) return;
+async function letIn({ session, inTime }: OwnSession, nick: string, room: string): Promise<void> {
+  const rules = await inTime(session.query('rules', room));
   if (!rules) return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
   if (!rules.some(({ name }) => name === 'invite-only')) return;
-  const outcome = await session.post({ type: 'ask-in', room, nick });
+  const outcome = await inTime(session.post({ type: 'ask-in', room, nick }));
   if (outcome.type === 'error') tell(`${nick} cannot join #${room} without an /invite: ${outcome.message}`);
 }

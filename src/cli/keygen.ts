@@ -1,11 +1,10 @@
 /** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
 import path from 'node:path';
 import type { ClusterConfig } from '../config/schema';
-import { keyFileOf, partsOf, roleOf } from '../keys/holders';
+import { CLIENT, keyFileOf, partsOf, roleOf } from '../keys/holders';
 import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../keys/make';
 import { keygenCommand, publicKeysFile, readPublicKeys } from '../keys/public-keys';
 import { EXIT, ExitError } from '../lib/exit';
-import { shellWord } from '../lib/format';
 import { type ConfigFlags, configOf } from './context';
 import { otherMembers } from './folders';
 import { updateHostFolders } from './init';
@@ -13,7 +12,7 @@ import { updateHostFolders } from './init';
 export interface KeygenFlags extends ConfigFlags {
   /** Who gets a new key. By default everybody, if the cluster has no keys yet. */
   readonly for?: string;
-  /** Whose key to remove. */
+  /** A server that has left, whose key is to be removed. */
   readonly remove?: string;
   /** Only write the balancers' addresses into the clients' key files. */
   readonly addresses?: boolean;
@@ -36,11 +35,11 @@ export async function keygen(flags: KeygenFlags): Promise<string> {
 async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
   if (addresses) {
     await updateAddresses(config);
-    return `the clients' key files in ${config.keys} name all balancers now; give everybody a new copy of theirs`;
+    return `${keyFileOf(config, CLIENT)} has the present addresses now; terminals on other hosts need a copy, or a new link`;
   }
   if (remove !== undefined) {
     await removeKeyOf(config, remove);
-    return `removed the key of ${remove}; all other ${roleOf(remove)}s reconnect within a second\n${copyList(config)}`;
+    return `removed the key of ${remove}; the other servers reconnect within a second\n${copyList(config)}`;
   }
   if (holder === undefined) {
     if (await makeKeys(config)) return `created the keys of ${config.cluster} in ${config.keys}`;
@@ -58,22 +57,16 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   ].join('\n');
 }
 
+const NEW_KEY_FILE = 'Doors and terminals need the new client.key, or a new link. Then restart the doors.';
+
 function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
-  if (roleOf(holder) === 'client') {
-    const file = shellWord(keyFileOf(config, holder));
-    return [
-      `Give this file to the person who will use it. They chat with: npx synod chat --key ${file}`,
-      copyList(config),
-    ];
-  }
+  if (holder === CLIENT) return [copyList(config), NEW_KEY_FILE];
   const shared =
     roleOf(holder) === 'balancer' && config.balancers.length > 1 ? ' with this file on each host that has one' : '';
   return [
     copyList(config),
     `Then restart ${holder}${shared}, because the others refuse its old key.`,
-    ...(roleOf(holder) === 'balancer'
-      ? ['Give everybody who chats from another host a new copy of their key file.']
-      : []),
+    ...(roleOf(holder) === 'balancer' ? [NEW_KEY_FILE] : []),
   ];
 }
 

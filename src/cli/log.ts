@@ -87,10 +87,11 @@ function entryOf(entry: Entry): string {
     case 'sweep':
       return 'sweep';
     case 'access': {
-      const { mode, operators, listed, unlimited } = entry.rules;
-      const counts = `${operators.length} operators, ${listed.length} listed, ${unlimited.length} unlimited`;
-      return `access ${mode}, ${counts}`;
+      const { mode, unlimited } = entry.rules;
+      return `access ${mode}, ${unlimited.length} unlimited`;
     }
+    case 'rescue':
+      return `rescue ${entry.rescue.nick}`;
     case 'limits':
       return `limits ${Object.entries(entry.limits)
         .map((pair) => pair.join(' '))

@@ -1,7 +1,10 @@
 /** The session of a command that does one thing in the chat, as the user, and ends. */
+
 import { hostname } from 'node:os';
+import type { Visit } from '../chat/commands';
 import { ChatSession } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
+import type { ClientEvent, ErrorEvent } from '../client/session/events';
 import { EXIT, ExitError } from '../lib/exit';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import { keyText } from '../lib/signer';
@@ -18,29 +21,52 @@ export interface OwnSession {
   readonly session: ChatSession;
   /** @throws ExitError if the answer takes too long */
   inTime<Answer>(answer: Promise<Answer>): Promise<Answer>;
+  /** @throws ExitError for an error, too */
+  done<Event extends ClientEvent>(outcome: Promise<Event>): Promise<Exclude<Event, ErrorEvent>>;
 }
 
-/** Ends the session after the work, so that others do not see it any more. @throws ConfigError */
+/**
+ * Ends the session after the work, so that others do not see it any more.
+ * @param visit whether it only reads, or gives commands
+ * @throws ConfigError, ExitError
+ */
 export async function withOwnSession(
-  { endpoints, cluster, limits, security }: Target,
+  { endpoints, cluster, limits, security, wayIn }: Target,
   flags: IdentityFlags,
+  visit: Exclude<Visit, 'passer-by'>,
   work: (own: OwnSession) => Promise<void>,
 ): Promise<void> {
   const signer = signerFor(flags);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
-  const who = { ...defaultNicks(limits.chat, keyText(signer.key)), signer, device: hostname() };
+  const who = {
+    ...defaultNicks(limits.chat, keyText(signer.key)),
+    signer,
+    device: hostname(),
+    visit,
+    wayIn: () => wayIn,
+  };
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
   const silence = `${endpoints.join(', ')}: no answer within ${ANSWER_S} s; is the cluster running?`;
   const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent: () => {} });
-  try {
-    await work({
-      session,
-      inTime: (answer) =>
-        new Promise((resolve, reject) => {
-          const giveUp = () => reject(new ExitError(EXIT.unreachable, session.refusal || silence));
-          void answer.then(resolve, reject).finally(thisMachine.timers.after(1000 * ANSWER_S, giveUp));
-        }),
+  const inTime: OwnSession['inTime'] = (answer) =>
+    new Promise((resolve, reject) => {
+      const giveUp = () => {
+        if (session.unconfirmed === 0) reject(new ExitError(EXIT.unreachable, session.refusal || silence));
+        else
+          reject(
+            new ExitError(EXIT.unconfirmed, `not confirmed within ${ANSWER_S} s; see synod status, and try again`),
+          );
+      };
+      void answer.then(resolve, reject).finally(thisMachine.timers.after(1000 * ANSWER_S, giveUp));
     });
+  const done: OwnSession['done'] = async (outcome) => {
+    const event = await inTime(outcome);
+    if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message);
+    return event as Exclude<typeof event, ErrorEvent>;
+  };
+  try {
+    await done(session.opened);
+    await work({ session, inTime, done });
   } finally {
     await settledWithin(CLOSE_MS, session.close());
     session.drop();

@@ -23,8 +23,11 @@ A cluster has 3, 5 or 7 members. A server uses its port and the next one.
 `;
 const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
+const URL =
+  'where browsers reach the page of synod door (default: url of the configuration, else http://localhost:6680)';
 const KEYGEN = 'first create the keys of the cluster if it has none';
-const KEY = 'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration)';
+const KEY =
+  'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration, or that of your link)';
 /** The highest line number that the servers can calculate with. */
 const MAX_INDEX = 2 ** 52;
 /** The commands that run until they are stopped, and can be watched. */
@@ -71,38 +74,24 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     async (flags) => onEnd(await (await import('./demo')).demo(flags)),
   );
   chatOptions(program.command('chat').description('chat in a window, or line by line'))
-    .argument('[link]', 'a synod:// link to the message at which the window opens')
+    .argument('[link]', 'an invitation, in quotes; or a synod:// link to the message at which the window opens')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .addOption(insecure())
     .action(async (link, flags) => onEnd(await (await import('./chat')).chat({ ...flags, link })));
-  program
-    .command('history')
-    .description('print the messages of a room, or search them')
-    .addOption(config())
-    .option('--connect <endpoint>', CONNECT)
-    .option('--key <file>', KEY)
-    .option('--identity <file>', IDENTITY)
-    .addOption(insecure())
+  ownOptions(program.command('history').description('print the messages of a room, or search them'))
     .option('-r, --room <room>', 'the room', 'lobby')
     .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))
     .option('--to <index>', 'the number of the last message', wholeNumber(1, MAX_INDEX))
     .option('--search <text>', 'only messages that contain this text, in upper or lower case')
-    .option('--json', 'print one JSON object per line')
     .action(async (flags) => onEnd(await (await import('./history')).history(flags)));
-  program
-    .command('invite')
-    .description('print a link with which somebody chats in a browser')
-    .argument('<nick>', 'what they are called; your own nick for a browser of yours')
-    .addOption(config())
-    .option('--connect <endpoint>', CONNECT)
-    .option('--key <file>', KEY)
-    .option('--identity <file>', IDENTITY)
-    .addOption(insecure())
-    .option('--url <address>', 'where browsers reach the --web-port of synod door', 'http://localhost:6680')
-    .option('-r, --room <room>', 'the room that they join', 'lobby')
-    .option('--day', 'the link works on any number of devices for a day, instead of once')
+  ownOptions(
+    program.command('invite').description('print a link with which somebody joins, in a browser or at a terminal'),
+  )
+    .argument('<nick>', 'what they are called; your own nick for another device of yours')
+    .option('--url <address>', URL)
+    .option('-r, --room <room>', 'a room that they join at once')
     .option('--revoke', 'take the link back')
     .action(async (nick, flags) => onEnd(await (await import('./invite')).invite(nick, flags)));
   program
@@ -123,7 +112,9 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .requiredOption('--out <folder>', 'the folder for cluster.json')
     .addOption(storage())
     .option('--cluster <name>', 'the name of the cluster')
-    .option('--operator <key>', 'the public key of its operator (default: yours, as synod identity prints it)')
+    .option('--open', 'let in everybody who has its keys/client.key, and not only people who are invited')
+    .option('--url <address>', 'where browsers will reach its page, for links: https://chat.example.org')
+    .option('--operator <key>', 'the public key of its first operator (default: yours, as synod identity prints it)')
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => say(await (await import('./init')).init(flags)));
   program
@@ -173,7 +164,32 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .action(async (command) => onEnd(await (await import('./supervise')).supervise(command)));
 }
 
+function peopleCommands(people: Command): void {
+  const load = () => import('./people');
+  const add = (usage: string, description: string) => ownOptions(people.command(usage).description(description));
+  add('list', 'list everybody, with role and last visit').action(async (flags) => (await load()).list(flags));
+  add('show <nick>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
+    (await load()).show(nick, flags),
+  );
+  add('role <nick>', 'make somebody an operator or a member')
+    .addArgument(new Argument('<role>').choices(['operator', 'member']))
+    .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
+  add('recover <nick>', 'after a lost device: end all their devices and passwords, and print a new link; undoes remove')
+    .option('--url <address>', URL)
+    .option(
+      '--server-key',
+      'if no operator can get in: use the key of a server on this host, and make them an operator',
+    )
+    .action(async (nick, flags) => (await load()).recover(nick, flags));
+  add('remove <nick> [why...]', 'put somebody out at once; their lines and their nick stay').action(
+    async (nick, why, flags) => (await load()).remove(nick, why, flags),
+  );
+}
+
 function lookAfterCommands(program: Command, onEnd: OnEnd): void {
+  peopleCommands(
+    program.command('people').description('list people, give roles, recover an account, or remove somebody'),
+  );
   program
     .command('status')
     .description('show the state of all servers and everything that is wrong')
@@ -207,12 +223,12 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .action(async (action, servers, flags) => (await import('./members')).members(action, servers, flags));
   program
     .command('keygen')
-    .description('create the keys of a cluster, or a new key for one server or client')
+    .description('create the keys of a cluster, or replace one of them')
     .addOption(config())
-    .option('--for <holder>', 'who gets a new key: balancer, server-N, client or client-NAME; replaces an old one')
-    .option('--remove <client>', 'remove the key of this client, which can then no longer connect')
+    .option('--for <holder>', 'who gets a new key: balancer, server-N or client; replaces an old one')
+    .option('--remove <server-N>', 'remove the key of a server that has left')
     .addOption(
-      new Option('--addresses', "write the balancers' addresses into the clients' key files").conflicts([
+      new Option('--addresses', "write the balancers' addresses and the url into the clients' key file").conflicts([
         'for',
         'remove',
       ]),
@@ -272,6 +288,17 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .option('--me <nick>', 'who you are in these files')
     .option('--identity <file>', IDENTITY)
     .action(async (paths, flags) => say(await (await import('./transfer')).importChat(paths, flags)));
+}
+
+/** For a command that has a session of its own. */
+function ownOptions(command: Command): Command {
+  return command
+    .addOption(config())
+    .option('--connect <endpoint>', CONNECT)
+    .option('--key <file>', KEY)
+    .option('--identity <file>', IDENTITY)
+    .addOption(insecure())
+    .option('--json', 'print one JSON object per line');
 }
 
 function serviceOptions(command: Command): void {

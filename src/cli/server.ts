@@ -7,6 +7,7 @@
  * person has to see what can be saved.
  */
 
+import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { HistoryError } from '../history/bytes';
 import { serverHolder } from '../keys/holders';
@@ -14,6 +15,7 @@ import { EXIT, ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import { logOf } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
+import { keyText } from '../lib/signer';
 import { checkHost, portsUsedBy } from '../monitor/checkup';
 import { DiskProbe } from '../monitor/disk';
 import { STARTING, serverHealth, serverMetrics, type Watched } from '../monitor/metrics';
@@ -28,6 +30,7 @@ import type { Transport } from '../transport/transport';
 import { type ConfigFlags, configOf, transportOf } from './context';
 import { identityOf, refuseOtherMembers, withoutOwner } from './folders';
 import { followServers } from './follow-servers';
+import { signerFor } from './identity';
 import { keygen } from './keygen';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
@@ -58,6 +61,7 @@ async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFl
   let config = first;
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
+  const access = { ...config.access, firstOperator: config.access.firstOperator ?? starterOf(flags) };
   const random = freshRandom();
   const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), flags, log);
@@ -71,7 +75,16 @@ async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFl
     const transport = transportOf(config, random, security);
     const check = () => checkHost(config, transport, portsUsedBy(self.id, config), disk);
     const startOn = (storage: Storage) =>
-      runServer({ config, id: self.id, storage, transport, machine: thisMachine, random, log, checkHost: check });
+      runServer({
+        config: { ...config, access },
+        id: self.id,
+        storage,
+        transport,
+        machine: thisMachine,
+        random,
+        log,
+        checkHost: check,
+      });
     if (config.storage === 'memory') return startOn(memoryStorage());
     if (damage) await repair(config, self, damage, transport, log);
     return startOnDisk(self.dataDir, identityOf(config, self), startOn);
@@ -84,6 +97,17 @@ async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFl
     watch(watched(running, disk));
     return running;
   });
+}
+
+/** A cluster that makes its own keys has no `synod init` to name its first operator. That is whoever starts it. */
+function starterOf(flags: ServerFlags): string | undefined {
+  try {
+    return flags.keygen ? keyText(signerFor({}).key) : undefined;
+  } catch (error) {
+    // A service may have no home folder. Then the key of a server makes the first operator.
+    if (error instanceof ConfigError) return undefined;
+    throw error;
+  }
 }
 
 function watched(running: RunningServer, disk: DiskProbe | undefined): Watched {

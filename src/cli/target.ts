@@ -1,10 +1,14 @@
-/** Finds the cluster that a client command connects to: by a configuration, a key file or an address. */
+/** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
+import { existsSync } from 'node:fs';
 import { type Limits, limitsWithoutConfig } from '../config/limits';
-import { endpointsOf, isAddress, MAX_BALANCERS } from '../config/schema';
-import { targetOfKey } from '../keys/key-file';
+import { loadConfig } from '../config/load';
+import { A_URL, endpointsOf, isAddress, isPageUrl, MAX_BALANCERS } from '../config/schema';
+import { CLIENT, keyFileOf } from '../keys/holders';
+import { type KeyFile, readClientKey, targetOfKey } from '../keys/key-file';
+import { DEFAULT_URL, joinedKeyFile, wayInOf } from '../keys/link';
 import { EXIT, ExitError } from '../lib/exit';
 import type { SocketSecurity } from '../transport/security';
-import { type ConfigFlags, configOf, tell } from './context';
+import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from './context';
 import { addressesForServers, clientSecurity, insecureAt, type SecurityFlags } from './security';
 
 const NEEDS_KEY = 'add the key of a client of that cluster with --key FILE, or --insecure if the cluster runs that way';
@@ -14,6 +18,8 @@ export interface TargetFlags extends ConfigFlags, SecurityFlags {
   readonly connect?: string;
   /** A client's key file, instead of the one that belongs to the configuration. */
   readonly key?: string;
+  /** Where browsers reach the page, if not where the configuration or the key file says. */
+  readonly url?: string;
 }
 
 export interface Target {
@@ -23,11 +29,14 @@ export interface Target {
   readonly cluster: string;
   readonly limits: Limits;
   readonly security: SocketSecurity;
+  /** What all links to this cluster have (keys/link.ts). */
+  readonly wayIn: string;
 }
 
-/** @throws ConfigError, ExitError */
-export function targetOf(flags: TargetFlags): Target {
-  const { config, connect, key = process.env.SYNOD_KEY || undefined } = flags;
+/** @param linked the key of a link. It counts unless the flags name a cluster @throws ConfigError, ExitError */
+export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
+  const { config, connect, url } = flags;
+  if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
   const named = connect === undefined ? undefined : [...new Set(connect.split(','))];
   if (named && named.length > MAX_BALANCERS) {
     throw new ExitError(EXIT.usage, `--connect ${connect}: name at most ${MAX_BALANCERS} addresses`);
@@ -38,9 +47,22 @@ export function targetOf(flags: TargetFlags): Target {
   if (flags.insecure && flags.key !== undefined) {
     throw new ExitError(EXIT.usage, '--insecure and --key: use only one of them');
   }
+  if (linked && config === undefined && flags.key === undefined && !flags.insecure)
+    return byKeyFile('the link', linked, flags, named);
   const hasConfig = config !== undefined || (process.env.SYNOD_CONFIG ?? '') !== '';
+  const key = flags.key ?? (process.env.SYNOD_KEY || (hasConfig || flags.insecure ? undefined : joinedKey()));
   if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
-  return { ...byKey(flags, key, named), limits: limitsWithoutConfig() };
+  if (key !== undefined && !flags.insecure) return byKeyFile(key, readClientKey(key), flags, named);
+  if (!flags.insecure) throw new ExitError(EXIT.usage, `--connect ${connect}: ${NEEDS_KEY}`);
+  const endpoints = named ?? [''];
+  const wayIn = wayInOf(url ?? DEFAULT_URL, endpoints, undefined);
+  return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), wayIn };
+}
+
+/** The key file that a link has left. It counts unless this is a checkout whose own cluster has been started. */
+export function joinedKey(): string | undefined {
+  const hasOwn = existsSync(DEFAULT_CONFIG) && existsSync(loadConfig(DEFAULT_CONFIG).keys);
+  return !hasOwn && existsSync(joinedKeyFile()) ? joinedKeyFile() : undefined;
 }
 
 function byConfiguration(flags: TargetFlags, key: string | undefined, named?: readonly string[]): Target {
@@ -56,25 +78,20 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
       `--connect ${flags.connect}: only servers connect there; clients connect to ${where}`,
     );
   }
-  return {
-    endpoints,
-    cluster: config.cluster,
-    limits: config.limits,
-    security: clientSecurity(config, key, flags, tell),
-  };
+  const security = clientSecurity(config, key, flags, tell);
+  const own = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
+  const wayIn = wayInOf(flags.url ?? config.url ?? DEFAULT_URL, endpoints, own);
+  return { endpoints, cluster: config.cluster, limits: config.limits, security, wayIn };
 }
 
-/** For a client without a configuration. It has a key file, or only an address. */
-function byKey(
-  { connect, insecure }: TargetFlags,
-  key: string | undefined,
-  named?: readonly string[],
-): Omit<Target, 'limits'> {
-  if (insecure || key === undefined) {
-    if (!insecure) throw new ExitError(EXIT.usage, `--connect ${connect}: ${NEEDS_KEY}`);
-    const endpoints = named ?? [''];
-    return { endpoints, cluster: '', security: insecureAt(endpoints, tell) };
-  }
-  const target = targetOfKey(key);
-  return { ...target, endpoints: named ?? target.endpoints };
+/** For a client without a configuration. @param from where the key is from, for errors */
+function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
+  const target = targetOfKey(from, key);
+  const endpoints = named ?? target.endpoints;
+  return {
+    ...target,
+    endpoints,
+    limits: limitsWithoutConfig(),
+    wayIn: wayInOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
+  };
 }

@@ -40,7 +40,7 @@ export async function importChat(paths: readonly string[], flags: ImportFlags): 
   const volumeBytes = limits.server.snapshotBytes;
   const options = { limits: limits.chat, access, me, volumeBytes, machine: thisMachine, tell };
   const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(paths, backup, options));
-  const isUnclaimed = [...snapshot.chat.people.values()].some(({ devices }) => devices.length === 0);
+  const isUnclaimed = [...snapshot.chat.people.values()].some(({ state }) => state === 'invited');
   const invite = isUnclaimed ? '; then give each person their nick with synod invite NICK' : '';
   return `${flags.out}: ${contentOf(snapshot)}\nbegin the cluster from it with synod restore${invite}`;
 }

@@ -33,8 +33,8 @@ export const LIMIT_SETTINGS = {
   roomsPerPerson: [1, 4096, 256],
   /** The most sessions of one person. */
   sessionsPerPerson: [1, 200_000, FIRST_LIMITS.sessionsPerPerson],
-  /** The most nicks that one person may own. */
-  nicksPerPerson: [1, 200_000, FIRST_LIMITS.nicksPerPerson],
+  /** The most people that one member may invite. With 0, only operators invite. */
+  invitedPerPerson: [0, 200_000, FIRST_LIMITS.invitedPerPerson],
   /** The longest room name or nick, in characters. */
   nameChars: [16, 128, FIRST_LIMITS.nameChars],
   /** How many posts and other commands a session may send per second in the long run. */
@@ -127,9 +127,9 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       roomsPerPerson: settings.roomsPerPerson,
       sessions: 5 * settings.clients,
       sessionsPerPerson: settings.sessionsPerPerson,
-      nicksPerPerson: settings.nicksPerPerson,
+      invitedPerPerson: settings.invitedPerPerson,
       nameChars: settings.nameChars,
-      nicks: 10 * settings.clients,
+      people: 10 * settings.clients,
     },
     server: {
       beatMs: Math.min(250, deadAfterMs / 4),

@@ -49,7 +49,8 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),
-    access: { mode: written.access, ...written.people },
+    access: { mode: written.access, firstOperator: undefined, ...written.people },
+    url: written.url,
     limits: limitsOf(written.timeouts, written.limits),
   };
 }

@@ -1,7 +1,7 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
 import { z } from 'zod';
-import type { AccessRules } from '../chat/permissions';
+import { ACCESS_MODES, type AccessRules } from '../chat/access';
 import { isKeyText } from '../lib/signer';
 import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
 
@@ -32,11 +32,18 @@ const TO_CONNECT = {
 };
 const TO_LISTEN = { error: 'where to listen on this host, like tcp://*:7101 or tcp://10.0.0.1:7101' };
 const A_NAME = { error: 'a name of 1 to 64 letters, digits, "-", "_" or "."' };
+export const A_URL = { error: 'an address like https://chat.example.org, or http://localhost:6680' };
 const A_FOLDER = { error: 'a folder, relative to this file or absolute' };
 
 /** Whether a text has the form of an address to which others can connect. */
 export function isAddress(text: string): boolean {
   return Number(ADDRESS.exec(text)?.[1]) <= MAX_PORT && !ALL_INTERFACES.test(text) && !hasMistypedIp(text);
+}
+
+/** Whether the page can work at this address. Browsers make keys only with TLS, or on their own machine. */
+export function isPageUrl(text: string): boolean {
+  const secure = /^(?:https:\/\/[^#\s]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#\s]*)?)$/;
+  return secure.test(text) && URL.canParse(text);
 }
 
 /** Such as 10.0.0.256, 10.0.1 or [fe80:1], which would otherwise pass for names. */
@@ -65,11 +72,12 @@ const folder = z
 const A_KEY = { error: "a person's public key of 43 characters, as synod identity prints it" };
 const MAX_KEYS = 1000;
 const KEYS = { error: `a list of at most ${MAX_KEYS} public keys` };
-const keys = z.array(z.string(A_KEY).refine(isKeyText, A_KEY), KEYS).max(MAX_KEYS, KEYS).default([]);
+const key = z.string(A_KEY).refine(isKeyText, A_KEY);
+const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 
-/** People with special rights. */
+/** chat/access.ts explains these. */
 const people = z.strictObject(
-  { operators: keys, listed: keys, unlimited: keys, guests: z.boolean({ error: 'true or false' }).default(false) },
+  { firstOperator: key.optional(), unlimited: keys, guests: z.boolean({ error: 'true or false' }).default(false) },
   { error: 'an object' },
 );
 
@@ -139,7 +147,8 @@ export const clusterSchema = z
       balancer: balancer.optional(),
       storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
       keys: folder.default('keys'),
-      access: z.enum(['open', 'listed'], { error: '"open" or "listed"' }).default('open'),
+      access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
+      url: z.string(A_URL).refine(isPageUrl, A_URL).optional(),
       people: people.prefault({}),
       timeouts: timeouts.prefault({}),
       limits: limits.prefault({}),
@@ -209,8 +218,9 @@ export interface ClusterConfig {
   readonly storage: 'disk' | 'memory';
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */
   readonly keys: string;
-  /** Who may use the cluster, and who has special rights. */
   readonly access: AccessRules;
+  /** Where browsers reach the page. Links begin with it. */
+  readonly url?: string | undefined;
   readonly limits: Limits;
 }
 

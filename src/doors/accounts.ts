@@ -1,9 +1,11 @@
 /**
  * Passwords. A password is one more device of a person: its key follows from the name, the password and a secret that all doors of a
- * cluster share (scrypt). So no password, and nothing that one could try passwords on without the secret, is ever in the log.
+ * cluster share (scrypt). So nothing that one could try a chosen password on without the secret is ever in the log.
  */
+
 import { createPrivateKey, createPublicKey, scrypt, sign } from 'node:crypto';
 import { fold } from '../chat/names';
+import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
 import { KEY_BYTES, keyText, type Signer, signerOf } from '../lib/signer';
 import { remember } from './remember';
@@ -15,7 +17,8 @@ const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 /** The secret key of whoever has this name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
-  const salt = Buffer.concat([secret, Buffer.from(fold(name))]);
+  // One that the chat made needs no name, and so goes on working when its person takes another nick.
+  const salt = Buffer.concat([secret, Buffer.from(isMadePassword(password) ? '' : fold(name))]);
   const seed = await new Promise<Buffer>((resolve, reject) => {
     scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
   });

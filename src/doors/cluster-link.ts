@@ -9,6 +9,8 @@ import type { Credentials } from './doorkeeper';
 
 export interface ClusterLink extends Balancers {
   readonly limits: ClientLimits;
+  /** What all links to the cluster have (keys/link.ts). */
+  readonly wayIn?: () => string;
 }
 
 /** Connects a client of the chat. */
@@ -16,10 +18,10 @@ export type Connect = (credentials: Credentials, options: SessionHooks) => Clien
 
 /** @param ownKeys the keys of this machine for a nick, for credentials without a key */
 export function connectOver(link: ClusterLink, ownKeys: (nick: string) => Pick<IdentityOptions, 'signer'>): Connect {
-  const shared = { ...link, device: 'irc', history: 0, tags: true };
-  return ({ nick, key, guest }, hooks) => {
+  const shared = { ...link, device: 'IRC', history: 0, tags: true };
+  return ({ nick, key, guest, code = '' }, hooks) => {
     const keys = key === '' ? ownKeys(nick) : { signer: signerOfKey(key) };
-    return new Client({ ...shared, ...keys, ...hooks, nick, guest, named: nick !== '' && !guest });
+    return new Client({ ...shared, ...keys, code, ...hooks, nick, guest, named: nick !== '' && !guest });
   };
 }
 

@@ -1,7 +1,9 @@
 /** Who comes in through a door: the people of this machine, or anybody with a password, and guests. */
+
 import { fold } from '../chat/names';
+import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
-import { flag, type Of, record, text } from '../lib/schema';
+import { flag, type Of, optional, record, text } from '../lib/schema';
 import { KEY_BYTES } from '../lib/signer';
 import { keyOfPassword, keyOfSeed } from './accounts';
 import { isLoopback } from './addresses';
@@ -13,6 +15,8 @@ export const Credentials = record({
   /** The secret key (accounts.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
   key: text,
   guest: flag,
+  /** A password that the chat made is a code as well. */
+  code: optional(text),
 });
 export type Credentials = Of<typeof Credentials>;
 
@@ -52,6 +56,9 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
       machine.timers.after(RETURN_MS, () => lost.get(key) === guest && lost.delete(key));
       return true;
     },
-    login: async (name, password) => ({ nick: '', key: await keyOfPassword(secret, name, password), guest: false }),
+    login: async (name, password) => {
+      const code = isMadePassword(password) ? password : undefined;
+      return { nick: '', key: await keyOfPassword(secret, name, password), guest: false, code };
+    },
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The holders of keys: `balancer`, `server-2`, `client` (a key that all clients may share), `client-alice`. Each key
- * has one holder, and each holder one role.
+ * The holders of keys: `balancer`, `server-2`, `client`. All clients share one key, which only lets them knock: who gets
+ * in is in the log.
  */
 import path from 'node:path';
 import type { ClusterConfig } from '../config/schema';
@@ -10,11 +10,10 @@ export type Role = 'balancer' | 'server' | 'client';
 
 /** All balancers share this key. */
 export const BALANCER = 'balancer';
-/** The client key that `synod init` creates. */
 export const CLIENT = 'client';
 
-const HOLDER = /^(?:(balancer)|(server)-[1-9]\d{0,4}|(client)(?:-\w[\w.-]{0,63})?)$/;
-export const HOLDERS = 'balancer, server-N, client or client-NAME';
+const HOLDER = /^(?:(balancer)|(server)-[1-9]\d{0,4}|(client))$/;
+export const HOLDERS = 'balancer, server-N or client';
 
 /** The role that may connect to the ports of each domain. */
 export const ADMITTED_ROLE: Readonly<Record<Domain, Role>> = { servers: 'server', clients: 'client' };

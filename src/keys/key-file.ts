@@ -2,11 +2,11 @@
 import path from 'node:path';
 import { z } from 'zod';
 import { ConfigError } from '../config/problems';
-import { isAddress, MAX_BALANCERS } from '../config/schema';
+import { isAddress, isPageUrl, MAX_BALANCERS } from '../config/schema';
 import { InvariantError } from '../lib/assert';
 import { isZ85Key } from '../lib/z85';
 import type { KeyPair, Security } from '../transport/security';
-import { roleOf } from './holders';
+import { CLIENT, roleOf } from './holders';
 import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeWhole } from './text-file';
 
 const key = z.string().refine(isZ85Key);
@@ -19,6 +19,8 @@ const schema = z.strictObject({
   secretKey: key,
   /** Only for clients: the address of the first balancer, those of the others if there are any, and their public key. */
   balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
+  /** Only for clients: where browsers reach the page. */
+  url: z.string().refine(isPageUrl).optional(),
 });
 
 /** The content of a key file: everything that its holder needs to connect. */
@@ -27,7 +29,7 @@ export type KeyFile = z.output<typeof schema>;
 /** @throws ConfigError if the file is missing, is not a key file, or others may read it */
 export function readKeyFile(file: string): KeyFile {
   const named = path.basename(file, '.key');
-  const holder = roleOf(named) === undefined ? 'client-NAME' : named;
+  const holder = roleOf(named) === undefined ? CLIENT : named;
   const remedy = `copy it from the host where it was created, or create a new one with synod keygen --for ${holder}`;
   const content = parsed(file, textOf(file, remedy), schema, 'not a key file written by synod keygen', remedy);
   requireOwnerOnly(file);
@@ -53,8 +55,7 @@ export interface KeyTarget {
 }
 
 /** @throws ConfigError if the file is not a client's key, or does not say where the balancer is */
-export function targetOfKey(file: string): KeyTarget {
-  const key = readClientKey(file);
+export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget {
   const { balancer, cluster } = key;
   if (!balancer)
     throw new ConfigError([

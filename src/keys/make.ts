@@ -6,7 +6,7 @@ import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { BY_UMASK, makeFolder, syncDirectory } from '../lib/directories';
 import { newKeyPair } from '../transport/security';
-import { BALANCER, HOLDERS, holdersOf, keyFileOf, partsOf, roleOf } from './holders';
+import { BALANCER, CLIENT, HOLDERS, holdersOf, keyFileOf, roleOf } from './holders';
 import { type KeyFile, readKeyFile, writeKeyFile } from './key-file';
 import {
   changeLock,
@@ -70,7 +70,7 @@ async function replaceKey(config: ClusterConfig, holder: string): Promise<void> 
 }
 
 /**
- * Removes the key of a client, which can no longer connect.
+ * Removes the key of a server that is no member any more.
  * @throws ConfigError if there is none, or the cluster needs it
  */
 export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void> {
@@ -79,10 +79,10 @@ export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void
 
 async function removeKey(config: ClusterConfig, holder: string): Promise<void> {
   const known = new Map(readPublicKeys(config, []));
-  const needed = partsOf(config);
+  const needed = holdersOf(config);
   if (needed.includes(holder) || !known.delete(holder)) {
     const others = [...known.keys()].filter((each) => !needed.includes(each));
-    const what = `cannot remove ${holder}, only ${others.join(', ') || 'clients, and there are none'}`;
+    const what = `cannot remove ${holder}, only ${others.join(', ') || 'servers that have left, and there are none'}`;
     throw new ConfigError([`${publicKeysFile(config)}: ${what}`]);
   }
   await writePublicKeys(config, known);
@@ -117,7 +117,7 @@ function newKeyFiles(
   const balancer = wayIn(config, balancerKey);
   return pairs.map(({ holder, pair }) => {
     const file = { cluster: config.cluster, holder, ...pair };
-    return [holder, roleOf(holder) === 'client' ? { ...file, balancer } : file];
+    return [holder, roleOf(holder) === 'client' ? { ...file, balancer, url: config.url } : file];
   });
 }
 
@@ -126,17 +126,14 @@ function wayIn({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string
   return { address: first.clients, ...(rest.length > 0 && { others: rest.map(({ clients }) => clients) }), publicKey };
 }
 
-/** Brings the clients' key files on this host up to date after the list of balancers has changed. @throws ConfigError */
+/** Brings the clients' key file on this host up to date after the balancers or the page have moved. @throws ConfigError */
 export function updateAddresses(config: ClusterConfig): Promise<void> {
   return locked(config, () => tellClients(config, readPublicKeys(config, [BALANCER])));
 }
 
-/** Writes the balancers' addresses and public key into the clients' key files on this host. */
+/** Writes the balancers' addresses and public key into the clients' key file, if this host has it. */
 async function tellClients(config: ClusterConfig, keys: PublicKeys): Promise<void> {
   const balancer = wayIn(config, keys.get(BALANCER) ?? '');
-  for (const holder of keys.keys()) {
-    const file = keyFileOf(config, holder);
-    if (roleOf(holder) !== 'client' || !existsSync(file)) continue;
-    await writeKeyFile(file, { ...readKeyFile(file), balancer });
-  }
+  const file = keyFileOf(config, CLIENT);
+  if (existsSync(file)) await writeKeyFile(file, { ...readKeyFile(file), balancer, url: config.url });
 }

@@ -9,7 +9,7 @@ import { SynodError } from './error';
 import { openChat } from './open-chat';
 
 export interface ConnectOptions {
-  /** The file with the client's key, which `synod keygen --for client-bot` makes. It has the cluster's address, too. */
+  /** The file with the client's key, `keys/client.key` of the cluster. It has the cluster's address, too. */
   readonly key: string;
   /** Your nick. Whoever uses another one is another person, with a key of their own. */
   readonly nick: string;
@@ -35,14 +35,14 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
  * Joins a room.
  *
  * ```ts
- * const chat = await connect({ key: 'client-bot.key', nick: 'bot' });
+ * const chat = await connect({ key: 'client.key', nick: 'bot' });
  * for await (const { nick, text } of chat) {
  *   if (text === '!ping') await chat.post(`${nick}: pong`);
  * }
  * ```
  *
  * @throws SynodError `bad-option`, `bad-key`, `unreachable`, `aborted`, or the servers' reason for refusing you: `nick-in-use`,
- *   `banned`, …
+ *   `not-invited`, …
  */
 export async function connect(options: ConnectOptions): Promise<Chat> {
   const { key, nick, room = 'lobby', history = 0, identity, timeoutMs = 10_000, signal, onEvent } = options ?? {};

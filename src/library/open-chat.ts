@@ -54,6 +54,7 @@ class OpenChat implements Chat {
   readonly joined: Promise<void>;
   private readonly ended: Promise<void>;
   private readonly session: ChatSession;
+  private renamedTo: string | undefined;
   private state: 'joining' | 'open' | 'closing' | 'ended' = 'joining';
   /** The error after which no more messages come. */
   private failure: SynodError | undefined;
@@ -93,7 +94,7 @@ class OpenChat implements Chat {
   }
 
   get room(): string {
-    return this.options.room;
+    return this.renamedTo ?? this.options.room;
   }
 
   get nick(): string {
@@ -202,7 +203,8 @@ class OpenChat implements Chat {
       this.onJoined();
     }
     if (isOwn && event === 'leave') this.fail(new SynodError('removed', `you left the room${text && `: ${text}`}`));
-    if (event === 'shut') this.fail(new SynodError('removed', `the room was shut: ${text}`));
+    if (event === 'renamed') this.renamedTo = text;
+    if (event === 'room-deleted') this.fail(new SynodError('removed', `${nick} deleted the room`));
     if (isOwn && happened.event === 'kick') {
       this.fail(new SynodError('removed', `you were removed: ${withReason(happened.by, text)}`));
     }

@@ -14,7 +14,7 @@ import { run } from '../client/model/run-command';
 import { onFoundInOne } from '../client/model/search-all';
 import { afterChange, onFocus, onTick, opening } from '../client/model/update';
 import { Client } from '../client/session/client';
-import { type ClientEvent, UNCONFIRMED } from '../client/session/events';
+import { type AnswerEvent, type ClientEvent, UNCONFIRMED } from '../client/session/events';
 import type { DeviceKey } from '../client/session/identity';
 import type { Outbox } from '../client/session/saved-session';
 import { concerns, isOfOthers } from '../client/text/relevance';
@@ -33,14 +33,14 @@ export interface ChatParts {
   readonly onChange: () => void;
 }
 
+const NO_INVITATION = 'You need an invitation. Ask somebody in the chat for a link.';
 /** What to say if the chat does not let this browser in. */
 const REFUSALS: Readonly<Record<string, string>> = {
-  'bad-nick': 'You need an invitation. Ask somebody in the chat for a link.',
+  'bad-nick': NO_INVITATION,
+  'not-invited': NO_INVITATION,
   'bad-code': 'This link was used already, was taken back, or is too old. Ask for a new one.',
   'other-person':
     'This link is for somebody else than the person who uses this browser. It still works in another one.',
-  'device-removed':
-    'This browser was removed from your devices. /devices add on another device gives a new link or code.',
 };
 /** How many lines a screen reader may be behind. */
 const MAX_SPOKEN = 20;
@@ -53,6 +53,8 @@ export class Chat {
   ending = '';
   /** The latest lines for a screen reader, each with a number. */
   spoken: readonly (readonly [number, string])[] = [];
+  /** The person has asked for a room that does not exist, and has to say what they meant. */
+  missingRoom: AnswerEvent<'similar'> | undefined;
   /** The draft that is shown has changed. */
   onDraft = () => {};
   /** How many lines of the room the browser showed when it was last scrolled. */
@@ -109,12 +111,18 @@ export class Chat {
     return [indexAbove(below + this.visibleLines) + 1, indexAbove(below)];
   };
 
-  /** Shows a room or a conversation. Joins the room if need be. */
-  open(room: string): void {
+  /** Shows a room or a conversation. Joins the room if need be. @param create whether to make it */
+  open(room: string, create = false): void {
+    this.missingRoom = undefined;
     const isOpen = isConversation(room) || findRoom(this.model, room);
     this.act((model) =>
-      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room } }),
+      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room, create } }),
     );
+  }
+
+  forgetMissingRoom(): void {
+    this.missingRoom = undefined;
+    this.parts.onChange();
   }
 
   /** On a narrow screen other panes cover the lines. Then nobody reads them. */
@@ -149,15 +157,15 @@ export class Chat {
       greeting: { cluster, limits },
       signer,
     } = this.parts;
-    const device = `${/Android|iPhone|iPad|Mac|Windows/.exec(navigator.userAgent) ?? 'web'}-browser`;
     const { machine } = transport;
     return new Client({
       endpoints: [location.host],
       cluster,
       nick: '',
       signer,
-      device,
+      device: deviceName(navigator.userAgent),
       code,
+      wayIn: () => `${location.origin}${location.pathname}${transport.wayIn}`,
       history: HISTORY_LINES,
       limits,
       transport,
@@ -213,11 +221,10 @@ export class Chat {
     // A failover that lost nothing is not worth a line.
     if (event.type === 'seam' && event.lost + event.doubled === 0) return;
     this.act((model) => {
-      if (event.type === 'invited')
-        return notice(
-          model,
-          `open ${new URL(`#join=${event.code}`, location.href)} or run synod chat --join ${event.code} on the new device, within ten minutes`,
-        );
+      if (event.type === 'answer' && event.what === 'similar') {
+        this.missingRoom = event;
+        return model;
+      }
       // What a search finds has a pane of its own.
       const searched = event.type === 'found' && onFoundInOne(model, event);
       if (searched) return { ...model, search: searched.search };
@@ -230,7 +237,7 @@ export class Chat {
       else if (concerns(event, viewerOf(before))) this.speak(`in ${roomLabel(event.room)}, ${said}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED)
-      this.lastError = REFUSALS[event.code === 'not-listed' ? 'bad-nick' : event.code] ?? event.message;
+      this.lastError = REFUSALS[event.code] ?? `${event.message}.`;
     if (event.type !== 'ended') return;
     this.ending = event.status === 0 ? 'You have closed the chat. You stay in your rooms.' : this.lastError;
     this.client.dispose();
@@ -273,6 +280,14 @@ export class Chat {
         return void open(effect.address, '_blank', 'noreferrer');
     }
   }
+}
+
+/** `Firefox on Android`. Each browser claims to be the later ones of its list, too. */
+function deviceName(agent: string): string {
+  const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
+  const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';
+  const system = first(['Android', 'iPhone', 'iPad', 'Mac', 'Windows', 'Linux']);
+  return `${{ Edg: 'Edge', FxiOS: 'Firefox', CriOS: 'Chrome' }[browser] ?? browser}${system ? ` on ${system}` : ''}`;
 }
 
 /** Without the commands that do nothing in a browser. */

@@ -4,7 +4,7 @@ import type { Greeting } from '../doors/web/page-link';
 import { Chat } from './chat';
 import { DoorSocket } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
-import { App, Ending } from './view/app';
+import { App, Ending, Joining } from './view/app';
 
 /** After drawing, the page waits this many times as long as it took. So keys get their turn while lines pour in. */
 const REST_SHARE = 2;
@@ -52,4 +52,12 @@ function drawing(draw: () => void): () => void {
 
 addEventListener('hashchange', () => location.hash.startsWith('#join=') && location.reload());
 // Chromium may note the stack when a WebSocket opens. With the top level on it, that parses the whole script twice more.
-queueMicrotask(start);
+queueMicrotask(() => {
+  if (!location.hash.startsWith('#join=')) return start();
+  const nick = new URLSearchParams(location.hash.slice(1)).get('nick') ?? '';
+  const onJoin = () => {
+    render(null, document.body);
+    void start();
+  };
+  render(<Joining nick={nick} onJoin={onJoin} />, document.body);
+});

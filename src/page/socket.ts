@@ -25,6 +25,8 @@ export class DoorSocket implements ClientTransport {
       },
     },
   };
+  /** What all links have after the address of the page. The door tells it to those who are in. */
+  wayIn = '#';
   private socket: WebSocket | undefined;
   private greeting: Greeting | undefined;
   private pauseMs = FIRST_PAUSE_MS;
@@ -86,6 +88,10 @@ export class DoorSocket implements ClientTransport {
   private onLine(line: string): void {
     this.expectSign();
     if (line === '') return this.onBeat();
+    if (line.startsWith('#')) {
+      this.wayIn = line;
+      return;
+    }
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
     const greeting: Greeting = JSON.parse(line);
     // The door greets again when it has gone to another balancer.

@@ -79,6 +79,7 @@ export class Applier {
     this.parts.history.append(result.runs);
     for (const run of result.runs) if (isPostedLine(run)) this.parts.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
+    for (const closed of result.closed) this.cutOff(closed);
     this.acknowledge(result);
     this.settle(batch.entries);
     for (const { clients, runs } of deliveriesOf(result, this.parts.chat, this.parts.clients)) {
@@ -176,6 +177,12 @@ export class Applier {
     const { pending, options } = this.parts;
     const now = options.clock.monotonicMs();
     pending.overtaken(session, expectedSeq, now - options.limits.server.retryMs / 8, now);
+  }
+
+  /** A device that was put out gets nothing of this round, as what is said after that may be in it. */
+  private cutOff({ session, refusal }: Closed): void {
+    const client = refusal.code === 'session-gone' ? undefined : this.parts.clients.ofSession(session);
+    if (client) client.live = false;
   }
 
   private onClosed({ session, refusal }: Closed): void {

@@ -8,7 +8,9 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
+import type { Rescue } from '../chat/commands';
 import type { Tip } from '../chat/epochs';
+import { auditedLines, refuseRescue } from '../chat/features/people';
 import { ChatState } from '../chat/state';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import type { StoredServer } from '../data-folder/stored';
@@ -20,7 +22,7 @@ import type { Effect, QuestionId } from '../paxos/effects';
 import type { Change } from '../paxos/members';
 import { Replica } from '../paxos/replica';
 import type { StorageError } from '../storage/storage';
-import { changeIn, encodeBatch } from '../wire/batch';
+import { changeIn, encodeBatch, encodeEntry } from '../wire/batch';
 import type { ClientRequest } from '../wire/client';
 import type { Attachment, ToServerFrame } from '../wire/frames';
 import type { MemberReport, MessageOfServer, ServerStatus } from '../wire/peer';
@@ -220,6 +222,19 @@ export class ServerCore {
     return this.take();
   }
 
+  /** Whoever has the key of a server asks for this, again and again until `rescueReport` says that it is done. */
+  proposeRescue(rescue: Rescue): readonly ServerEffect[] {
+    const { chat, propose } = this.parts;
+    if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedLines(chat) })]);
+    return this.take();
+  }
+
+  rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: string } {
+    const { chat } = this.parts;
+    const isDone = chat.hasCode(rescue.code);
+    return { isDone, refusal: isDone ? '' : (refuseRescue(chat, rescue)?.message ?? '') };
+  }
+
   memberReport(): MemberReport {
     return this.members.report(this.restoring.permille);
   }
@@ -353,9 +368,9 @@ export class ServerCore {
 
   private newRateLimiter(): RateLimiter {
     const payerOf = (id: string) => {
-      const { sessions, permissions } = this.parts.chat;
-      const person = sessions.get(id)?.person ?? '';
-      return permissions.isUnlimited(person) ? undefined : person;
+      const { chat } = this.parts;
+      const person = chat.sessions.get(id)?.person ?? '';
+      return chat.isUnlimited(person) ? undefined : person;
     };
     return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.tellSlowed(session));
   }

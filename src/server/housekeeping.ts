@@ -3,9 +3,10 @@
  * and tells its clients whether there is a majority. The leader also gives a new log its birth id, puts the
  * configured limits into the log, and ends sessions that expired.
  */
+
+import { sameRules } from '../chat/access';
 import { isBorn } from '../chat/birth';
 import { differingLimits } from '../chat/limits';
-import { sameRules } from '../chat/permissions';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../wire/batch';
@@ -49,7 +50,7 @@ export class Housekeeping {
     if (ballot.server !== options.id) return;
     if (!isBorn(chat.birth)) {
       const digits = Array.from({ length: 16 }, () => randomInt(options.random, 0, 16).toString(16));
-      propose([encodeEntry({ type: 'birth', id: chat.birth + digits.join('') })]);
+      propose([encodeEntry({ type: 'birth', id: chat.birth + digits.join(''), access: options.access })]);
     }
     this.proposeConfigured();
   }
@@ -62,7 +63,7 @@ export class Housekeeping {
 
   private proposeAccess(): void {
     const { options, chat, propose, send } = this.parts;
-    if (sameRules(chat.permissions.rules, options.access)) return;
+    if (!isBorn(chat.birth) || sameRules(chat.access, options.access)) return;
     send({ type: 'log', level: 'info', text: 'applies the configured access rules' });
     propose([encodeEntry({ type: 'access', rules: options.access })]);
   }

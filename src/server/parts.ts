@@ -1,7 +1,7 @@
 /** What the parts of a server's core share: its options, its state, and the effects by which it acts on the world. */
 
+import type { AccessRules } from '../chat/access';
 import type { ChatLimits } from '../chat/limits';
-import type { AccessRules } from '../chat/permissions';
 import type { ChatState } from '../chat/state';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import type { History } from '../history/history';

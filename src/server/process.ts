@@ -288,6 +288,7 @@ class ServerProcess implements RunningServer {
   private toTool({ question, message: asked }: PeerEnvelope): Uint8Array {
     if (this.core && asked.type === 'MembersRequest' && asked.change)
       this.perform(this.core.proposeChange(asked.change));
+    if (this.core && asked.type === 'RescueRequest') this.perform(this.core.proposeRescue(asked.rescue));
     const message = this.core && this.tools.answer(asked, this.core);
     if (!this.core || !message) return NO_ANSWER;
     const { birth, logClock } = this.core;

@@ -7,7 +7,6 @@
 
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold } from '../chat/names';
-import type { AccessMode } from '../chat/permissions';
 import { isKeyText } from '../lib/signer';
 import { badInput, type ChatRecord, type RecordOf, shown } from './records';
 
@@ -50,7 +49,6 @@ export class Catalogue {
   private readonly people = new Entries<PersonEntry>();
   private readonly rooms = new Entries<RoomEntry>();
   readonly rulings: RecordOf<'ruling'>[] = [];
-  access: AccessMode | undefined;
 
   constructor(private readonly limits: ChatLimits) {}
 
@@ -60,8 +58,7 @@ export class Catalogue {
 
   /** @throws ExitError */
   add(record: ChatRecord, origin: Origin, where: string): void {
-    if (record.type === 'synod') this.access = record.access ?? this.access;
-    else if (record.type === 'ruling') this.rulings.push(record);
+    if (record.type === 'ruling') this.rulings.push(record);
     else if (record.type === 'person') describe(this.addPerson(origin, record.nick), record, where);
     else if (record.type === 'room' && !isAudit(origin, record.name)) {
       describe(this.rooms.add(origin, record.name), record, where);
@@ -72,9 +69,9 @@ export class Catalogue {
       if (typeof record.room !== 'string') this.mention(origin, record.room);
       else if (!isAudit(origin, record.room)) this.rooms.add(origin, record.room);
     }
-    const { nicks, rooms, rulings } = this.limits;
-    if (this.people.size > nicks || this.rooms.size > rooms || this.rulings.length > rulings) {
-      throw badInput(where, `the cluster allows ${nicks} people, ${rooms} rooms and ${rulings} rulings; import less`);
+    const { people, rooms } = this.limits;
+    if (this.people.size > people || this.rooms.size > rooms || this.rulings.length > people) {
+      throw badInput(where, `the cluster allows ${people} people and ${rooms} rooms; import less`);
     }
   }
 

@@ -4,7 +4,7 @@ import type { Backup } from '../backup/folder';
 import { eventsOf } from '../chat/events';
 import type { PersonKey } from '../chat/ids';
 import { changesTarget, decodeDetails } from '../chat/kinds';
-import { AUDIT_ROOM, fold, isConversation } from '../chat/names';
+import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
 import type { ChatState } from '../chat/state';
 import { runsOf } from '../history/block';
@@ -16,17 +16,15 @@ import { LINE_KINDS, VERSION, type WrittenRecord } from './records';
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
   const { chat, volumes } = await backup.load();
-  const { mode, rulings } = chat.permissions.image();
-  yield { type: 'synod', version: VERSION, ...(mode !== '' && { access: mode }) };
+  yield { type: 'synod', version: VERSION };
   yield* peopleOf(chat);
   yield* roomsOf(chat);
-  for (const ruling of rulings) yield { type: 'ruling', ...ruling, nicks: [...ruling.nicks], time: iso(ruling.time) };
   for (const info of volumes) {
     const runs = (await finish(readVolume(info), backup.files)).filter(({ room }) => !isIndex(room)).flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = LINE_KINDS.find((one) => one === run.kind);
       if (!kind && !changesTarget(run.kind)) continue;
-      const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: run.nick };
+      const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
       for (const event of eventsOf([run])) {
         const { index, text, target = index } = event;
@@ -50,18 +48,18 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
 }
 
 function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
-  const { people, claims } = chat;
-  const nicks = new Map<PersonKey, string[]>([...people.keys()].map((key) => [key, []]));
-  for (const { key, nick } of claims) nicks.get(key)?.push(nick);
-  for (const { key, nick, devices, removed, inviter } of people.values()) {
+  for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
     yield {
       type: 'person',
       nick,
-      otherNicks: nicks.get(key)?.filter((other) => fold(other) !== fold(nick)),
+      otherNicks: [...formerNicks],
       key,
-      devices: devices.map((device) => ({ ...device, since: iso(device.since) })),
-      removedDevices: [...removed],
+      ...(role === 'operator' && { role }),
+      ...(state === 'removed' && { removed: true }),
+      ...(muted !== '' && { muted }),
+      devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
+      removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
     };
   }
@@ -71,7 +69,7 @@ function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
   const named = (keys: readonly PersonKey[]) =>
     keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
   for (const { key, name, topic, pauseMs, retention, ...room } of chat.roomsByKey.values()) {
-    if (isConversation(key) || key === AUDIT_ROOM) continue;
+    if (isConversation(key) || key === AUDIT_ROOM || room.isDeleted) continue;
     yield {
       type: 'room',
       name,
@@ -82,7 +80,6 @@ function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
       invited: named(room.invited),
       speakers: named(room.speakers),
       muted: named(room.quiet),
-      closed: room.shut,
       pauseMs,
       retention,
     };

@@ -1,22 +1,23 @@
 /**
  * Builds the state of a new chat from records, with the chat's own rules for names, events and digests.
  *
- * People without a device count as invited by whoever imports. So nobody can take their nicks, and `synod invite` hands each of
+ * People without a device count as invited. So nobody can take their nicks, and an operator's `synod invite` hands each of
  * them over, with their rooms and conversations (chat/features/invitations.ts).
  */
+
+import type { AccessRules } from '../chat/access';
 import { Application } from '../chat/apply';
 import { roomOfKey } from '../chat/checks';
-import { Claims } from '../chat/claims';
 import type { EventRun } from '../chat/events';
 import { NO_SESSION, type PersonKey } from '../chat/ids';
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold, nickName } from '../chat/names';
-import { newPerson } from '../chat/people';
-import type { AccessRules } from '../chat/permissions';
+import { findPerson, Nicks } from '../chat/nicks';
+import { type EditablePerson, freeDeviceName, hasDevice, MAX_FORMER_NICKS, newPerson } from '../chat/people';
 import { KEEP_ALL } from '../chat/retention';
-import { conversationKey, type EditableRoom, ROOM_RULES } from '../chat/rooms';
+import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type RoomRule } from '../chat/rooms';
 import { ChatState } from '../chat/state';
-import { isLongerThan } from '../chat/text';
+import { isLongerThan, withReason } from '../chat/text';
 import { shorten } from '../doors/irc/message';
 import { splitLine } from '../doors/irc/text';
 import { hexOf } from '../lib/format';
@@ -46,7 +47,7 @@ export class NewChat {
   /** The nicks of authors who are no people. */
   private readonly authors = new Map<PersonEntry, string>();
   /** All nicks that were given. Those of an export, which have stood side by side before, count as one owner's. */
-  private readonly given = new Claims();
+  private readonly given = new Nicks();
   /** The keys of the rooms. */
   private readonly rooms = new Map<RoomEntry, string>();
 
@@ -72,25 +73,14 @@ export class NewChat {
           this.giveNick(entry, () => true),
         );
     }
-    for (const [entry, key] of this.people) this.addOtherNicks(entry, key);
+    for (const ruling of catalogue.rulings) this.applyRuling(ruling);
     this.addImporter(importer);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
       // Lines without an origin may be meant for a private room of that name.
       this.addRoom(entry, entry.origin.name === '' && privateNames.has(fold(entry.name)));
     }
-    state.setRules(access);
-    if (catalogue.access) state.setMode(catalogue.access);
-    for (const { kind, key, nicks, text, by, time } of catalogue.rulings) {
-      state.addRuling({
-        kind,
-        key,
-        nicks: nicks.map(clean),
-        text: this.note(text, 'the reason of a ruling'),
-        by: clean(by),
-        time,
-      });
-    }
+    state.setAccess(access);
   }
 
   /**
@@ -127,7 +117,7 @@ export class NewChat {
     const { state } = this;
     for (const [{ origin, record }, key] of this.rooms) {
       const room = state.editRoom(key);
-      room.members = this.keysOf(origin, room.shut ? [] : record?.members).filter((one) => this.join(one, room));
+      room.members = this.keysOf(origin, record?.members).filter((one) => this.join(one, room));
     }
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
@@ -139,7 +129,7 @@ export class NewChat {
 
   private join(key: PersonKey, room: EditableRoom): boolean {
     const { state } = this;
-    if (!state.people.has(key)) return false;
+    if ((state.people.get(key)?.state ?? 'removed') === 'removed') return false;
     const { rooms, nick } = state.editPerson(key);
     if (rooms.size < state.limits.roomsPerPerson) rooms.set(room.key, state.position + 1);
     else this.options.tell(`${nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
@@ -149,44 +139,52 @@ export class NewChat {
   private addPerson(entry: PersonEntry): void {
     const { state } = this;
     const record: Partial<RecordOf<'person'>> = entry.record ?? {};
-    const { removedDevices: removed = [], inviter = '' } = record;
-    const devices = (record.devices ?? []).map((device) => ({ ...device, name: clean(device.name) }));
+    const { removedDevices: revoked = [], inviter = '', role = 'member', otherNicks = [] } = record;
+    const { devices = [] } = record;
     const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
-    const keys = [...devices.map((device) => device.key), ...removed];
+    const keys = [...devices.map((device) => device.key), ...revoked];
     if (new Set(keys).size < keys.length || [key, ...keys].some((one) => state.people.has(state.personOf(one)))) {
       throw badInput(`the person ${shown(entry.name)}`, 'has a key that is there twice; remove one');
     }
     const nick = this.giveNick(entry, (one) => this.mayHave(key, one));
-    this.claim(key, nick);
-    state.addPerson({ ...newPerson({ key, name: '', since: 0 }, nick), devices, removed, inviter });
+    const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
+    const muted = this.note(record.muted ?? '', `why ${nick} is muted`);
+    const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
+    for (const { key: device, name, since, lastUse = since } of devices) {
+      state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
+    }
+    if (revoked.length > 0) state.setRights(person, role, 'active');
+    if (record.removed) this.remove(person);
     this.people.set(entry, key);
+  }
+
+  private remove(person: EditablePerson): void {
+    this.state.revokeDevices(
+      person,
+      person.devices.map(({ key }) => key),
+    );
+    this.state.setRights(person, 'member', 'removed');
+  }
+
+  /** Whoever was banned or expelled is removed. */
+  private applyRuling({ kind, key, by, text }: RecordOf<'ruling'>): void {
+    const found = findPerson(this.state, key);
+    if (!found || kind === 'admit') return;
+    const person = this.state.editPerson(found.key);
+    if (kind === 'mute') person.muted = this.note(withReason(by, text), `why ${found.nick} is muted`);
+    else this.remove(person);
   }
 
   private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean): string {
     const ownerOf = (nick: string) =>
       entry.origin.kind === 'export' && nick === entry.name ? entry.origin.name : `${this.given.size}`;
     const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
-    this.given.set({ nick, key: ownerOf(nick), offered: '' });
+    this.given.add({ nick, key: ownerOf(nick) });
     return nick;
   }
 
-  private addOtherNicks({ name: own, record }: PersonEntry, key: PersonKey): void {
-    const { claims, limits } = this.state;
-    const otherNicks = record?.otherNicks ?? [];
-    for (const other of otherNicks) {
-      const nick = nickName(other, limits);
-      const hasRoom = claims.size < limits.nicks && claims.countOf(key) < limits.nicksPerPerson;
-      if (nick !== undefined && hasRoom && this.mayHave(key, nick)) this.claim(key, nick);
-      else this.options.tell(`${shown(own)} cannot keep the nick ${shown(other)}`);
-    }
-  }
-
   private mayHave(key: PersonKey, nick: string): boolean {
-    return !isKeyText(nick) && !this.state.claims.conflictFor(nick, key);
-  }
-
-  private claim(key: PersonKey, nick: string): void {
-    this.state.setClaim({ nick, key, offered: '' });
+    return !isKeyText(nick) && !this.state.nicks.conflictFor(nick, key);
   }
 
   private addImporter(importer: PersonEntry | undefined): void {
@@ -197,10 +195,10 @@ export class NewChat {
       const known = state.people.get(state.personOf(key));
       if (known && known.key !== me)
         throw badInput(`--me ${nick}`, `your key is that of ${known.nick}; leave --me out`);
-      if (!known) state.addDevice(state.editPerson(me), { key, name: 'import', since: state.time });
-    }
-    for (const person of state.people.values()) {
-      if (person.devices.length === 0) state.editPerson(person.key).inviter = state.personOf(key);
+      const person = state.editPerson(me);
+      if (!hasDevice(person, key))
+        state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
+      state.setRights(person, 'operator');
     }
   }
 
@@ -216,12 +214,16 @@ export class NewChat {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
     room.topic = this.note(record.topic ?? '', `the topic of #${name}`);
-    room.rules = ROOM_RULES.filter((rule) => record.rules?.includes(rule));
+    const has = (rule: RoomRule) => record.rules?.includes(rule) || (rule === 'archived' && record.closed);
+    const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
+    this.state.setRoomRules(
+      room,
+      ROOM_RULES.filter((rule) => has(rule) && (rule !== 'auto-join' || mayStart)),
+    );
     room.operators = this.keysOf(origin, record.operators);
     room.invited = this.keysOf(origin, record.invited);
     room.speakers = this.keysOf(origin, record.speakers);
     room.quiet = this.keysOf(origin, record.muted);
-    room.shut = record.closed ?? false;
     room.pauseMs = record.pauseMs ?? 0;
     room.retention = record.retention ?? KEEP_ALL;
   }

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import { changesTarget, decodeDetails, KINDS } from '../chat/kinds';
 import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
-import { ACCESS_MODES, RULING_KINDS } from '../chat/permissions';
 import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
 import { showPath } from '../config/problems';
@@ -35,18 +34,26 @@ const happened = {
 };
 
 // Unknown fields are refused: with a misspelt `rules`, a private room would be open to all.
+// Only exports of format 14 have `access`, `closed` and rulings.
 export const ChatRecord = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('synod'), version: z.literal(VERSION), access: z.enum(ACCESS_MODES).optional() }),
+  z.strictObject({
+    type: z.literal('synod'),
+    version: z.literal(VERSION),
+    access: z.enum(['open', 'listed']).optional(),
+  }),
   z.strictObject({
     type: z.literal('person'),
     nick: name,
     otherNicks: z.array(name).optional(),
     key: key.optional(),
+    role: z.enum(['operator', 'member']).optional(),
+    removed: z.boolean().optional(),
+    muted: z.string().optional(),
     devices: z
-      .array(z.strictObject({ key, name: z.string().max(MAX_NAME_UNITS), since: time }))
+      .array(z.strictObject({ key, name: z.string().max(MAX_NAME_UNITS), since: time, lastUse: time.optional() }))
       .max(MAX_DEVICES)
       .optional(),
-    removedDevices: z.array(key).max(MAX_DEVICES).optional(),
+    removedDevices: z.array(key).optional(),
     inviter: key.optional(),
   }),
   z.strictObject({
@@ -65,7 +72,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
   }),
   z.strictObject({
     type: z.literal('ruling'),
-    kind: z.enum(RULING_KINDS),
+    kind: z.enum(['ban', 'mute', 'admit', 'expel']),
     key,
     nicks: z.array(name),
     text: z.string(),

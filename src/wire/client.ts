@@ -16,6 +16,7 @@
  */
 
 import { BirthId } from '../chat/birth';
+import { Visit } from '../chat/commands';
 import { Name, SessionId } from '../chat/ids';
 import { Answer, QueryKind } from '../chat/queries';
 import {
@@ -28,6 +29,7 @@ import {
   listOf,
   type Of,
   oneOf,
+  optional,
   record,
   text,
   typed,
@@ -88,6 +90,7 @@ export const ClientRequest = union(
     /** The birth id of the log in which `position` was seen; '' if the client has seen none. */
     birth: BirthId,
     resume: flag,
+    visit: optional(Visit),
   }),
   /** `group` is an encoded Group (batch.ts) of the client's own session. Its bytes go into the log unchanged. */
   typed('submit', { group: bytes }),
@@ -224,7 +227,7 @@ export const ServerMessage = union(
     lastSeq: count,
     /** The rooms that the person is in, and their conversations with lines that they have not read. */
     rooms: listOf(RoomState),
-    /** The person's number. */
+    /** The person's number; 0 for a device that only reads. */
     person: count,
   }),
   typed('refused', {

@@ -54,6 +54,7 @@ const WireRun = checked(
     target: maybeCount,
     details: maybeText,
     conversation: maybeCount,
+    nickNow: maybeText,
   }),
   ({ kind, texts }) => texts.count === 1 || LINES.has(kind),
   NOT_LINES,
@@ -80,6 +81,7 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
     target: count.read(row, at + 12, 'target') || undefined,
     details: text.read(row, at + 13, 'details') || undefined,
     conversation: count.read(row, at + 14, 'conversation') || undefined,
+    nickNow: text.read(row, at + 15, 'nickNow') || undefined,
   };
 }
 
@@ -124,6 +126,7 @@ function continues(last: WireRun, next: WireRun): boolean {
     next.target === last.target &&
     next.details === last.details &&
     next.conversation === last.conversation &&
+    next.nickNow === last.nickNow &&
     next.time === last.time
   );
 }

@@ -2,8 +2,9 @@
  * The payloads between servers: `[version, cluster, birth, from, question, clock, message, tip]`. A message belongs to Paxos, or it
  * asks for or brings a status, a file of the store or a digest.
  */
+
 import { BirthId } from '../chat/birth';
-import { MemberChange, Ticket } from '../chat/commands';
+import { MemberChange, Rescue, Ticket } from '../chat/commands';
 import { Tip } from '../chat/epochs';
 import {
   bytes,
@@ -159,6 +160,12 @@ const MembersRequest = typed('MembersRequest', { change: optional(MemberChange) 
 
 const MembersReply = typed('MembersReply', { report: MemberReport });
 
+/** Asks the server to propose this. */
+const RescueRequest = typed('RescueRequest', { rescue: Rescue });
+
+/** `refusal`: why it cannot be done; '' if it can. */
+const RescueReply = typed('RescueReply', { isDone: flag, refusal: text });
+
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
 
 /** The highest round or position. File names have room for 15 digits. */
@@ -234,6 +241,8 @@ export const PeerMessage = union(
   MembersReply,
   Unborn,
   Declined,
+  RescueRequest,
+  RescueReply,
 );
 
 export const PeerEnvelope = record({

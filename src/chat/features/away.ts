@@ -24,7 +24,7 @@ const people = query('people', PERSON_ROW, {
     return [...state.people.values()]
       .filter(({ key, nick }) => (name === '' || matches(mask, fold(nick))) && state.isOnline(key))
       .slice(0, limit)
-      .map(({ key }) => personRow(state, key, state.permissions.isOperator(key)));
+      .map(({ key }) => personRow(state, key, state.isOperator(key)));
   },
   scans: ({ state }) => state.people.size,
   words: (rows) => listed('who is here', rows.map(personWords)),
@@ -36,14 +36,15 @@ const whois = query(
   { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), operatorOf: listOf(text) },
   {
     answer: ({ state, person: asker, name }) => {
-      const person = state.people.get(state.claims.of(name)?.key ?? '');
+      const person = state.people.get(state.nicks.holderOf(name) ?? '');
       if (!person) return `nobody is called ${excerpt(name)}`;
+      if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
       const { key } = person;
       const rooms = [...person.rooms.keys()].filter((room) => state.canRead(asker, room));
       const runs = rooms.filter((room) => state.roomsByKey.get(room)?.operators.includes(key));
       return [
         {
-          ...personRow(state, key, state.permissions.isOperator(key)),
+          ...personRow(state, key, state.isOperator(key)),
           key,
           sessions: state.sessionsOf(key).filter(({ online }) => online).length,
           rooms: rooms.map((room) => state.nameOf(room)),

@@ -1,43 +1,49 @@
-/** The devices of a person. A new one joins with a code, when it opens its first session (apply-open.ts). */
-import { count, flag, text } from '../../lib/schema';
+/** The devices and IRC passwords of a person. A new one joins with a code, when it opens its first session (apply-open.ts). */
+import { count, flag, text, type ValuesOf } from '../../lib/schema';
+import { refuseCode } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { endLinksOf } from '../forgetting';
-import { PersonKey } from '../ids';
-import { BAD_CODE, type Device, MAX_CODE_UNITS, refuseDevice } from '../people';
+import { Name, PersonKey } from '../ids';
+import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
+import type { ChatState } from '../state';
 
 /** How much of its key names a device, at least. */
 const LEAST_KEY = 4;
 /** How long a code lets a new device in. */
 const CODE_MS = 10 * 60 * 1000;
-/** How much of a key is shown: enough to tell one's devices apart. */
-const KEY_CHARS = 8;
 
-/** Lets one more device in, for some minutes. `code`: a hash of the code that this device has to know. */
+/** Lets one more device in, for some minutes. `code`: a hash of the code that this device has to know; '' takes it back. */
 const invite = command('invite', { code: text }, ({ application, state, person }, { code }): Result => {
-  const refusal = code === '' ? undefined : refuseDevice(person);
-  if (refusal) return refusal;
-  if (code.length > MAX_CODE_UNITS) return BAD_CODE;
-  // Time 0: a code that is too old still belongs to whoever made it.
-  const host = state.invitedBy(code, 0);
-  if (host !== undefined && host !== person.key) return { code: 'bad-code', message: 'somebody else has this code' };
-  state.invite(person, code, application.steady + CODE_MS);
+  if (code === '') return void state.endCode(person);
+  const refusal = refuseDevice(person) ?? refuseCode(state, code);
+  if (!refusal) state.setCode(person, code, application.steady + CODE_MS, person.key);
+  return refusal;
 });
+
+/** Adds a password for IRC, of which `code` is the hash. It is a code that waits for its first use as long as it takes. */
+const addPassword = command(
+  'add-password',
+  { name: Name, code: text },
+  ({ application, state, person }, { name, code }): Result => {
+    const refusal = refuseDevice(person, person.code === '' ? 0 : 1) ?? refuseCode(state, code);
+    if (refusal) return refusal;
+    const password = { key: unusedPasswordKey(code), name: freeDeviceName(person, name || 'IRC password') };
+    state.addDevice(person, { ...password, since: application.time, lastUse: 0 });
+  },
+);
 
 /** Removes a device, by its name or the beginning of its key. */
 const remove = command('remove', { device: text }, ({ application, state, person }, { device: asked }): Result => {
-  const isMeant = ({ key, name }: Device) => name === asked || (asked.length >= LEAST_KEY && key.startsWith(asked));
-  const [meant, ...others] = person.devices.filter(isMeant);
-  if (!meant || others.length > 0) {
-    const many = meant
-      ? 'you have several such devices; name one by the beginning of its key'
-      : 'you have no such device';
-    return { code: 'no-such-device', message: `${many}; /devices lists them` };
-  }
+  const hasKey = ({ key }: Device) => asked.length >= LEAST_KEY && key.startsWith(asked);
+  const named = person.devices.filter(({ name }) => name === asked);
+  const [meant, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
+  if (!meant || others.length > 0)
+    return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
   const { key } = meant;
   if (person.devices.length === 1) {
-    return { code: 'last-device', message: 'this is your only device: without it nobody could be you again' };
+    return { code: 'last-device', message: 'this is your only device: add another one first' };
   }
-  state.removeDevice(person, key);
+  state.revokeDevices(person, [key]);
   // Whoever had the device may have made them.
   endLinksOf(application, person.key);
   const message = `${person.nick} has removed this device; /devices add lets it in again`;
@@ -46,21 +52,35 @@ const remove = command('remove', { device: text }, ({ application, state, person
   }
 });
 
-/** In the order in which they were added. `since`: when that was. `current`: whether it is the device that asks. */
+/** `since`: when it was added. `lastUse`: when it last came or went; 0: never. */
+export const DEVICE_ROW = { name: text, key: PersonKey, since: count, lastUse: count, online: flag };
+type DeviceRow = ValuesOf<typeof DEVICE_ROW>;
+
+/** In the order in which they were added. */
+export function deviceRows(state: ChatState, { key, devices }: Person): readonly DeviceRow[] {
+  const online = new Set(state.sessionsOf(key).flatMap((session) => (session.online ? [session.device] : [])));
+  return devices.map((device) => ({ ...device, online: online.has(device.key) }));
+}
+
+export function useWords({ since, lastUse, online }: DeviceRow, dateOf: (time: number) => string): string {
+  return `${online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`}, added ${dateOf(since)}`;
+}
+
+/** `current`: whether it is the device that asks. */
 const ownDevices = query(
   'devices',
-  { name: text, key: PersonKey, since: count, current: flag },
+  { ...DEVICE_ROW, current: flag },
   {
-    answer: ({ state, person, device }) =>
-      (state.people.get(person)?.devices ?? []).map((one) => ({ ...one, current: one.key === device })),
+    answer: ({ state, person: key, device }) => {
+      const person = state.people.get(key);
+      return person ? deviceRows(state, person).map((row) => ({ ...row, current: row.key === device })) : [];
+    },
     words: (rows, _, dateOf) =>
       listed(
         'your devices',
-        rows.map(({ name, key, since, current }) => {
-          return `${name}${current ? ' (this one)' : ''}: since ${dateOf(since)}, key ${key.slice(0, KEY_CHARS)}…`;
-        }),
+        rows.map((row) => `${row.name}${row.current ? ' (this one)' : ''}: ${useWords(row, dateOf)}`),
       ),
   },
 );
 
-export const devices = feature({ commands: [internal(invite), remove], queries: [ownDevices] });
+export const devices = feature({ commands: [internal(invite), remove, internal(addPassword)], queries: [ownDevices] });

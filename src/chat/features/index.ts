@@ -6,9 +6,11 @@ import { lines } from './lines';
 import { membership } from './membership';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
+import { people } from './people';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
 import { retention } from './retention';
+import { roomLife } from './room-life';
 import { roomRules } from './room-rules';
 import { topic } from './topic';
 
@@ -25,4 +27,6 @@ export const FEATURES = [
   retention,
   invitations,
   reactions,
+  people,
+  roomLife,
 ] as const;

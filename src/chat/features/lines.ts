@@ -1,4 +1,5 @@
 /** What people say, in rooms and to each other. */
+
 import { checked, count, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import type { Application } from '../apply';
 import { notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
@@ -7,8 +8,9 @@ import { command, event, feature, internal, line, listed, query, type Result } f
 import { type ChatLimits, MAX_GROUP_COMMANDS } from '../limits';
 import { isConversation } from '../names';
 import type { Person } from '../people';
-import type { EditableRoom } from '../rooms';
+import { conversationKey, type EditableRoom } from '../rooms';
 import type { EditableSession } from '../sessions';
+import type { ChatState } from '../state';
 import { excerpt, refuseText, textsTo } from '../text';
 
 /** How a line is meant: `action` is posted with `/me`; nobody, and no bot, answers a `notice` by itself. */
@@ -38,9 +40,8 @@ const direct = command('direct', { nick: text, text, kind: LineKind, tags }, (re
   const refusal =
     refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
-  const key = state.conversationWith(person.key, sent.nick);
-  // Nobody would read what is written to somebody who was forgotten.
-  if (key === undefined || !state.claims.of(sent.nick)) return noSuchNick(sent.nick);
+  const key = conversationFor(state, person, sent.nick);
+  if (typeof key !== 'string') return key;
   return refuseRoom(state, key, person) ?? request.emit(roomOfKey(state, key, key, person), sent);
 });
 
@@ -48,8 +49,8 @@ const direct = command('direct', { nick: text, text, kind: LineKind, tags }, (re
 const sendTags = command('tags', { room: text, text }, (request, { room: name, text }): Result => {
   const { application, state, person } = request;
   const isDirect = isConversation(name);
-  const key = isDirect ? state.conversationWith(person.key, name.slice(1)) : undefined;
-  if (isDirect && key === undefined) return noSuchNick(name.slice(1));
+  const key = isDirect ? conversationFor(state, person, name.slice(1)) : undefined;
+  if (typeof key === 'object') return key;
   const refusal =
     refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
   if (refusal) return refusal;
@@ -95,8 +96,12 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
 }
 
-function noSuchNick(name: string): Refusal {
-  return { code: 'no-such-nick', message: `nobody has the nick ${excerpt(name)}` };
+/** The key of the conversation with somebody who would read it: not with somebody who was forgotten or removed. */
+function conversationFor(state: ChatState, { key }: Person, nick: string): string | Refusal {
+  const other = state.people.get(state.nicks.holderOf(nick) ?? '');
+  if (other && other.state !== 'removed') return conversationKey(key, other.key);
+  const message = other ? `${other.nick} is no longer in this chat` : `nobody has the nick ${excerpt(nick)}`;
+  return { code: 'no-such-nick', message };
 }
 
 /** The result of `count` lines in a row: all added, or one refused. */

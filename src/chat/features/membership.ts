@@ -1,50 +1,61 @@
 /** Joining and leaving rooms, and who is in them. */
+
 import { count, flag, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
 import {
   mayEnter,
+  nameTaken,
+  newRoomKey,
   noSuchRoom,
   notInRoom,
   readableRoom,
   refuseInRoom,
   refuseMuted,
   refuseRoom,
+  refuseTakeover,
   roomOf,
   roomOfKey,
 } from '../checks';
-import { command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
+import { type Asking, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
 import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
 import type { Person } from '../people';
+import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';
 
 /** A room's list should show everybody who reads it. So many rows fit in a message, with the longest nicks and away texts. */
 const MAX_MEMBER_ROWS = 7000;
 
-const join = command('join', { room: text }, (request, { room: asked }): Result => {
-  const { state, person } = request;
+/**
+ * `create`: whether to make the room if there is none. Without it the room is made, unless that is an earlier name of another one.
+ */
+const join = command('join', { room: text, create: optional(flag) }, (request, { room: asked, create }): Result => {
+  const { application, state, person, author } = request;
   const name = roomName(asked, state.limits);
   if (name === undefined) return badRoom(asked, state.limits);
-  const key = fold(name);
-  if (person.rooms.has(key)) return undefined;
+  const holder = state.roomNamed(name);
+  const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
+  if (known && create) return nameTaken(known.name);
+  if (known && person.rooms.has(known.key)) return undefined;
+  if (holder && !create && !mayEnter(state, holder, person.key) && !person.rooms.has(holder.key)) {
+    return { code: 'invite-only', message: `#${known?.name ?? name} is only for people who were invited` };
+  }
+  if (holder && !known && !create) return { code: 'room-renamed', message: `#${name} is now called #${holder.name}` };
+  if (!known && create === false)
+    return { code: 'no-such-room', message: `there is no #${name}; /create ${name} makes it` };
   if (person.rooms.size >= state.limits.roomsPerPerson) {
     return {
       code: 'too-many-rooms',
       message: `you are in ${person.rooms.size} rooms, the most allowed; /leave one first`,
     };
   }
-  const full = refuseRoom(state, key, person);
-  if (full) return full;
-  const room = roomOfKey(state, key, name, person);
-  if (room.shut) return { code: 'room-shut', message: `#${room.name} was closed by an operator` };
-  if (!mayEnter(state, room, person.key)) {
-    return { code: 'invite-only', message: `#${room.name} is only for people who were invited` };
-  }
-  room.members = [...room.members, person.key];
-  room.invited = room.invited.filter((one) => one !== person.key);
-  person.rooms.set(key, state.position + 1);
-  return request.emit(room, { kind: 'join', guest: person.guest || undefined });
+  const key = known?.key ?? newRoomKey(state, name);
+  const refusal =
+    (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ?? refuseRoom(state, key, person);
+  if (refusal) return refusal;
+  state.releaseName(name);
+  return application.enter(person, roomOfKey(state, key, name, person), author);
 });
 
 const leave = command('leave', { room: text, text: withDefault(text, '') }, (request, { room: name, text }): Result => {
@@ -69,7 +80,7 @@ const depart = command('depart', { text }, (request, { text }): Result => {
   const { application, state, person } = request;
   const refusal = refuseNote(text, state.limits);
   if (refusal) return refusal;
-  if (!person.guest) return close.apply(request, {});
+  if (person.role !== 'guest') return close.apply(request, {});
   forget(application, person, refuseMuted(state, person.key) ? '' : text);
 });
 
@@ -89,7 +100,8 @@ export const PERSON_ROW = {
 export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 
 export function personRow(state: ChatState, key: PersonKey, operator: boolean, speaker = false): PersonRow {
-  const { nick, number, away, guest } = state.people.get(key) as Person;
+  const { nick, number, away, role } = state.people.get(key) as Person;
+  const guest = role === 'guest';
   return { name: nick, person: number, online: state.isOnline(key), away, guest, operator, speaker };
 }
 
@@ -110,29 +122,44 @@ const names = query('names', PERSON_ROW, {
   words: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(personWords)),
 });
 
-/** The rooms that the person may see, in the order of creation; or the one with that name. */
-const rooms = query(
-  'rooms',
-  { name: text, topic: text, members: count },
-  {
-    answer: ({ state, person, name, limit }) => {
-      const named = state.roomsByKey.get(fold(name));
-      return (name === '' ? [...state.roomsByKey.values()] : named ? [named] : [])
-        .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && state.canRead(person, key))
-        .slice(0, limit)
-        .map((room) => ({ name: room.name, topic: room.topic, members: room.members.length }));
-    },
-    scans: ({ state, name }) => (name === '' ? state.roomsByKey.size : 0),
-    words: (rows, name) => {
-      const [label, topic] = [roomLabel(name), rows[0]?.topic];
-      if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
-      return listed(
-        'rooms',
-        rows.map((room) => withReason(`${room.name} (${room.members})`, room.topic)),
+const ROOM_ROW = { name: text, topic: text, members: count };
+
+/** Those of these rooms that the person may see. */
+function roomRows({ state, person, limit }: Asking, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
+  return all
+    .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && state.canRead(person, key))
+    .slice(0, limit)
+    .map((room) => ({ name: room.name, topic: room.topic, members: room.members.length }));
+}
+
+const roomWords = ({ name, members, topic }: ValuesOf<typeof ROOM_ROW>) => withReason(`${name} (${members})`, topic);
+const isArchived = ({ rules }: Room) => rules.includes('archived');
+
+const archived = query('archived', ROOM_ROW, {
+  answer: (asking) => roomRows(asking, [...asking.state.roomsByKey.values()].filter(isArchived)),
+  scans: ({ state }) => state.roomsByKey.size,
+  words: (rows) => listed('archived rooms', rows.map(roomWords)),
+});
+
+/** The rooms that are not archived, in the order of creation; or the one with that name. */
+const rooms = query('rooms', ROOM_ROW, {
+  answer: (asking) => {
+    const { state, name } = asking;
+    if (name === '')
+      return roomRows(
+        asking,
+        [...state.roomsByKey.values()].filter((room) => !isArchived(room)),
       );
-    },
+    const named = state.roomNamed(name);
+    return roomRows(asking, named ? [named] : []);
   },
-);
+  scans: ({ state, name }) => (name === '' ? state.roomsByKey.size : 0),
+  words: (rows, name) => {
+    const [label, topic] = [roomLabel(name), rows[0]?.topic];
+    if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];
+    return listed('rooms', rows.map(roomWords));
+  },
+});
 
 const hasLeft = ({ nick, text }: Happened) => withReason(`${nick} has left`, text);
 
@@ -144,8 +171,8 @@ export const membership = feature({
       words: ({ nick, guest }) => `${nick} has joined${guest ? ' as a guest' : ''}`,
     }),
     event('leave', { words: hasLeft }),
-    // A guest left all rooms for good. One event in each room.
+    // Somebody left all rooms: a guest for good, or somebody who was removed. One event in each room.
     event('quit', { words: hasLeft }),
   ],
-  queries: [names, rooms],
+  queries: [names, rooms, archived],
 });

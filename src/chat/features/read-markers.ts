@@ -22,7 +22,10 @@ const markers = query(
   { room: text, index: count },
   {
     answer: ({ state, person }) =>
-      state.markers.of(person).map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
+      state.markers
+        .of(person)
+        .filter(({ room }) => state.canRead(person, room))
+        .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
     words: (rows) =>
       listed(
         'how far you have read',

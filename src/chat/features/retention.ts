@@ -28,8 +28,7 @@ const retain = command(
     const [before, now] = [retentionText(room.retention), retentionText(limits)];
     room.retention = limits;
     request.emit(room, { kind: 'retain', ...limits });
-    if (isLess)
-      application.audit(author, `set retention of #${room.name}: ${now} (before: ${before}), by ${person.key}`);
+    if (isLess) application.audit(author, `set retention of #${room.name}: ${now} (before: ${before})`);
   },
 );
 

@@ -3,6 +3,7 @@
  * kept, remove people, and mute them there. A room whose operators are all gone has none: then everybody in it may do so. They
  * can also make the room invite-only. Then only its members read it. An invitation lets somebody join once, and read nothing before.
  */
+
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
 import {
@@ -12,24 +13,26 @@ import {
   readableRoom,
   refuseMuted,
   refuseRoom,
+  requireClusterOperator,
   requireOperator,
+  requireOwner,
   roomOf,
   roomOfKey,
 } from '../checks';
-import { keyOf, noSuchPerson } from '../claims';
 import type { Refusal } from '../events';
 import { command, event, feature, line, listed, query, type Result } from '../feature';
 import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { roomLabel } from '../names';
-import { conversationKey, type EditableRoom, ROOM_RULES, type Room, RoomRule } from '../rooms';
+import { findPresent } from '../nicks';
+import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
+import type { ChatState } from '../state';
 import { PERSON_ROW, personRow, personWords } from './membership';
 
 /** How many operators a room has at most, and how many people it mutes. */
 const MAX_LISTED = 64;
 /** How many invitations into an invite-only room can be open at a time. */
 const MAX_INVITED = 500;
-
 const on = withDefault(flag, true);
 /** The nick of the operator who did it. */
 export const BY = { by: text };
@@ -71,13 +74,32 @@ const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request
   const { state, person } = request;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const refusal = requireOperator(state, room, person.key, 'do that');
+  const rules = ROOM_RULES.filter((one) => (one === rule ? on : room.rules.includes(one)));
+  const refusal = refuseRule(state, room, person.key, rule) ?? refuseAutoJoin(state, room, rules);
   if (refusal) return refusal;
   if (room.rules.includes(rule) === on) return undefined;
-  room.rules = ROOM_RULES.filter((one) => (one === rule ? on : room.rules.includes(one)));
+  state.setRoomRules(room, rules);
   if (rule === 'invite-only') room.invited = [];
   return request.emit(room, { kind: on ? 'rule' : 'no-rule', rule });
 });
+
+function refuseRule(state: ChatState, room: Room, key: PersonKey, rule: RoomRule): Result {
+  if (rule === 'auto-join') return requireClusterOperator(state, key, 'choose the rooms of new people');
+  return (rule === 'archived' ? requireOwner : requireOperator)(state, room, key, 'do that');
+}
+
+/** Any member can invite somebody. So new people start only in rooms that everybody could join. */
+function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]): Result {
+  if (!rules.includes('auto-join')) return undefined;
+  if (rules.includes('invite-only') || rules.includes('archived')) {
+    return { code: 'bad-room', message: 'a room that new people start in (/autojoin) cannot be private or archived' };
+  }
+  if (room.rules.includes('auto-join') || state.autoJoinRooms.length < MAX_AUTO_JOINED) return undefined;
+  return {
+    code: 'list-full',
+    message: `new people start in ${MAX_AUTO_JOINED} rooms, the most allowed; /autojoin off in one first`,
+  };
+}
 
 /** Invites somebody into a room. They read it in their conversation with whoever invites them. */
 const askIn = command('ask-in', { room: text, nick: text }, (request, { room: name, nick }): Result => {
@@ -89,8 +111,9 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
     refuseMuted(state, person.key) ??
     (isClosed ? requireOperator(state, room, person.key, 'invite people') : undefined);
   if (refusal) return refusal;
-  const key = keyOf(state, nick);
-  if (key === undefined || !state.people.has(key)) return noSuchPerson(nick);
+  const invited = findPresent(state, nick);
+  if (!('key' in invited)) return invited;
+  const { key } = invited;
   if (room.members.includes(key)) {
     return { code: 'already-in-room', message: `${state.nickOf(key)} is in #${room.name} already` };
   }
@@ -140,6 +163,8 @@ const RULE_WORDS: Readonly<Record<RoomRule, readonly [on: string, off: string]>>
     'lets everybody here post again',
   ],
   'free-topic': ['lets everybody here set the topic', 'lets only operators of this room set the topic'],
+  archived: ['archived this room: it can be read, but nobody can post', 'took this room out of the archive'],
+  'auto-join': ['lets new people start in this room', 'no longer lets new people start in this room'],
 };
 
 export const roomRules = feature({
@@ -167,10 +192,10 @@ export function findIn(
   if (!room) return notInRoom(name);
   const refusal = requireOperator(state, room, person.key, what);
   if (refusal) return refusal;
-  const key = keyOf(state, who);
-  return key !== undefined && state.people.has(key) ? { room, key } : noSuchPerson(who);
+  const found = findPresent(state, who);
+  return 'key' in found ? { room, key: found.key } : found;
 }
 
 function tooMany({ name }: Room, most: number, what: string): Refusal {
-  return { code: 'too-many-rulings', message: `#${name} has ${most} ${what}, the most allowed; remove one first` };
+  return { code: 'list-full', message: `#${name} has ${most} ${what}, the most allowed; remove one first` };
 }

@@ -1,7 +1,9 @@
 /** What a line of input asks for, and the helpers with which commands make that. */
+
 import type { Command } from '../../chat/commands';
 import type { LineKind } from '../../chat/features/lines';
 import { isConversation } from '../../chat/names';
+import type { Invitation } from '../session/invitations';
 import type { Question } from '../session/questions';
 
 /** What a line of input asks for. */
@@ -17,8 +19,8 @@ export type Action =
   /** Help. `about`: the name of a command, `operators` for their commands, or '' for all others. */
   | { readonly type: 'help'; readonly about: string }
   | { readonly type: 'window'; readonly command: WindowCommand }
-  /** Make a code for a new device of the person. */
-  | { readonly type: 'invite' }
+  /** Make a code for a new device. */
+  | { readonly type: 'invite'; readonly invitation: Invitation }
   | { readonly type: 'quit' }
   /** The line is wrong. The message says why. */
   | { readonly type: 'problem'; readonly message: string };
@@ -50,6 +52,10 @@ export function say(room: string, text: string, kind: LineKind): Action {
 
 export function post(command: Command): Action {
   return { type: 'command', command };
+}
+
+export function invite(invitation: Invitation): Action {
+  return { type: 'invite', invitation };
 }
 
 export function ask(question: Question): Action {

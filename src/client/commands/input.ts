@@ -4,6 +4,7 @@ import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
+import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
 import { COMMANDS, findCommand, helpOf, OPERATORS, unknown } from './table';
 
 /** Arguments that may be many words. */
@@ -76,6 +77,7 @@ const JSON_FORMS: readonly JsonForm[] = [
     jsonForm(type, fields, (values) => post({ type, ...values } as Command)),
   ),
   ...COMMANDS.flatMap(({ json }) => json ?? []),
+  ...PEOPLE_JSON,
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     ask({ type: 'place', room, time, position: 0 }),
   ),
@@ -137,9 +139,12 @@ export function helpLines(about: string, mode: Mode): readonly string[] {
 export function helpOn(operators: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
   const shown = COMMANDS.filter((each) => (each.operators ?? false) === operators && !absence(each, mode));
   return {
-    rows: shown.map((entry) => [withUsage(entry), helpOf(entry)] as const),
+    rows: [
+      ...(operators ? PEOPLE_FOR_OPERATORS : []),
+      ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const),
+    ],
     last: operators
-      ? 'WHO is a nick or a key, as /whois shows it.'
+      ? 'Operators of the cluster can also do what those of a room can, in any room that they join.'
       : 'Anything else is posted in the current room; //text posts "/text".',
   };
 }

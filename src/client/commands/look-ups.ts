@@ -1,7 +1,9 @@
 /** Commands that ask the servers: about people and rooms, for earlier lines, and about the log itself. */
+
 import { count, optional, text } from '../../lib/schema';
 import { type Action, ask, bareNick, inRoom, ofRoom, problem, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
+import { PEOPLE } from './people';
 
 /** The most lines that can be asked for at once. */
 export const MAX_HISTORY = 500;
@@ -18,20 +20,15 @@ export const LOOK_UPS: readonly CommandEntry[] = [
       ofRoom('list of people', other || room, (name) => ask({ type: 'query', what: 'names', name })),
     json: jsonForm('names', { room: optional(text) }, (_, name) => ask({ type: 'query', what: 'names', name })),
   },
-  {
-    name: 'people',
-    usage: '[MASK]',
-    help: 'list who is here, in any room; MASK: only nicks like al*',
-    action: (mask) => ask({ type: 'query', what: 'people', name: mask }),
-    json: jsonForm('people', { mask: optional(text) }, ({ mask = '' }) =>
-      ask({ type: 'query', what: 'people', name: mask }),
-    ),
-  },
+  PEOPLE,
   {
     name: 'rooms',
-    usage: '',
-    help: 'list all rooms',
-    action: () => ask({ type: 'query', what: 'rooms', name: '' }),
+    usage: '[archived]',
+    help: 'list all rooms, or the archived ones',
+    action: (which) =>
+      which === '' || which === 'archived'
+        ? ask({ type: 'query', what: which || 'rooms', name: '' })
+        : problem('/rooms takes archived, or nothing'),
     json: jsonForm('rooms', {}, () => ask({ type: 'query', what: 'rooms', name: '' })),
   },
   {

@@ -2,37 +2,17 @@
 
 import { MAX_PAUSE_MS } from '../../chat/limits';
 import { AUDIT_ROOM } from '../../chat/names';
-import type { RulingKind } from '../../chat/permissions';
-import { ask, bareNick, bareRoom, inRoom, needs, post } from './actions';
+import { bareNick, inRoom, needs, post } from './actions';
 import type { CommandEntry } from './entry';
 import { askHistory } from './look-ups';
+import { ofRule } from './room-rules';
 
 const SECONDS = { s: 1, m: 60, h: 3600 } as const;
 
 export const FOR_OPERATORS: readonly CommandEntry[] = [
-  ruling('ban', 'rule', 'ban', 'keep somebody out of the cluster'),
-  ruling('unban', 'pardon', 'ban', 'let somebody in again'),
-  ruling('mute', 'rule', 'mute', 'stop somebody from posting'),
-  ruling('unmute', 'pardon', 'mute', 'let somebody post again'),
-  ruling('admit', 'rule', 'admit', 'add somebody to the list of those who may come in'),
-  ruling('expel', 'rule', 'expel', 'remove somebody from that list'),
-  {
-    name: 'access',
-    usage: 'open|listed',
-    operators: true,
-    help: 'let in everybody, or only those on the list',
-    action: (mode) =>
-      mode === 'open' || mode === 'listed' ? post({ type: 'access', mode }) : needs('access', 'open or listed'),
-  },
-  {
-    name: 'strip',
-    usage: 'NICK [WHY]',
-    operators: true,
-    help: 'take a nick away from its owner',
-    action: (nick, text) => post({ type: 'strip', nick: bareNick(nick), text }),
-  },
-  closing('shut', 'close a room: everybody leaves, and nobody can join'),
-  closing('reopen', 'open a closed room again'),
+  mute('mute', 'stop somebody from posting anywhere'),
+  mute('unmute', 'let somebody post again'),
+  { ...ofRule('autojoin', 'auto-join', 'let new people start in this room'), operators: true },
   {
     name: 'slow',
     usage: '10s|5m|1h|off',
@@ -45,13 +25,6 @@ export const FOR_OPERATORS: readonly CommandEntry[] = [
     },
   },
   {
-    name: 'rulings',
-    usage: '',
-    operators: true,
-    help: 'list who is let in, banned and muted',
-    action: () => ask({ type: 'query', what: 'rulings', name: '' }),
-  },
-  {
     name: 'audit',
     usage: '[COUNT]',
     operators: true,
@@ -60,24 +33,9 @@ export const FOR_OPERATORS: readonly CommandEntry[] = [
   },
 ];
 
-function ruling(name: string, type: 'rule' | 'pardon', kind: RulingKind, help: string): CommandEntry {
-  return {
-    name,
-    usage: 'WHO [WHY]',
-    operators: true,
-    help,
-    action: (who, text) => post({ type, ruling: kind, who: bareNick(who), text }),
-  };
-}
-
-function closing(type: 'shut' | 'reopen', help: string): CommandEntry {
-  return {
-    name: type,
-    usage: 'ROOM [WHY]',
-    operators: true,
-    help,
-    action: (room, text) => post({ type, room: bareRoom(room), text }),
-  };
+function mute(name: 'mute' | 'unmute', help: string): CommandEntry {
+  const action = (who: string, text: string) => post({ type: 'mute', who: bareNick(who), on: name === 'mute', text });
+  return { name, usage: 'NICK [WHY]', operators: true, help, action };
 }
 
 /** `10s`, `5m`, `1h`, `off`; undefined for anything else. */

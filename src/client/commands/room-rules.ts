@@ -1,9 +1,9 @@
-/** Commands that say who may come into a room, and who may do what there. */
+/** Commands that say who may come into a room and who may do what there, and what becomes of it. */
 
 import { isConversation } from '../../chat/names';
 import type { RoomRule } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { ask, bareNick, inRoom, needs, ofRoom, post, problem } from './actions';
+import { ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 export const ROOM_RULES: readonly CommandEntry[] = [
@@ -26,7 +26,7 @@ export const ROOM_RULES: readonly CommandEntry[] = [
   {
     name: 'rules',
     usage: '',
-    help: 'show which of these rules this room has: invite-only, free-topic, moderated',
+    help: 'show the rules of this room, such as invite-only and moderated',
     action: (_, __, room) => ofRoom('rules', room, (name) => ask({ type: 'query', what: 'rules', name })),
   },
   ofRule('private', 'invite-only', 'hide this room from everybody who was not invited, or open it again'),
@@ -44,7 +44,33 @@ export const ROOM_RULES: readonly CommandEntry[] = [
     help: 'remove somebody from this room, if you are an operator of it',
     action: (who, text, room) => inRoom(room, (name) => post({ type: 'kick', room: name, who: bareNick(who), text })),
   },
+  {
+    name: 'rename',
+    usage: 'NAME',
+    help: 'give this room another name',
+    action: (name, _, room) =>
+      ofRoom('name', room, (place) => post({ type: 'rename-room', room: place, name: bareRoom(name) })),
+  },
+  archive('archive', 'keep this room to read, but let nobody post, and take it out of /rooms'),
+  archive('unarchive', 'take that back'),
+  {
+    name: 'delete-room',
+    usage: '',
+    help: 'delete this room and its lines, for everybody',
+    action: (_, __, room) =>
+      isConversation(room)
+        ? problem('a conversation cannot be deleted')
+        : inRoom(room, (place) => post({ type: 'delete-room', room: place, confirmed: true })),
+  },
 ];
+
+function archive(name: 'archive' | 'unarchive', help: string): CommandEntry {
+  const action = (_: string, __: string, room: string) =>
+    ofRoom('archive', room, (place) =>
+      post({ type: 'set-rule', room: place, rule: 'archived', on: name === 'archive' }),
+    );
+  return { name, usage: '', help, action };
+}
 
 /** A command about somebody in this room, for its operators. */
 function ofRoomOperators(
@@ -59,7 +85,7 @@ function ofRoomOperators(
 }
 
 /** A command that turns a rule of this room on or off. */
-function ofRule(name: string, rule: RoomRule, help: string): CommandEntry {
+export function ofRule(name: string, rule: RoomRule, help: string): CommandEntry {
   const action = (on: string, _: string, room: string) => {
     if (on !== 'on' && on !== 'off') return needs(name, 'on or off');
     return ofRoom('rules', room, (place) => post({ type: 'set-rule', room: place, rule, on: on === 'on' }));

@@ -15,6 +15,12 @@ export const TALK: readonly CommandEntry[] = [
     action: (room) => post({ type: 'join', room: bareRoom(room) }),
   },
   {
+    name: 'create',
+    usage: 'ROOM',
+    help: 'make a new room; everybody can read it until you say /private on',
+    action: (room) => post({ type: 'join', room: bareRoom(room), create: true }),
+  },
+  {
     name: 'leave',
     usage: '[ROOM]',
     help: 'leave this room, or another one',

@@ -5,7 +5,7 @@ import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { ClientEvent } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { dayInWords, isSameDay } from '../text/dates';
-import { answerLines, auditLines, foundLines, invitation, logLine, missingText, outageText } from '../text/events';
+import { answerLines, auditLines, foundLines, invitationLines, logLine, missingText, outageText } from '../text/events';
 import { inertLine } from '../text/inert';
 import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 
@@ -121,7 +121,7 @@ function linesOf(event: ClientEvent, viewer: Pick<Viewer, 'nick' | 'ignored'>, p
     case 'ended':
       return [];
     case 'invited':
-      return remarks([invitation(event.code)]);
+      return remarks(invitationLines(event));
   }
 }
 

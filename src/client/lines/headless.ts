@@ -5,7 +5,7 @@ import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Command } from '../../chat/commands';
-import { isConversation } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
@@ -51,8 +51,8 @@ const CLOSE_MS = 1000;
 /** With this many posts without an outcome, no more input is read. */
 const MANY_POSTS = 8192;
 
-/** A `/retain` that the person may have to confirm. */
-interface TypedRetain {
+/** A command that deletes lines, which the person may have to confirm. */
+interface TypedDeletion {
   readonly typed: string;
   readonly room: string;
   readonly line: number;
@@ -77,7 +77,7 @@ class Headless {
   private hasJoined = false;
   private hasHintedAtCommands = false;
   private hasShownWaiting = false;
-  private retaining: TypedRetain | undefined;
+  private deleting: TypedDeletion | undefined;
   private calledAtMs = Number.NEGATIVE_INFINITY;
   /** Ends the wait for confirmations. */
   private patience: NodeJS.Timeout | undefined;
@@ -138,7 +138,7 @@ class Headless {
       case 'window':
         return this.output.write(this.options.format.windowCommand?.(action.command, this.client.nick) ?? '');
       case 'invite':
-        return this.client.invite(origin);
+        return this.client.invite(action.invitation, origin);
       case 'quit':
         return this.leave();
       case 'retry': // Line modes refuse these.
@@ -160,14 +160,14 @@ class Headless {
     return { action: say(room, text, 'message'), id: '' };
   }
 
-  /** If a `/retain` deletes lines, the person has to read how many, and enter the command again. */
+  /** If a command deletes lines, the person has to read how many, and enter the command again. */
   private withConfirmation(command: Command, typed: string, line: number): Command {
-    const before = this.retaining;
-    this.retaining = undefined;
-    if (command.type !== 'retain' || !this.options.input.isTTY) return command;
+    const before = this.deleting;
+    this.deleting = undefined;
+    if (!('confirmed' in command) || !this.options.input.isTTY) return command;
     const { room } = command;
     const confirmed = before?.hasWarned === true && before.typed === typed && before.room === room;
-    if (!confirmed) this.retaining = { typed, room, line, hasWarned: false };
+    if (!confirmed) this.deleting = { typed, room, line, hasWarned: false };
     return { ...command, confirmed };
   }
 
@@ -212,6 +212,7 @@ class Headless {
   }
 
   private noteState(event: ClientEvent): void {
+    if (event.type === 'presence' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
     if (event.type === 'presence' && event.event === 'join' && event.nick === this.client.nick) this.hasJoined = true;
     if (event.type !== 'status' || event.state === 'connecting') return;
     this.hasFoundBalancer = true;
@@ -219,9 +220,9 @@ class Headless {
   }
 
   private onError(error: ErrorEvent): void {
-    const { retaining } = this;
-    if (error.code === 'deletes-lines' && retaining && retaining.line === error.line) {
-      this.retaining = { ...retaining, hasWarned: true };
+    const { deleting } = this;
+    if (error.code === 'deletes-lines' && deleting && deleting.line === error.line) {
+      this.deleting = { ...deleting, hasWarned: true };
       const message = `${error.message}. Nothing was changed: enter it again to confirm`;
       return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);
     }
@@ -383,6 +384,10 @@ class CurrentRoom {
 
   switchTo(room: string): void {
     this.current = room;
+  }
+
+  onRenamed(before: string, name: string): void {
+    if (fold(this.current) === fold(before)) this.current = name;
   }
 
   join(room: string, line: number): void {

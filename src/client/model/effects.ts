@@ -1,7 +1,9 @@
 /** What the model wants done. The terminal or the page carries it out, in order. */
+
 import type { Command } from '../../chat/commands';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
+import type { Invitation } from '../session/invitations';
 import type { Question } from '../session/questions';
 import type { ChatModel } from './model';
 
@@ -16,8 +18,8 @@ type SessionEffect =
   | { readonly type: 'read'; readonly room: string; readonly index: number }
   /** Take back a post that was never sent. */
   | { readonly type: 'cancel'; readonly id: string }
-  /** Make a code for a new device of the person. */
-  | { readonly type: 'invite' }
+  /** Make a code for a new device. */
+  | { readonly type: 'invite'; readonly invitation: Invitation }
   /** End the session once every post is confirmed. */
   | { readonly type: 'close' };
 
@@ -79,7 +81,7 @@ export function passToSession(session: SessionOfView, effect: Effect): void {
     case 'ask':
       return session.ask(effect.question, { id: effect.id, line: 0 });
     case 'invite':
-      return session.invite();
+      return session.invite(effect.invitation);
     case 'close':
       return session.close();
   }

@@ -28,7 +28,12 @@ export interface OutageLine {
 }
 
 /** What somebody said, and how. */
-export type Said = Pick<MessageEvent, 'nick' | 'text' | 'action' | 'notice'>;
+export type Said = Pick<MessageEvent, 'nick' | 'nickNow' | 'text' | 'action' | 'notice'>;
+
+/** An old line has the present nick of its author, as somebody else may have the old one now. */
+export function shownNick({ nick, nickNow }: Pick<Said, 'nick' | 'nickNow'>): string {
+  return nickNow ?? nick;
+}
 
 /** An own post that was refused, or that may or may not be in the log. */
 export interface FailedLine extends Said {

@@ -1,44 +1,34 @@
 /** What the session reports, and which part of the model takes it. Pure. */
-import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/names';
+import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
   type AnswerEvent,
   type ClientEvent,
   type ErrorEvent,
-  type HistoryEvent,
   isOtherLog,
   type RestoredEvent,
   UNCONFIRMED,
 } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, foundLines, invitation, outageText } from '../text/events';
+import { answerLines, auditLines, foundLines, invitationLines, outageText } from '../text/events';
 import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
 import { leaveRoom } from './drafts';
 import { addEcho, afterPostNews, failEcho, roomOfPost } from './echoes';
-import { andThen, joinId, noEffects, type Updated } from './effects';
+import { ask, joinId, noEffects, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-lines';
 import { onGotoError, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';
 import { appendNotice } from './lines';
 import type { ChatModel } from './model';
-import { followPost, onMessage, onRoomEvent } from './on-line';
+import { onMessage, onRoomEvent } from './on-line';
 import { onMarkers, onMarkersError } from './read-markers';
 import { afterAnswer, forgetLog } from './room';
-import {
-  changeCurrent,
-  changeRoom,
-  changeRooms,
-  findRoom,
-  notice,
-  renameConversation,
-  replaceRoom,
-  roomsOf,
-} from './rooms';
+import { changeCurrent, changeRoom, changeRooms, findRoom, notice, replaceRoom, roomsOf } from './rooms';
 import { onFoundInOne } from './search-all';
 
-const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-shut', 'too-many-rooms'];
+const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
 export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   switch (event.type) {
@@ -48,13 +38,11 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return onRoomEvent(model, event);
     case 'sent':
     case 'ack':
-    case 'cancelled': {
-      const next = changeRooms(model, (room) => afterPostNews(room, event));
-      return noEffects(event.type === 'ack' ? followPost(next, event.position) : next);
-    }
+    case 'cancelled':
+      return noEffects(changeRooms(model, (room) => afterPostNews(room, event)));
     case 'history':
       if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
-      return andThen(onHistory(model, event), (next) => followLines(next, event));
+      return onHistory(model, event);
     case 'welcome':
       return onWelcome(model, event);
     case 'status':
@@ -62,6 +50,9 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'restored':
       return noEffects(onRestored(model, event));
     case 'error':
+      if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
+        return { model, effects: [ask({ type: 'query', what: 'similar', name: model.joining.room })] };
+      }
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
     case 'answer':
       return noEffects(onAnswer(model, event));
@@ -84,15 +75,10 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'why':
       return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
-      return noEffects(notice(model, invitation(event.code)));
+      return noEffects(notice(model, ...invitationLines(event)));
     case 'ended':
       return noEffects(model);
   }
-}
-
-/** Lines that were asked for by an earlier nick come with the present one. */
-function followLines(model: ChatModel, { room, lines: [line] }: HistoryEvent): Updated {
-  return noEffects(line && isConversation(line.room) ? renameConversation(model, room, line.room) : model);
 }
 
 /** Shows the unconfirmed posts from last time. They are sent before everything that is posted now. */
@@ -133,9 +119,9 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   if (refused) return notice(leaveRoom(model, refused.name), `error: ${message}`);
   const asked = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onFoundInOne(model, { id });
   if (asked) return asked;
-  const request = model.retainRequest;
+  const request = model.deletion;
   if (code === 'deletes-lines' && request?.id === id) {
-    const told = { ...model, retainRequest: { ...request, isTold: true } };
+    const told = { ...model, deletion: { ...request, isTold: true } };
     return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);

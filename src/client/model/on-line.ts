@@ -1,12 +1,11 @@
 /** A line of the log arrives. Its room is found once, changed, and put back once. Pure. */
 import { amended, changesTarget } from '../../chat/kinds';
-import { fold, isConversation } from '../../chat/names';
+import { fold, isConversation, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { inertLine } from '../text/inert';
-import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers, isOwn } from '../text/relevance';
+import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
 import { leaveRoom } from './drafts';
-import { hasMessage } from './echoes';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-lines';
 import { goOnAfterJoin } from './goto';
@@ -19,7 +18,7 @@ import {
   closeRoom,
   findRoom,
   notice,
-  renameConversation,
+  renameRoom,
   replaceRoom,
   roomsOf,
   roomToOpen,
@@ -48,8 +47,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   const model = replaceRoom(before, room, longer);
   const notification = notificationOf(model, event, viewer);
   if (notification) return { model: { ...model, notifiedAt: model.time }, effects: [...effects, notification] };
-  const isOwnDirect = isConversation(room.key) && isOwn(viewer, event);
-  return { model: isOwnDirect ? followPost(model, event.position) : model, effects };
+  return { model, effects };
 }
 
 /** If a conversation begins, what is known under its name is about somebody who had the nick before, such as an earlier guest. */
@@ -93,14 +91,6 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }
 
-/** A post to an earlier nick of somebody comes back in the conversation with their present nick. */
-export function followPost(model: ChatModel, position: number): ChatModel {
-  const conversations = roomsOf(model).filter(({ name }) => isConversation(name));
-  const from = conversations.find(({ echoes }) => echoes.some((echo) => echo.position === position));
-  const to = from && conversations.find(({ lines }) => hasMessage(lines, position));
-  return from && to ? renameConversation(model, from.name, to.name) : model;
-}
-
 /** Something happened in a room. The person may have done it themselves, here or on another device. */
 export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') {
@@ -111,6 +101,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.again) return noEffects(showJoined(before, event) ?? before);
   const isOwnDeed = event.nick === before.nick;
   if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
+  if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
   const open = isDirect ? followNick(before, event) : before;
   // A change of nick opens no conversation.
@@ -120,6 +111,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     nick: isOwnDeed && event.event === 'nick' ? event.text : open.nick,
     position: Math.max(open.position, event.position),
   };
+  if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnDeed || event.event !== 'join') return noEffects(model);
   const effects = askAbout(event.room);
   // Lines from before the join may have opened the room already, but then its list of people is still empty.
@@ -137,7 +129,14 @@ function changeTarget(model: ChatModel, event: RoomEvent): ChatModel {
   return room && changed ? replaceRoom(model, room, changed) : model;
 }
 
+function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
+  const without = leaveRoom(model, room);
+  // A new room may get its name.
+  const readMarkers = without.readMarkers && new Map(without.readMarkers).set(fold(room), 0);
+  return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
+}
+
 /** A conversation is named after the other person, who may have another nick now. */
 function followNick(model: ChatModel, { nick, text, room }: RoomEvent): ChatModel {
-  return nick === model.nick || text === model.nick ? model : renameConversation(model, `@${nick}`, room);
+  return nick === model.nick || text === model.nick ? model : renameRoom(model, `@${nick}`, room);
 }

@@ -256,8 +256,6 @@ function peopleAfter(people: readonly Person[], { event, nick, text }: RoomEvent
     case 'online':
     case 'away':
       return changed({ offline: false, away: event === 'away' });
-    case 'shut':
-      return [];
     case 'operator':
     case 'no-operator':
       return changed({ operator: event === 'operator' });

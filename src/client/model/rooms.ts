@@ -65,10 +65,11 @@ export function inOrder(model: ChatModel, rooms: readonly RoomModel[]): ChatMode
   return { ...model, rooms: new Map(rooms.map((room) => [room.key, room])) };
 }
 
-/** Gives a conversation another name. If one with that name is open, the two become one, in the place of the first. */
-export function renameConversation(model: ChatModel, from: string, to: string): ChatModel {
+/** Gives a room or a conversation another name. If one with that name is open, the two become one, in the place of the first. */
+export function renameRoom(model: ChatModel, from: string, to: string): ChatModel {
   const [room, other] = [findRoom(model, from), findRoom(model, to)];
-  if (!room || room === other) return model;
+  if (!room) return model;
+  if (room === other) return replaceRoom(model, room, { ...room, name: to });
   const all = roomsOf(model);
   const [first = room, second] = all.filter((each) => each === room || each === other);
   const renamed = { ...(second ? withConversation(first, second) : first), key: fold(to), name: to };

@@ -31,16 +31,18 @@ export interface Posting {
   readonly posts: number;
   /** The longest message, in bytes of UTF-8. */
   readonly maxTextBytes: number;
-  /** The last `/retain`, until the person enters something else. */
-  readonly retainRequest: RetainRequest | undefined;
+  /** The last command that may delete lines, until the person enters something else. */
+  readonly deletion: Deletion | undefined;
+  /** The room that the person asked to join last, with the id of that command. */
+  readonly joining: { readonly room: string; readonly id: string } | undefined;
   /** The room that the person asked to leave last, with the id of that command. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
 
-/** A `/retain` that would delete lines, which is carried out only when it is entered a second time. */
-interface RetainRequest {
+/** A command that would delete lines, which is carried out only when it is entered a second time. */
+interface Deletion {
   readonly typed: string;
   readonly room: string;
   /** The id of the post with this command. */
@@ -49,7 +51,13 @@ interface RetainRequest {
   readonly isTold: boolean;
 }
 
-export const NOTHING_POSTED = { posts: 0, retainRequest: undefined, leaving: undefined, quitting: false } as const;
+export const NOTHING_POSTED = {
+  posts: 0,
+  deletion: undefined,
+  joining: undefined,
+  leaving: undefined,
+  quitting: false,
+} as const;
 
 /** Empties the draft and runs it. A message that is too long for the servers stays, so that it can be shortened. */
 export function enter(model: ChatModel): Updated {
@@ -58,8 +66,8 @@ export function enter(model: ChatModel): Updated {
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(notice(model, problem));
   const next = setDraft(model, '', 0);
-  const isRetain = action.type === 'command' && action.command.type === 'retain';
-  const done = isRetain ? retain(next, action.command, draft) : run({ ...next, retainRequest: undefined }, action);
+  const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
+  const done = deletes ? askFirst(next, deletes, draft) : run({ ...next, deletion: undefined }, action);
   return { ...done, model: sayIfWaiting(done, draft) };
 }
 
@@ -102,7 +110,7 @@ export function run(model: ChatModel, action: Action): Updated {
     case 'window':
       return runLocally(model, action.command);
     case 'invite':
-      return { model, effects: [{ type: 'invite' }] };
+      return { model, effects: [action] };
     case 'quit':
       return quit(model);
     case 'problem':
@@ -113,7 +121,10 @@ export function run(model: ChatModel, action: Action): Updated {
 function runCommand(model: ChatModel, command: Command): Updated {
   if (command.type === 'join') {
     const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
-    return post(showRoom({ ...model, joinedFrom: model.current.key, otherRooms }, command.room), command);
+    const joining = { room: command.room, id: String(model.posts + 1) };
+    const next = showRoom({ ...model, joinedFrom: model.current.key, otherRooms, joining }, command.room);
+    // A typo must make no room.
+    return post(next, { ...command, create: command.create ?? false });
   }
   // The servers do not know a conversation as a room, so closing it here is enough.
   if (command.type === 'leave' && isConversation(command.room))
@@ -173,13 +184,17 @@ function post(model: ChatModel, command: Command): Updated {
 }
 
 /** Deletes lines only after the person was told how many, and has entered the same command again. */
-function retain(model: ChatModel, command: Extract<Command, { readonly type: 'retain' }>, typed: string): Updated {
+function askFirst(
+  model: ChatModel,
+  command: Extract<Command, { readonly confirmed: boolean }>,
+  typed: string,
+): Updated {
   const { room } = command;
-  const request = model.retainRequest;
+  const request = model.deletion;
   const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
   return andThen(post(model, { ...command, confirmed }), (next) => {
-    const retainRequest = confirmed ? undefined : { typed, room, id: String(next.posts), isTold: false };
-    return noEffects({ ...next, retainRequest });
+    const deletion = confirmed ? undefined : { typed, room, id: String(next.posts), isTold: false };
+    return noEffects({ ...next, deletion });
   });
 }
 

@@ -4,12 +4,13 @@ import type { Command } from '../../chat/commands';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import type { Client, ConnectOptions } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent, MessageEvent, WelcomeEvent } from './events';
+import type { Invitation } from './invitations';
 import type { Question } from './questions';
 import type { SavedSession } from './saved-session';
 
 export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
 
-type AnswerType<Type> = Type extends 'search' ? 'found' : Type;
+type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ? 'answer' : Type;
 export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;
 
 type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
@@ -104,9 +105,9 @@ export class ChatSession {
     });
   }
 
-  /** Lets a new device join the person. */
-  invite(): Promise<InvitedEvent | ErrorEvent> {
-    return this.withId((id) => this.client.invite({ id, line: 0 }));
+  /** Lets a new device in. @param room for the link */
+  invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
+    return this.withId((id) => this.client.invite(invitation, { id, line: 0 }, room));
   }
 
   /** @param name the room or person that is asked about @returns undefined: there is none, or no answer */
@@ -116,9 +117,7 @@ export class ChatSession {
     return rows as readonly RowOf<What>[] | undefined;
   }
 
-  ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(
-    question: Asked,
-  ): Promise<AnswerTo<Asked> | ErrorEvent> {
+  ask<Asked extends Question>(question: Asked): Promise<AnswerTo<Asked> | ErrorEvent> {
     return this.withId((id) => this.client.ask(question, { id, line: 0 }));
   }
 

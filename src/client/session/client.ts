@@ -1,4 +1,5 @@
 /** A client's session on a socket and a clock, as the window, the line modes, the library and the benchmarks use it. */
+
 import type { Command } from '../../chat/commands';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
@@ -7,16 +8,13 @@ import { type ClientFrame, decodeToClient, encodeClient } from '../../wire/frame
 import { hashOfCode, SALT_BYTES } from '../../wire/proof';
 import { balancerKeyOf, connectBalancers } from './balancers';
 import type { SessionEffect } from './effects';
-import { type ClientEvent, NO_ORIGIN } from './events';
+import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
+import { type Invitation, linkOf, newCode } from './invitations';
 import type { Question } from './questions';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
 
 const TICK_MS = 100;
-/** A code for a new device has 40 bits. It is valid for ten minutes, and servers limit how often one can try. */
-const CODE_CHARS = 8;
-/** Without signs that look alike. */
-const CODE_ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
 const NO_PAYLOAD = new Uint8Array(0);
 
 export interface ConnectOptions
@@ -26,6 +24,8 @@ export interface ConnectOptions
   readonly transport: ClientTransport;
   readonly machine: Machine;
   readonly onEvent: (event: ClientEvent) => void;
+  /** What all links to the cluster have (keys/link.ts). Without it, an invitation is only a code. */
+  readonly wayIn?: () => string;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;
   /** For an owner that saves each `snapshot` itself: whatever changes the log is only sent when it has. */
@@ -41,8 +41,9 @@ export class Client {
   private readonly stopTicking: Cancel;
   private codec: ClientCodec;
   private flushing = false;
-  /** The last code for a new device, until the log has it. */
-  private invitation: { readonly code: string; readonly id: string } | undefined;
+  /** What to tell once the log has a code, by the id of its command. */
+  private readonly invitations = new Map<string, InvitedEvent>();
+  private invited = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
   private saveError = '';
   /** False while nothing is read from the cluster. */
@@ -131,12 +132,17 @@ export class Client {
     });
   }
 
-  /** Lets a new device join the person. The code that it needs comes as an event, as soon as it counts. */
-  invite({ id, line } = NO_ORIGIN): void {
-    const random = this.options.machine.randomBytes(CODE_CHARS);
-    const code = Array.from(random, (byte) => CODE_ALPHABET[byte % CODE_ALPHABET.length]).join('');
-    this.invitation = { code: code.replace(/.{4}(?=.)/g, '$&-'), id: id || 'invitation' };
-    this.post({ type: 'invite', code: hashOfCode(code) }, this.invitation.id, line);
+  /** Lets a new device in. The code that it needs comes as an event, as soon as it counts. @param room for the link */
+  invite(invitation: Invitation, origin = NO_ORIGIN, room?: string): void {
+    const { machine, wayIn } = this.options;
+    const { type: what } = invitation;
+    this.invited += 1;
+    const id = origin.id || `invitation ${this.invited}`;
+    const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.nick];
+    const way = what === 'add-password' ? undefined : wayIn?.();
+    const link = way ? { link: linkOf(way, { join: code, nick, room }) } : {};
+    this.invitations.set(id, { type: 'invited', what, nick, code, ...link, id });
+    this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
   }
 
   /** Takes back a post that was never sent. */
@@ -212,10 +218,10 @@ export class Client {
 
   /** The session knows only the hash of a code. */
   private asInvited(event: ClientEvent): ClientEvent {
-    const { invitation } = this;
-    if (event.type !== 'ack' || event.id !== invitation?.id) return event;
-    this.invitation = undefined;
-    return { type: 'invited', ...invitation };
+    if (this.invitations.size === 0 || (event.type !== 'ack' && event.type !== 'error')) return event;
+    const invited = this.invitations.get(event.id ?? '');
+    this.invitations.delete(event.id ?? '');
+    return invited && event.type === 'ack' ? invited : event;
   }
 
   /** If the session cannot be saved, the client reports one error and continues. */

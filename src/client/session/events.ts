@@ -2,10 +2,12 @@
  * The events of a client. `--json` prints them as they are, so their fields are a contract: docs/BOTS.md has them all. Times
  * are milliseconds since the epoch.
  */
+
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, LineMarks } from '../../chat/kinds';
 import type { Answer, QueryKind } from '../../chat/queries';
 import type { ServerGlance, StepKind } from '../../wire/client';
+import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
   readonly type: 'welcome';
@@ -45,6 +47,8 @@ export interface MessageEvent extends LineMarks {
   readonly index: number;
   readonly round: number;
   readonly nick: string;
+  /** For a line from the history: what its author is called now, if that differs. */
+  readonly nickNow?: string;
   /** The number of the person, which stays when the nick changes. Missing if the line was imported without a person. */
   readonly author?: number | undefined;
   readonly text: string;
@@ -319,11 +323,16 @@ export interface MarkersEvent {
   readonly id?: string;
 }
 
-/** A new device may join the person. */
+/** A new device may join a person. */
 export interface InvitedEvent {
   readonly type: 'invited';
-  /** What the new device has to know. */
+  /** The command that made it so. */
+  readonly what: Invitation['type'];
+  readonly nick: string;
+  /** What the new device has to know; for `add-password`, the password. */
   readonly code: string;
+  /** The code, and the way to the cluster. */
+  readonly link?: string;
   /** The id of the command. */
   readonly id?: string;
 }

@@ -52,6 +52,9 @@ export class GapDetector {
   onEvent(event: WireEvent, isOwn: boolean, isOfSession: boolean): void {
     // A conversation is named after the other person's nick, which may pass to somebody else.
     if (!isConversation(event.room)) this.checkIndex(event, isOwn);
+    // Another room may get this name.
+    if (event.kind === 'renamed' || event.kind === 'room-deleted') this.lastIndexes.delete(event.room);
+    if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
     if (!isOfSession || !isPostedLine(event)) return;
     if (event.seq <= this.ownSeq) this.doubledLines += 1;
     else this.ownSeq = event.seq;
@@ -72,7 +75,7 @@ export class GapDetector {
     const isFirst = last === undefined || (isOwn && event.kind === 'join');
     if (!isFirst && !isPostedLine(event)) return;
     if (!isFirst && index > last + 1) this.explain({ room, after: last, before: index });
-    this.lastIndexes.set(room, Math.max(index, last ?? 0));
+    this.lastIndexes.set(room, isFirst ? index : Math.max(index, last));
   }
 
   private explain(gap: Gap): void {

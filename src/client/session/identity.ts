@@ -1,4 +1,5 @@
 /** Who the session is to the servers: its id, its device, its person's nick. */
+import type { Visit } from '../../chat/commands';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { keyText, type Signer } from '../../lib/signer';
 import type { ClientRequest, ServerMessage } from '../../wire/client';
@@ -17,13 +18,18 @@ export interface IdentityOptions {
   readonly signer: DeviceKey;
   /** Signs with another key, if the device belongs to somebody with another nick than the one that was asked for. */
   readonly otherSigner?: () => Signer;
+  /** Whether that key is kept nowhere. Then a new person with it is only a guest. */
+  readonly isOtherPassing?: boolean;
   /** The person with that other key has another nick from now on. */
   readonly onOtherNick?: (before: string, after: string) => void;
   /** Whether the person must have the nick that is asked for. */
   readonly named?: boolean;
   /** Whether a new person is only a guest, and forgotten soon after leaving. */
   readonly guest?: boolean;
-  /** What the device calls itself. Only its person sees it. */
+  /** For a session that is no chat. */
+  readonly visit?: Visit;
+  readonly onFirstWelcome?: () => void;
+  /** What the device calls itself. Its person and operators see it. */
   readonly device: string;
   /** The code with which a new device joins its person; '' for none. */
   readonly code?: string;
@@ -90,6 +96,15 @@ export class Identity {
     return this.sessionId;
   }
 
+  /** Whether the person is forgotten soon after leaving. */
+  get isGuest(): boolean {
+    return this.options.guest === true || this.isPassing;
+  }
+
+  private get isPassing(): boolean {
+    return this.options.isOtherPassing === true && this.signer !== this.options.signer;
+  }
+
   /** Whether the log has this session, as far as is known. */
   get isWelcome(): boolean {
     return this.isOpen;
@@ -115,6 +130,7 @@ export class Identity {
       nick,
       named: isNew && named,
       guest,
+      visit: this.isPassing ? 'passer-by' : this.options.visit,
       ...seen,
       birth,
       resume,
@@ -127,6 +143,7 @@ export class Identity {
     const readsOn = this.birthId !== '';
     this.birthId = birth;
     this.isOpen = true;
+    if (this.codeState !== 'used') this.options.onFirstWelcome?.();
     this.codeState = 'used';
     this.nickNow = nick;
     this.toldAt = position;

@@ -490,7 +490,7 @@ function isPlainLine(command: Command): command is CommandOf<'say'> {
 /** All strings of a command besides its type and its names. */
 function textsIn(command: Command): readonly string[] {
   if (isPlainLine(command)) return [command.text];
-  const others = Object.entries(command).filter(([field]) => !['type', 'room', 'nick', 'who', 'to'].includes(field));
+  const others = Object.entries(command).filter(([field]) => !['type', 'room', 'nick', 'who'].includes(field));
   return others.flatMap(([, value]) => (typeof value === 'string' ? [value] : []));
 }
 
@@ -499,6 +499,5 @@ function namesIn(command: Command): readonly string[] {
   if ('room' in command) names.push(command.room);
   if ('nick' in command) names.push(command.nick);
   if ('who' in command) names.push(command.who);
-  if ('to' in command) names.push(command.to);
   return names;
 }

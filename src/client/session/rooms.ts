@@ -148,10 +148,23 @@ export class Rooms {
     if (this.entered.has(room) || !this.options.onlyJoined) {
       this.takeTurn(event, isJoin ? this.countWantedBefore(event) : 0);
     }
-    if ((isOwn && (kind === 'leave' || kind === 'quit' || kind === 'kick')) || kind === 'shut') {
+    if (kind === 'renamed') this.onRenamed(room, event.text);
+    if ((isOwn && (kind === 'leave' || kind === 'quit' || kind === 'kick')) || kind === 'room-deleted') {
       this.joined.delete(room);
       if (this.entered.delete(room)) this.rejoining.delete(room);
     }
+    if (kind === 'room-deleted') this.lines.delete(room);
+  }
+
+  private onRenamed(before: string, name: string): void {
+    // A welcome may have named it by the new name already.
+    this.joined.delete(before);
+    this.joined.add(name);
+    if (this.entered.delete(before)) this.entered.add(name);
+    if (this.asked.delete(keyOf(before))) this.asked.add(keyOf(name));
+    this.entering = this.entering.map((room) => (room === before ? name : room));
+    this.lines.set(name, this.lines.get(before) ?? 0);
+    this.lines.delete(before);
   }
 
   /** Shows an event, once all before it are shown. @param wanted how many earlier lines of its room come first */
@@ -241,6 +254,9 @@ export class Rooms {
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Conversations are left out, because strangers may begin as many as they like.
     if (!isConversation(event.room)) this.shown.set(event.room, event.index);
+    // Another room may get this name.
+    if (event.kind === 'renamed' || event.kind === 'room-deleted') this.shown.delete(event.room);
+    if (event.kind === 'renamed') this.shown.set(event.text, event.index);
     this.lastTime = Math.max(this.lastTime, event.time);
     this.emit(later && shown.type === 'message' ? { ...withLater(shown, later), earlier: true } : shown);
   }
@@ -253,12 +269,17 @@ function keyOf(room: string): string {
 
 /** An event of the log as an event of the client; undefined: it is of a later version, and no line. */
 export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
-  const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation } = event;
+  const { kind, position, room, index, round, nick, text, time, session, seq, target, conversation, nickNow } = event;
   const author = event.author || undefined;
   const line: MessageEvent = { type: 'message', position, room, index, round, nick, author, text, time, session, seq };
-  if (kind === 'message' && event.details === undefined && !target && !conversation) return line;
+  if (kind === 'message' && event.details === undefined && !target && !conversation && !nickNow) return line;
   const details = decodeDetails(kind, event.details);
-  const more = { ...details, ...(target && { target }), ...(conversation && { conversation }) };
+  const more = {
+    ...details,
+    ...(target && { target }),
+    ...(conversation && { conversation }),
+    ...(nickNow && { nickNow }),
+  };
   if (kind === 'invitation') {
     return { ...line, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }

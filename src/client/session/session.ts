@@ -64,6 +64,8 @@ export class ClientSession {
   /** Whether an earlier process began the session and no server has welcomed it since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
+  /** What the servers said when they refused the usual key of this device; '' if they did not. */
+  private ownerOfDevice = '';
 
   private readonly out = new EffectQueue();
   private readonly identity: Identity;
@@ -415,8 +417,17 @@ export class ClientSession {
     const isGone = SESSION_GONE.includes(code);
     if (isGone && this.posts.hasClosed) return this.end(EXIT.ok);
     if (code === 'nick-in-use') return this.onNickInUse(code, message);
-    if (code === 'other-person' && this.identity.useOtherKey()) return this.open();
-    if (code === 'device-removed' && this.identity.useCode()) return this.open();
+    if (code === 'other-person' && this.identity.useOtherKey()) {
+      this.ownerOfDevice = message;
+      return this.open();
+    }
+    if (code === 'not-invited' && this.ownerOfDevice !== '') {
+      return this.fail(
+        code,
+        `${this.ownerOfDevice}; ask for that nick, or get an invitation for ${this.identity.nick}`,
+      );
+    }
+    if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
     // The server, or this client, does not know the balancer's new key yet. The session is opened again later.
     if (code === 'bad-proof') return this.link.emitRefused(message);
     if (!isGone) return this.fail(code, message);
@@ -438,7 +449,7 @@ export class ClientSession {
     const sameLog = !isOtherLog(code);
     this.gaps.restart();
     this.outages.onRestart();
-    if (sameLog && code !== SESSION_SHARED) posts.restart(identity.session, this.rooms.takeLost(this.options.guest));
+    if (sameLog && code !== SESSION_SHARED) posts.restart(identity.session, this.rooms.takeLost(identity.isGuest));
     else {
       if (code === SESSION_SHARED) posts.assumeSavedWereSent();
       const rooms = sameLog ? [] : this.rooms.restart();

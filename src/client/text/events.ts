@@ -9,6 +9,7 @@ import type {
   DiscontinuityEvent,
   FoundEvent,
   HistoryEvent,
+  InvitedEvent,
   MessageEvent,
   OutageEvent,
   RoomEvent,
@@ -45,8 +46,8 @@ function whereOf({ room }: { readonly room: string }): string {
 }
 
 function messageLine(line: MessageEvent, ignored: readonly string[] = []): string {
-  const { time, nick, text, action, notice } = line;
-  const who = inertLine(nick);
+  const { time, nick, nickNow = nick, text, action, notice } = line;
+  const who = inertLine(nickNow);
   const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
   const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${inertLine(text)}`;
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
@@ -60,10 +61,21 @@ export function eventText(event: RoomEvent): string {
   return inertLine(wordsOf(kind, event));
 }
 
-/** What to do with the code for a new device. */
-export function invitation(code: string): string {
-  // The command comes first: then no narrow window breaks it, and it can be copied.
-  return `synod chat --join ${code} on the new device, within ten minutes`;
+/** What the link of an invitation does. */
+export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
+  const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat 'LINK'`;
+  const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
+  return inertLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
+}
+
+/** What to do with a new code. What has to be copied is on a line of its own. */
+export function invitationLines(invited: InvitedEvent): readonly string[] {
+  const { what, nick, code, link } = invited;
+  if (what === 'add-password') return [`log in to IRC as ${nick} with this password; it is shown only now`, code];
+  const byCode = `synod chat --join ${code}`;
+  if (link === undefined)
+    return [`${byCode} on the new device, within ${what === 'invite' ? 'ten minutes' : 'a week'}`];
+  return [invitationWords(invited), link, ...(what === 'invite' ? [`or, with a key file: ${byCode}`] : [])];
 }
 
 /** Says that lines were not delivered. */

@@ -167,7 +167,9 @@ export class DoorCache {
         this.awayTexts.delete(fold(nick));
         this.readTimes.delete(fold(nick));
         return;
-      case 'shut':
+      case 'renamed':
+      case 'room-deleted':
+        this.topicChanges.delete(fold(room));
         this.members.delete(fold(room));
         return;
       case 'nick':

@@ -148,8 +148,6 @@ export class Connection implements Handler, Recipient {
   private current: Reply | undefined;
   /** When the client has closed, or its last line since then was done. */
   private closedMs: number | undefined;
-  /** The person is called by the nick that their client wanted. */
-  private onCalled: () => void = () => {};
   private isLeaving = false;
   /** False while the client changes from one person to another. */
   private canResume = true;
@@ -387,8 +385,6 @@ export class Connection implements Handler, Recipient {
     // The client may have gone meanwhile.
     if (this.isGone) return;
     if (opened.type === 'error') return this.onRefused(opened);
-    await this.takeNick();
-    if (this.isGone) return;
     this.stage = 'in';
     this.onLineDone();
     this.setProfile();
@@ -447,7 +443,7 @@ export class Connection implements Handler, Recipient {
   }
 
   /**
-   * The person has logged in. Whoever is in as somebody else keeps nick and rooms, if they may have them.
+   * The person has logged in. Whoever is in as somebody else keeps their rooms, if they may be there.
    * @param confirm tells the client, before it hears of rooms
    */
   async logIn(session: DoorSession, account: string, confirm: () => void): Promise<void> {
@@ -462,11 +458,9 @@ export class Connection implements Handler, Recipient {
       void before?.close();
       return confirm();
     }
-    // The nick of a guest is free once they have left.
     this.stage = 'entering';
     this.canResume = false;
     await settledWithin(GOODBYE_MS, before.close(`is now ${account}`), this.door.machine);
-    await this.takeNick();
     const opened = await session.opened;
     if (this.isGone) return;
     this.stage = 'in';
@@ -496,19 +490,6 @@ export class Connection implements Handler, Recipient {
 
   get isGone(): boolean {
     return this.stage === 'gone';
-  }
-
-  /** Somebody who has logged in is called by the nick that the client wants, unless another device of theirs is here. */
-  private async takeNick(): Promise<void> {
-    const { account, wantedNick, session } = this;
-    if (account === '' || wantedNick === '' || fold(wantedNick) === fold(session.nick)) return;
-    const self = await session.query('whois', session.nick);
-    if (self?.[0]?.sessions !== 1) return;
-    const called = new Promise<void>((resolve) => {
-      this.onCalled = resolve;
-    });
-    const outcome = await session.post({ type: 'nick', nick: wantedNick });
-    if (outcome.type === 'ack') await settledWithin(GOODBYE_MS, called, this.door.machine);
   }
 
   private onRefused({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): void {
@@ -551,7 +532,6 @@ export class Connection implements Handler, Recipient {
 
   private onEvent(event: ClientEvent): void {
     if (event.type === 'ended') return this.onSessionEnded();
-    if (event.type === 'presence' && event.event === 'nick' && event.text === this.nick) this.onCalled();
     // A conversation may begin after the session was opened and before the client is in.
     if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
     // Whoever leaves gets later lines when they return.
@@ -638,10 +618,21 @@ export class Connection implements Handler, Recipient {
     if (what === 'join' && this.cache.awayOf(nick) !== '') this.tellAway(event, this.cache.awayOf(nick));
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
-    if (what === 'shut' || (isOwn && (what === 'leave' || what === 'kick'))) {
+    if (what === 'renamed') this.onRenamed(event);
+    if (what === 'room-deleted' || (isOwn && (what === 'leave' || what === 'kick'))) {
       this.rooms.delete(fold(room));
       this.unasked.delete(fold(room));
     }
+  }
+
+  /** IRC has no common word for that. So the client leaves the old name, and joins the new one. */
+  private onRenamed({ room, text: name, time }: RoomEvent): void {
+    if (fold(room) === fold(name) || !this.rooms.delete(fold(room))) return;
+    this.unasked.delete(fold(room));
+    this.write({ source: this.source, command: 'PART', params: [`#${room}`, `it is now called #${name}`] });
+    if (this.rooms.has(fold(name))) return;
+    this.enterRoom(name, time, false);
+    void showRoom(this, name, (answer) => this.write(answer));
   }
 
   /** The client joins a room, or another device of the person does. */

@@ -143,6 +143,10 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
   const byOperator = (by: string, command: string, ...params: string[]): Answer => {
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
+  const inWords = (): Answer => {
+    const params = [isConversation(room) ? recipient.nick : target, eventText(event)];
+    return { tags, source: server, command: 'NOTICE', params };
+  };
   const own = tagsOf(event);
   if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: new Map([...tags, ...own]) }];
   switch (event.event) {
@@ -168,23 +172,18 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
     case 'no-speaker':
       return [byOperator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
     case 'rule':
-    case 'no-rule':
-      return [line('MODE', target, modeOf(event.rule, event.event === 'rule'))];
-    case 'shut':
+    case 'no-rule': {
+      const { mode, when } = MODES[event.rule] ?? {};
+      return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
+    }
+    case 'room-deleted':
       return [line('KICK', target, recipient.nick, eventText(event))];
     case 'online':
     case 'offline':
     case 'away':
       return [];
     default:
-      return [
-        {
-          tags,
-          source: server,
-          command: 'NOTICE',
-          params: [isConversation(room) ? recipient.nick : target, eventText(event)],
-        },
-      ];
+      return [inWords()];
   }
 }
 
@@ -194,11 +193,6 @@ export const MODES: Readonly<Record<string, { readonly mode: string; readonly wh
   moderated: { mode: 'm', when: true },
   'free-topic': { mode: 't', when: false },
 };
-
-function modeOf(rule: string, on: boolean): string {
-  const { mode = '', when = true } = MODES[rule] ?? {};
-  return `${on === when ? '+' : '-'}${mode}`;
-}
 
 /** Leaves out what reaches an IRC client once, though each room has an event of it. */
 export class Repeats {

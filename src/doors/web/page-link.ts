@@ -111,7 +111,7 @@ export class PageLink implements Handler {
       return undefined;
     this.isOpening = true;
     // Without a nick, nobody becomes a new person.
-    return this.codec.encodeRequest({ ...request, nick: '', named: false, guest: false });
+    return this.codec.encodeRequest({ ...request, nick: '', named: false, guest: false, visit: undefined });
   }
 
   private toPage(frames: Frames): Promise<void> | undefined {
@@ -131,6 +131,9 @@ export class PageLink implements Handler {
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
     this.isOpening = false;
     this.isIn = message.type === 'welcome';
+    // For links to new devices. It has the clients' key, which is not for strangers.
+    const wayIn = this.isIn && this.door.wayIn?.();
+    if (wayIn) this.output.send(wayIn.slice(wayIn.indexOf('#')));
     // Anybody can name the key of somebody else.
     if (message.type === 'welcome' || message.code !== 'bad-proof') this.door.throttle.onOutcome(this.key, this.isIn);
   }

@@ -5,7 +5,9 @@ import { roomLabel } from '../../chat/names';
 import { linkTo } from '../../client/commands/place';
 import type { ChatModel } from '../../client/model/model';
 import { NO_ROOM, roomsOf, showNeighbour } from '../../client/model/rooms';
+import { run } from '../../client/model/run-command';
 import { searchAll } from '../../client/model/search-all';
+import type { Invitation } from '../../client/session/invitations';
 import { dateOf } from '../../client/text/dates';
 import { inert } from '../../client/text/inert';
 import { withoutIgnored } from '../../client/text/relevance';
@@ -75,7 +77,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
       <div class={`app shows-${this.state.pane}`}>
         <nav id="rooms" aria-label="Rooms">
           {back}
-          <Rooms chat={chat} open={this.open} />
+          <Rooms chat={chat} open={this.open} onDone={() => this.show('room')} />
         </nav>
         <main>
           <header>
@@ -91,6 +93,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
             )}
           </header>
           <Conversation key={name} chat={chat} />
+          <MissingRoom chat={chat} />
           <p role="status">{statusOf(model)}</p>
           <Composer chat={chat} />
           <div class="spoken" role="log" aria-label="New lines">
@@ -126,7 +129,35 @@ function RoomName({ name }: { name: string }) {
   );
 }
 
-function Rooms({ chat, open }: { chat: Chat; open: (room: string) => void }) {
+/** Asks before a room is made. */
+function MissingRoom({ chat }: { chat: Chat }) {
+  if (!chat.missingRoom) return null;
+  const { name, rows } = chat.missingRoom;
+  return (
+    <div class="question" role="alert">
+      <p>
+        There is no <RoomName name={name} />.{rows.length > 0 && ' Did you mean:'}
+      </p>
+      {rows.map((row) => (
+        <button key={row.name} type="button" onClick={() => chat.open(row.name)}>
+          <RoomName name={row.name} />
+        </button>
+      ))}
+      <button type="button" onClick={() => chat.open(name, true)}>
+        Create the public room <RoomName name={name} />
+      </button>
+      <button type="button" onClick={() => chat.forgetMissingRoom()}>
+        Cancel
+      </button>
+    </div>
+  );
+}
+
+function Rooms({ chat, open, onDone }: { chat: Chat; open: (room: string) => void; onDone: () => void }) {
+  const invite = (invitation: Invitation) => () => {
+    chat.act((model) => run(model, { type: 'invite', invitation }));
+    onDone();
+  };
   const { current, nick, preferences } = chat.model;
   const notifies = preferences.notify !== 'off';
   return (
@@ -156,6 +187,12 @@ function Rooms({ chat, open }: { chat: Chat; open: (room: string) => void }) {
         </p>
         <button type="button" onClick={() => chat.prefer('notify', notifies ? 'off' : 'desktop')}>
           Turn notifications {notifies ? 'off' : 'on'}
+        </button>
+        <button type="button" onClick={invite({ type: 'invite' })}>
+          Add a device
+        </button>
+        <button type="button" onClick={invite({ type: 'add-password', name: '' })}>
+          Make an IRC password
         </button>
       </footer>
     </>
@@ -204,12 +241,12 @@ function Found({ chat, onDone }: { chat: Chat; onDone: () => void }) {
             ? '…'
             : `${lines.length} found for “${search.text}”${search.before > 0 ? '; /search in a room looks further back' : ''}`)}
       </p>
-      {lines.map(({ room, position, time, nick, text }) => (
+      {lines.map(({ room, position, time, nick, nickNow = nick, text }) => (
         <a key={position} href={`#${linkTo(room, position, chat.model.nick)}`} onClick={onDone}>
           <small>
             <RoomName name={room} /> {dateOf(time)}
           </small>{' '}
-          <Nick nick={nick} /> <bdi>{inert(text.slice(0, 200))}</bdi>
+          <Nick nick={nickNow} /> <bdi>{inert(text.slice(0, 200))}</bdi>
         </a>
       ))}
       {search && (
@@ -233,6 +270,24 @@ function Field({ label, onEnter }: { label: string; onEnter: (text: string) => v
     <form onSubmit={onSubmit}>
       <input aria-label={label} placeholder={label} autocapitalize="none" />
     </form>
+  );
+}
+
+/** An invitation is used by a click, never by loading the page: filters of mail open links, too. */
+export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) {
+  return (
+    <main class="ending">
+      <h1>Synod</h1>
+      <p>
+        This link lets this browser into the chat{nick && [' as ', <Nick key="nick" nick={nick} />]}. It works once.
+      </p>
+      <button type="button" onClick={onJoin}>
+        Join
+      </button>
+      <p>
+        For a terminal, run <code>synod chat 'LINK'</code> with this link instead.
+      </p>
+    </main>
   );
 }
 

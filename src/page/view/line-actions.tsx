@@ -24,13 +24,7 @@ export function Badges({ chat, line }: Props) {
   return (
     <span class="badges">
       {badges.map(({ label, title, isOwn, command }, at) => (
-        <button
-          key={at}
-          type="button"
-          title={inertLine(title)}
-          aria-pressed={isOwn}
-          onClick={() => send(command)}
-        >
+        <button key={at} type="button" title={inertLine(title)} aria-pressed={isOwn} onClick={() => send(command)}>
           <bdi>{inertLine(label)}</bdi>
         </button>
       ))}

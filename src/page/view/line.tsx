@@ -86,12 +86,12 @@ export function EchoView({ echo }: { echo: Echo }) {
   );
 }
 
-function Post({ nick, text, action, notice }: Said) {
+function Post({ nick, nickNow = nick, text, action, notice }: Said) {
   return (
     <>
       {action && '* '}
       {notice && '– '}
-      <Nick nick={nick} /> <Text text={text} />
+      <Nick nick={nickNow} /> <Text text={text} />
     </>
   );
 }

@@ -36,7 +36,7 @@ import type { Attachment } from '../../wire/frames';
 import type { ServerParts } from '../parts';
 import { serverSummaries } from '../reports/server-summaries';
 import { type AttachedClient, address } from './attached';
-import { messagesOf, viewOf } from './delivery';
+import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { Openings } from './openings';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
@@ -233,7 +233,7 @@ export class ClientRequests {
       through,
       live,
       epoch: chat.epochs.at(through),
-      runs: this.seenBy(client.person, runs),
+      runs: runs.map((run) => viewOf(run, client.person, chat)),
     });
     return bytesOf(runs);
   }
@@ -316,7 +316,7 @@ export class ClientRequests {
   }
 
   private seenBy(person: PersonKey, runs: readonly EventRun[]): readonly WireRun[] {
-    return runs.map((run) => viewOf(run, person, this.parts.chat));
+    return runs.map((run) => presentViewOf(run, person, this.parts.chat));
   }
 
   /** The first of these runs that fit in a page, or in a share of it; and at least one. */

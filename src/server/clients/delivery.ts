@@ -2,9 +2,11 @@
  * Decides which attached clients get which events of a round. Clients that get the same events share one message. Each
  * client gets all its events of a round in one message, in order of position.
  */
+
 import { Digest } from '../../chat/digest';
 import type { Applied, EventRun, Outcome } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
+import { LINES } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import type { ChatState } from '../../chat/state';
 import type { AckRun, ServerMessage, WireRun } from '../../wire/client';
@@ -39,14 +41,20 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** An event as this reader sees it: a room has its display name, a conversation the nick of the other person. */
+/** An event as this reader sees it: a room has the name that it had then, a conversation the nick of the other person. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
-  const room = chat.nameFor(reader, run.room);
+  const room = chat.nameFor(reader, run.room, run.position);
   // Most names equal their lookup key. Then the run needs no change.
   if (room === run.room) return run;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target, details } = run;
   const conversation = isConversation(room) ? numberOf(run.room) : undefined;
   return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, conversation };
+}
+
+/** The same of an event that is looked up: its room and the author of a line have their present names. */
+export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
+  const nickNow = LINES.has(run.kind) ? chat.nickNow(run) : undefined;
+  return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
 }
 
 /** 52 bits of a hash of a conversation's key. */

@@ -5,8 +5,6 @@
  * Checking a signature takes time. When another server dies and its clients arrive all at once, each tick checks only a
  * few.
  */
-import { refuseAccess } from '../../chat/checks';
-import { fold } from '../../chat/names';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { encodeEntry } from '../../wire/batch';
@@ -96,7 +94,7 @@ export class Openings {
     const refusal = this.refuse(client, request, session);
     if (refusal) return this.tell(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // The previous opening has to be answered first.
-    if (client.opening || this.mustWait(request)) return;
+    if (client.opening) return;
     const previous = clients.bind(client, session);
     if (previous) {
       clients.detach(previous.attachment);
@@ -104,7 +102,7 @@ export class Openings {
     }
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
-    const { device, nick, named, guest, resume, position, epoch, settled } = request;
+    const { device, nick, named, guest, resume, position, epoch, settled, visit } = request;
     const bytes = encodeEntry({
       type: 'open',
       session,
@@ -120,24 +118,16 @@ export class Openings {
       position,
       epoch,
       settled,
+      visit,
     });
     client.opening = { bytes, proposedAtMs: options.clock.monotonicMs() };
     this.parts.propose([bytes]);
   }
 
-  /** An opening may change its person's nick. While they are in debt, it is ignored, and the client tries again later. */
-  private mustWait({ key, nick, named }: OpenRequest): boolean {
-    const { chat, rateLimiter, options } = this.parts;
-    const person = chat.personOf(keyText(key));
-    return (
-      named && fold(nick) !== fold(chat.nickOf(person)) && rateLimiter.isInDebt(person, options.clock.monotonicMs())
-    );
-  }
-
   /** Why this session cannot be opened; undefined if it can. */
   private refuse(
     { nonce }: AttachedClient,
-    { key, code, guest, signature, birth }: OpenRequest,
+    { key, signature, birth }: OpenRequest,
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
     const { chat, options } = this.parts;
@@ -146,11 +136,7 @@ export class Openings {
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
       return { code: 'bad-proof', message: 'the signature does not match the key and this connection' };
     }
-    // The log would refuse them as well. Checking here keeps people without access from filling the log.
-    const person = chat.personOf(keyText(key));
-    const isGuest = chat.people.get(person)?.guest ?? guest;
-    const refused = code === '' ? refuseAccess(chat, person, isGuest) : undefined;
-    if (refused || birth === '' || birth === chat.birth) return refused;
+    if (birth === '' || birth === chat.birth) return undefined;
     const message = `this cluster has another log than the one that you read before (birth ${chat.birth}, not ${birth})`;
     return { code: 'other-birth', message };
   }

@@ -33,7 +33,7 @@ export class PresenceNews {
       if (person)
         return [{ before, nick: person.nick, person: person.number, online: chat.isOnline(key), away: person.away }];
       // They were forgotten. Somebody else may have the nick now.
-      return chat.claims.of(before) ? [] : [{ before, nick: before, person: 0, online: false, away: '' }];
+      return chat.nicks.holderOf(before) ? [] : [{ before, nick: before, person: 0, online: false, away: '' }];
     });
     const message = { type: 'presence', position: chat.position, people } as const;
     if (to.length > 0 && people.length > 0) send({ type: 'toClients', to, message });

@@ -100,7 +100,7 @@ export class Founding {
       level: 'info',
       text: `begins the restored log with servers ${founders.join(', ')}: birth ${id}`,
     });
-    this.commit(encodeBatch(chat, [encodeEntry({ type: 'birth', id, disks })]));
+    this.commit(encodeBatch(chat, [encodeEntry({ type: 'birth', id, disks, access: options.access })]));
   }
 
   private maybeWarn(): void {

@@ -13,6 +13,8 @@ const OF_TOOLS = [
   'CheckupReply',
   'MembersRequest',
   'MembersReply',
+  'RescueRequest',
+  'RescueReply',
 ] as const;
 
 /** Whether it is a question of a tool, or the answer to one. */
@@ -28,7 +30,10 @@ export class ToolQuestions {
   constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
 
   /** @returns undefined if this is not a question of a tool */
-  answer(question: Message, core: Pick<ServerCore, 'status' | 'counters' | 'memberReport'>): Message | undefined {
+  answer(
+    question: Message,
+    core: Pick<ServerCore, 'status' | 'counters' | 'memberReport' | 'rescueReport'>,
+  ): Message | undefined {
     switch (question.type) {
       case 'StatusRequest':
         return { type: 'StatusReply', status: core.status() };
@@ -43,6 +48,8 @@ export class ToolQuestions {
         return { type: 'CheckupReply', checkup: this.checkup };
       case 'MembersRequest':
         return { type: 'MembersReply', report: core.memberReport() };
+      case 'RescueRequest':
+        return { type: 'RescueReply', ...core.rescueReport(question.rescue) };
       default:
         return undefined;
     }

@@ -404,7 +404,9 @@ test('a server that is being restored gives back a volume whose only other copy 
   cluster.kill(restored);
   await cluster.say(server, 1, 2, LINES);
   await cluster.pass(1000);
-  const [first = '', ...later] = (await cluster.disk(server).list('history')).toSorted().map((name) => `history/${name}`);
+  const [first = '', ...later] = (await cluster.disk(server).list('history'))
+    .toSorted()
+    .map((name) => `history/${name}`);
   withheld = later.at(-1) ?? '';
   await cluster.startServer(restored);
   await cluster.pass(3000);

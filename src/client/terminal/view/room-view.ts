@@ -16,6 +16,7 @@ import {
   linesBefore,
   logLineBefore,
   type Said,
+  shownNick,
 } from '../../model/lines';
 import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
 import { NO_ROOM } from '../../model/rooms';
@@ -112,7 +113,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
   const before = timestampOf(line, pane);
   if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
-  const who = `${start}${inertLine(line.nick)}${end}`;
+  const who = `${start}${inertLine(shownNick(line))}${end}`;
   return `${SGR.bold}${before}${who}${SGR.reset} ${inert(line.text)}`.split('\n');
 }
 
@@ -352,7 +353,7 @@ function postRows(
   pane: Pane,
   style: { readonly row: string; readonly nick: string } = { row: '', nick: '' },
 ): readonly string[] {
-  const { nick, text } = said;
+  const [nick, { text }] = [shownNick(said), said];
   const { width } = pane;
   const margin = marginOf(appearance, pane);
   const [start, end] = aroundNick(said);

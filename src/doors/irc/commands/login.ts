@@ -1,6 +1,8 @@
 /** Coming in and leaving: what a client can do, who it is, and its password. */
+
 import { badNick, fold, nickName } from '../../../chat/names';
-import { answerLines, invitation } from '../../../client/text/events';
+import { devices as parseDevices } from '../../../client/commands/devices';
+import { answerLines, invitationLines } from '../../../client/text/events';
 import type { DoorSession } from '../../cluster-link';
 import type { Doorkeeper } from '../../doorkeeper';
 import { hostOf, userName } from '../cache';
@@ -32,7 +34,7 @@ export const LOGIN_COMMANDS: Commands = {
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
   OPER: { help: 'OPER name password: use the powers of an operator of the cluster', least: 2, run: operator },
   DEVICES: {
-    help: 'DEVICES [add|remove name]: your devices and passwords; add gives a code for a new one',
+    help: 'DEVICES [add|password|remove name]: your devices and passwords; add gives a link for a new device',
     run: devices,
   },
   QUIT: {
@@ -105,21 +107,23 @@ async function user(connection: Connection, { params, reply }: Call): Promise<vo
 }
 
 /** A password is a device, too. So whoever has only that can get another one, and remove the old one. */
-async function devices(connection: Connection, { params: [verb = '', ...name] }: Call): Promise<void> {
+async function devices(connection: Connection, { params }: Call): Promise<void> {
   const { session } = connection;
-  if (verb === 'add') {
-    const invited = await session.invite();
-    if (invited.type === 'error') return connection.notice(invited.message);
-    connection.notice(invitation(invited.code));
-    return connection.notice(`or, for another password: synod door --register NAME --join ${invited.code}`);
+  const action = parseDevices(params.join(' '));
+  const tell = (...lines: readonly string[]) => {
+    for (const line of lines) connection.notice(line);
+  };
+  if (action.type === 'problem') return tell(action.message);
+  if (action.type === 'invite') {
+    const invited = await session.invite(action.invitation);
+    return invited.type === 'error' ? tell(invited.message) : tell(...invitationLines(invited));
   }
-  if (verb === 'remove') {
-    const outcome = await session.post({ type: 'remove', device: name.join(' ') });
-    return connection.notice(outcome.type === 'error' ? outcome.message : `${name.join(' ')} is removed`);
+  if (action.type === 'command') {
+    const outcome = await session.post(action.command);
+    return tell(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
   }
   const found = await session.query('devices');
-  const lines = found ? answerLines({ type: 'answer', what: 'devices', name: '', rows: found }) : [];
-  for (const line of lines) connection.notice(line);
+  if (found) tell(...answerLines({ type: 'answer', what: 'devices', name: '', rows: found }));
 }
 
 // ---- PASS ---------------------------------------------------------------------------------------------------------
@@ -226,8 +230,14 @@ async function openAccount(
   let opened: DoorSession | undefined;
   const verdict = await connection.door.guesses.attempt(fold(name), connection.address, async () => {
     if (connection.isGone) return 'not-tried';
-    const session = connection.openSession(await login(name, password));
+    const credentials = await login(name, password);
+    const session = connection.openSession(credentials);
     if ((await connection.opening(session)).type !== 'welcome') return 'wrong';
+    // Others see the name as the account, and such a password works with any.
+    if (credentials.code !== undefined && fold(name) !== fold(session.nick)) {
+      void session.close();
+      return 'wrong';
+    }
     opened = session;
     return 'right';
   });

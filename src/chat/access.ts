@@ -1,0 +1,29 @@
+/** Who may come in, as the configuration says. Roles are not here: they belong to people (people.ts). */
+import { flag, listOf, type Of, oneOf, optional, record } from '../lib/schema';
+import { PersonKey } from './ids';
+import { MAX_KEYS } from './limits';
+
+/** `closed`: only people who were invited get in. `open`: so does everybody who has the clients' key file. */
+export const ACCESS_MODES = ['closed', 'open'] as const;
+
+export const AccessRules = record({
+  mode: oneOf(ACCESS_MODES),
+  /** The key of a device. While the cluster has no operator, this device gets in, and its person becomes one. */
+  firstOperator: optional(PersonKey),
+  /** Keys of devices whose people have no limit for posts, sessions and invitations. */
+  unlimited: listOf(PersonKey, MAX_KEYS),
+  /** Whether anybody may come in as a guest. */
+  guests: flag,
+});
+export type AccessRules = Of<typeof AccessRules>;
+
+export const OPEN_TO_ALL: AccessRules = { mode: 'open', firstOperator: undefined, unlimited: [], guests: false };
+
+export function sameRules(one: AccessRules, other: AccessRules): boolean {
+  return (
+    one.mode === other.mode &&
+    one.firstOperator === other.firstOperator &&
+    one.guests === other.guests &&
+    one.unlimited.join() === other.unlimited.join()
+  );
+}

@@ -1,0 +1,272 @@
+/** What operators do about people: give a role, recover an account, remove somebody, and see who is who (ADR 36). */
+import { count, flag, listOf, oneOf, record, text, type ValuesOf } from '../../lib/schema';
+import type { Application, Author } from '../apply';
+import { refuseCode, roomOfKey } from '../checks';
+import type { Rescue } from '../commands';
+import type { Refusal } from '../events';
+import { type Asking, feature, internal, listed, query } from '../feature';
+import { endLinksOf, forget } from '../forgetting';
+import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
+import { AUDIT_ROOM, fold, nickName } from '../names';
+import { findPerson, findPresent, refuseNick } from '../nicks';
+import { type EditablePerson, newPerson, type Person, PersonState, Role } from '../people';
+import { conversationKey } from '../rooms';
+import type { ChatState } from '../state';
+import { excerpt, withReason } from '../text';
+import { DEVICE_ROW, deviceRows, useWords } from './devices';
+import { LINK_MS } from './invitations';
+import { type Done, operatorCommand, reason } from './moderation';
+
+/** How many people one answer lists. */
+export const PEOPLE_ROWS = 1000;
+
+const setRole = operatorCommand(
+  'role',
+  { who: text, role: oneOf(['operator', 'member']) },
+  (request, { who, role }): Done => {
+    const { application, state } = request;
+    const found = findPerson(state, who) ?? unknown(who);
+    if (!('key' in found)) return found;
+    const refusal =
+      refuseGuest(found) ?? (role === 'operator' ? refusePromotion(state, found) : refuseLast(state, found));
+    if (refusal) return refusal;
+    // They may have made a link to somebody else's account.
+    if (role === 'member' && found.role === 'operator') endLinksOf(application, found.key);
+    state.setRights(state.editPerson(found.key), role);
+    if (role === 'operator') state.editPerson(found.key).muted = '';
+    return `made ${found.nick} ${role === 'operator' ? 'an operator' : 'a member'}`;
+  },
+);
+
+/** All devices of somebody stop working, and a new one can join with the code, of which this is the hash. Undoes a removal, too. */
+const recover = operatorCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
+  const { application, state, person, author } = request;
+  const found = findPerson(state, nick) ?? unknown(nick);
+  if (!('key' in found)) return found;
+  if (found.key === person.key) {
+    return {
+      code: 'last-device',
+      message: 'that would lock you out; remove a lost device of yours with /devices remove',
+    };
+  }
+  const refusal = refuseGuest(found) ?? refuseCode(state, code);
+  return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, person);
+});
+
+/** Their lines and their nick stay. A guest, and somebody who has not used their invitation, is forgotten. */
+const removePerson = operatorCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
+  const { application, state, author } = request;
+  const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
+  if (!('key' in found)) return found;
+  const refusal = refuseLast(state, found);
+  if (refusal) return refusal;
+  const person = state.editPerson(found.key);
+  const told: Refusal = { code: 'removed', message: withReason(`${author.nick} has removed you from this chat`, text) };
+  const why = `was removed by ${author.nick}`;
+  if (person.until > 0) forget(application, person, why, told);
+  else {
+    lockOut(application, person, told);
+    person.formerRooms = [...person.rooms.keys()];
+    person.away = '';
+    application.removeEverywhere(person, why, 'quit');
+    state.setRights(person, 'member', 'removed');
+  }
+  return `removed ${person.nick}`;
+});
+
+/** Says why the key of a server cannot make this operator; undefined: it can. */
+export function refuseRescue(state: ChatState, { nick, code }: Rescue): Refusal | undefined {
+  const found = findPerson(state, nick);
+  return (found ? refuseGuest(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
+}
+
+/** How many lines the audit room has. */
+export function auditedLines({ roomsByKey }: ChatState): number {
+  return roomsByKey.get(AUDIT_ROOM)?.lines ?? 0;
+}
+
+/** Like `recover`, and makes an operator of the person. If nobody has the nick, it makes the person, too. */
+export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
+  const { state, round, steady } = application;
+  if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
+  const author = withoutCommand('server-key');
+  const found = findPerson(state, rescue.nick);
+  const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);
+  if (!found)
+    state.addPerson({ ...newPerson(key, nickName(rescue.nick, state.limits) as string), until: steady + LINK_MS });
+  const person = state.editPerson(key);
+  const done = recoverPerson(application, person, rescue.code, author);
+  state.setRights(person, 'operator');
+  person.muted = '';
+  application.audit(author, `${done} as an operator`);
+}
+
+/** @param by undefined: whoever has the key of a server @returns what was done, in words */
+function recoverPerson(
+  application: Application,
+  person: EditablePerson,
+  code: string,
+  author: Author,
+  by?: Person,
+): string {
+  const { state, steady } = application;
+  const who = by?.nick ?? 'somebody with the key of a server';
+  const { key, nick, state: before } = person;
+  const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
+  lockOut(application, person, { code: 'device-removed', message });
+  state.setCode(person, code, steady + LINK_MS, by?.key ?? '');
+  if (person.until > 0) person.until = person.codeUntil;
+  if (before === 'invited') {
+    // Its earlier inviter must not get a link to it again.
+    state.setInviter(person, by?.key ?? '');
+    return `invited ${nick}`;
+  }
+  state.setRights(person, person.role, 'active');
+  const leftAt = person.past.at(-1)?.to ?? 0;
+  for (const room of person.formerRooms) {
+    const found = state.roomsByKey.get(room);
+    // A room without lines may have ended since, and another one may have its key.
+    if (found && !found.isDeleted && found.since < leftAt) application.enter(person, state.editRoom(room));
+  }
+  person.formerRooms = [];
+  const conversation = conversationKey(key, by?.key ?? key);
+  const text = `${who} has recovered the account of ${nick}: all earlier devices and passwords have stopped working`;
+  const notifier = { ...author, session: NO_SESSION, seq: 0 };
+  application.addEvent(roomOfKey(state, conversation, conversation), notifier, { kind: 'notice', text });
+  return before === 'removed' ? `let ${nick} back in` : `recovered the account of ${nick}`;
+}
+
+/** Ends all that lets somebody in as this person, and all links that they have made. */
+function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
+  const { state } = application;
+  for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
+  state.revokeDevices(
+    person,
+    person.devices.map(({ key }) => key),
+  );
+  endLinksOf(application, person.key);
+}
+
+function unknown(who: string): Refusal {
+  return {
+    code: 'no-such-person',
+    message: `nobody has the nick ${excerpt(who)}; synod people list, or /people list, shows all`,
+  };
+}
+
+function refuseGuest({ nick, role }: Person): Refusal | undefined {
+  return role === 'guest'
+    ? { code: 'no-such-person', message: `${nick} is only a guest; invite them instead` }
+    : undefined;
+}
+
+function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefined {
+  if (!state.isOperator(key) || state.operators > 1) return undefined;
+  return { code: 'last-operator', message: `${nick} is the last operator; give somebody else that role first` };
+}
+
+/** A member who has made somebody's link could use it, and be the operator. */
+function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
+  if (now === 'removed') return { code: 'no-such-person', message: `${nick} was removed; recover them first` };
+  if (now === 'active' || codeBy === '' || state.isOperator(codeBy)) return undefined;
+  return {
+    code: 'no-such-person',
+    message: `${nick} has not joined yet, and ${state.nickOf(codeBy)} has their link; wait until then`,
+  };
+}
+
+// ---- Who is who ---------------------------------------------------------------------------------------------------
+
+/** `inviter`: a nick; '' for nobody. `lastUse`: of any device; 0: never. `linkUntil`: when an open link or code ends; 0: none. */
+const ACCOUNT_ROW = {
+  name: text,
+  person: count,
+  role: Role,
+  state: PersonState,
+  online: flag,
+  muted: flag,
+  inviter: text,
+  lastUse: count,
+  linkUntil: count,
+};
+type AccountRow = ValuesOf<typeof ACCOUNT_ROW>;
+
+function accountRow(chat: ChatState, person: Person): AccountRow {
+  const { key, nick: name, number, role, state, muted, inviter, devices, codeUntil } = person;
+  return {
+    ...{ name, person: number, role, state, online: chat.isOnline(key), muted: muted !== '' },
+    inviter: inviter && chat.nickOf(inviter),
+    lastUse: Math.max(0, ...devices.map(({ lastUse }) => lastUse)),
+    linkUntil: codeUntil > chat.steady ? chat.time + codeUntil - chat.steady : 0,
+  };
+}
+
+function accountWords(row: AccountRow, dateOf: (time: number) => string): string {
+  const { name, role, state, online, muted, inviter, lastUse, linkUntil } = row;
+  const parts = [
+    state === 'removed' ? 'removed' : role,
+    muted && 'muted',
+    online ? 'here' : lastUse > 0 ? `last here ${dateOf(lastUse)}` : state === 'invited' && 'has not joined',
+    linkUntil > 0 && `link open until ${dateOf(linkUntil)}`,
+    inviter !== '' && `invited by ${inviter}`,
+  ];
+  return `${name}: ${parts.filter(Boolean).join(', ')}`;
+}
+
+/** The first operator may look before they have a nick. */
+function maySee({ state, person, device }: Asking): boolean {
+  return state.isOperator(person) || state.isFirstOperator(device);
+}
+const NOT_OPERATOR = 'only operators of the cluster may see that';
+
+/** Everybody in the order of their nicks, from after the one that is named. */
+const accounts = query('accounts', ACCOUNT_ROW, {
+  answer: (asking) => {
+    if (!maySee(asking)) return NOT_OPERATOR;
+    const [{ state }, after] = [asking, fold(asking.name)];
+    return Array.from(state.people.values(), (person) => ({ person, order: fold(person.nick) }))
+      .filter(({ order }) => order > after)
+      .sort((a, b) => (a.order < b.order ? -1 : 1))
+      .slice(0, PEOPLE_ROWS)
+      .map(({ person }) => accountRow(state, person));
+  },
+  scans: (asking) => (maySee(asking) ? asking.state.people.size : 0),
+  words: (rows, _, dateOf) => [
+    ...listed(
+      'people',
+      rows.map((row) => accountWords(row, dateOf)),
+    ),
+    ...(rows.length === PEOPLE_ROWS ? [`more: /people list ${rows.at(-1)?.name}`] : []),
+  ],
+});
+
+/** One row about one person. `invited`: the nicks of those whom they invited. */
+const account = query(
+  'account',
+  { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
+  {
+    answer: (asking) => {
+      if (!maySee(asking)) return NOT_OPERATOR;
+      const [{ state, name }, person] = [asking, findPerson(asking.state, asking.name)];
+      if (!person) return unknown(name).message;
+      const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
+        .sort()
+        .slice(0, PEOPLE_ROWS);
+      return [
+        { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
+      ];
+    },
+    words: (rows, _, dateOf) =>
+      rows.flatMap((row) => [
+        accountWords(row, dateOf),
+        ...(row.formerNicks.length > 0 ? [`earlier nicks: ${row.formerNicks.join(', ')}`] : []),
+        `has invited: ${row.invited.join(', ') || 'nobody'}`,
+        ...listed(
+          'devices',
+          row.devices.map((device) => `${device.name}: ${useWords(device, dateOf)}`),
+        ),
+      ]),
+  },
+);
+
+export const people = feature({ commands: [setRole, internal(recover), removePerson], queries: [accounts, account] });

@@ -1,0 +1,125 @@
+/** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PEOPLE_ROWS } from '../chat/features/people';
+import type { RowOf } from '../chat/queries';
+import type { AnswerEvent } from '../client/session/events';
+import { linkOf, newCode } from '../client/session/invitations';
+import { table } from '../client/text/cluster';
+import { dateOf } from '../client/text/dates';
+import { answerLines, invitationWords } from '../client/text/events';
+import { ConfigError } from '../config/problems';
+import { EXIT, ExitError } from '../lib/exit';
+import { freshRandom, thisMachine } from '../lib/machine';
+import { hashOfCode } from '../wire/proof';
+import { askingServer } from './ask';
+import { configOf, tell, transportOf } from './context';
+import type { IdentityFlags } from './identity';
+import { printLink } from './invite';
+import { type OwnSession, withOwnSession } from './own-session';
+import { statusKeys } from './security';
+import { type TargetFlags, targetOf } from './target';
+
+export interface PeopleFlags extends TargetFlags, IdentityFlags {
+  readonly json?: boolean;
+}
+
+/** How long the servers may take to agree on a rescue, and how often they are asked. Milliseconds. */
+const RESCUE_MS = 10_000;
+const ASK_AGAIN_MS = 200;
+
+export function list(flags: PeopleFlags): Promise<void> {
+  return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
+    const all: RowOf<'accounts'>[] = [];
+    for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
+      const { rows } = await ask(own, 'accounts', all.at(-1)?.name ?? '');
+      got = rows.length;
+      all.push(...rows);
+    }
+    if (flags.json) return print(all.map((row) => JSON.stringify(row)));
+    const rows = all.map(({ name, role, state, online, lastUse, inviter }) => {
+      return [name, role, state, online ? 'now' : lastUse > 0 ? dateOf(lastUse) : '-', inviter || '-'];
+    });
+    print(table(['nick', 'role', 'state', 'last here', 'invited by'], rows));
+  });
+}
+
+export function show(nick: string, flags: PeopleFlags): Promise<void> {
+  return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
+    const answer = await ask(own, 'account', nick);
+    print(flags.json ? [JSON.stringify(answer.rows[0])] : answerLines(answer));
+  });
+}
+
+export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleFlags): Promise<void> {
+  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'role', who: nick, role: wanted }));
+    print([
+      flags.json
+        ? JSON.stringify({ nick, role: wanted })
+        : `${nick} is ${wanted === 'operator' ? 'an' : 'a'} ${wanted} now`,
+    ]);
+  });
+}
+
+export function remove(nick: string, why: readonly string[], flags: PeopleFlags): Promise<void> {
+  return withOwnSession(targetOf(flags), flags, 'command', async (own) => {
+    const { session, done } = own;
+    // First, as operators may remove themselves.
+    const [before] = (await own.inTime(session.query('account', nick))) ?? [];
+    await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
+    if (flags.json) return print([JSON.stringify({ nick, state: 'removed', invited: before?.invited })]);
+    if (before?.state !== 'active' || before.role === 'guest') return print([`${nick} is removed`]);
+    print([
+      `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
+      `their lines and their nick stay; synod people recover ${nick} undoes this`,
+      ...(before.invited.length > 0
+        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in`]
+        : []),
+    ]);
+  });
+}
+
+export function recover(nick: string, flags: PeopleFlags & { readonly serverKey?: boolean }): Promise<void> {
+  if (flags.serverKey) return rescue(nick, flags);
+  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+    const invited = await done(session.invite({ type: 'recover', nick }));
+    printLink(nick, invited.link ?? '', invitationWords(invited), flags);
+  });
+}
+
+/** For an operator who has lost everything. Asks all servers, as one of them may be cut off from the others. */
+async function rescue(nick: string, flags: PeopleFlags): Promise<void> {
+  const [config, { wayIn }] = [configOf(flags), targetOf(flags)];
+  const keys = statusKeys(config, flags, tell);
+  if (!keys.servers) throw new ConfigError([`${config.keys}: has no key of a server; run this on a host that has one`]);
+  const code = newCode('recover', thisMachine);
+  const request = { type: 'RescueRequest', rescue: { nick, code: hashOfCode(code) } } as const;
+  const transport = transportOf(config, freshRandom(), keys.security);
+  try {
+    for (const endMs = performance.now() + RESCUE_MS; performance.now() < endMs; await sleep(ASK_AGAIN_MS)) {
+      const answers = await Promise.all(
+        config.servers.map((one) => askingServer(config, one, transport, (put) => put(request))),
+      );
+      const replies = answers.flatMap((one) =>
+        one !== 'silent' && one.message.type === 'RescueReply' ? [one.message] : [],
+      );
+      if (replies.some(({ isDone }) => isDone)) {
+        const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
+        return printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
+      }
+      if (replies[0] && replies.every(({ refusal }) => refusal !== ''))
+        throw new ExitError(EXIT.failure, replies[0].refusal);
+    }
+  } finally {
+    await transport.close();
+  }
+  throw new ExitError(EXIT.unconfirmed, `${config.cluster}: no majority confirmed it; see synod status, and try again`);
+}
+
+async function ask<What extends 'accounts' | 'account'>({ session, done }: OwnSession, what: What, name: string) {
+  return (await done(session.ask({ type: 'query', what, name }))) as AnswerEvent<What>;
+}
+
+function print(lines: readonly string[]): void {
+  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+}

@@ -1,0 +1,56 @@
+/** `/people`: who is here, and all that `synod invite` and `synod people` do. */
+import { optional, text } from '../../lib/schema';
+import { type Action, ask, bareNick, invite, needs, post } from './actions';
+import { type CommandEntry, type JsonForm, jsonForm } from './entry';
+
+const here = (mask: string) => ask({ type: 'query', what: 'people', name: mask });
+const list = (after: string) => ask({ type: 'query', what: 'accounts', name: after });
+const show = (nick: string) => ask({ type: 'query', what: 'account', name: nick });
+
+export const PEOPLE: CommandEntry = {
+  name: 'people',
+  usage: '[MASK|invite NICK]',
+  help: 'list who is here, or only nicks like al*; invite gives a link for somebody new',
+  action: people,
+};
+
+/** What `/help operators` says about it. */
+export const PEOPLE_FOR_OPERATORS = [
+  ['/people list', 'list everybody, with role and last visit'],
+  ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
+  ['/people role NICK operator|member', 'give somebody that role'],
+  ['/people recover NICK', 'end all their devices and passwords, and get a new link for them; undoes remove'],
+  ['/people remove NICK [WHY]', 'put somebody out at once; their lines and their nick stay'],
+] as const;
+
+/** Those that do not follow from a command of the chat. */
+export const PEOPLE_JSON: readonly JsonForm[] = [
+  jsonForm('people', { mask: optional(text) }, ({ mask = '' }) => here(mask)),
+  jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => list(after)),
+  jsonForm('account', { nick: text }, ({ nick }) => show(nick)),
+  jsonForm('invite-person', { nick: text }, ({ nick }) => invite({ type: 'invite-person', nick })),
+  jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
+];
+
+function people(typed: string): Action {
+  const [, verb = '', who = '', rest = ''] = /^(\S*)\s*(\S*)\s*(.*)$/s.exec(typed) ?? [];
+  const nick = bareNick(who);
+  const withNick = (action: Action) => (nick === '' || rest !== '' ? needs(`people ${verb}`, 'NICK') : action);
+  switch (verb) {
+    case 'list':
+      return list(nick);
+    case 'show':
+      return withNick(show(nick));
+    case 'invite':
+      return withNick(invite({ type: 'invite-person', nick }));
+    case 'recover':
+      return withNick(invite({ type: 'recover', nick }));
+    case 'remove':
+      return nick === '' ? needs('people remove', 'NICK') : post({ type: 'remove-person', who: nick, text: rest });
+    case 'role':
+      if (rest !== 'operator' && rest !== 'member') return needs('people role', 'NICK, and operator or member');
+      return post({ type: 'role', who: nick, role: rest });
+    default:
+      return who === '' ? here(verb) : needs('people', 'a MASK; or invite, list, show, role, recover or remove');
+  }
+}
