@@ -20,9 +20,9 @@ export interface Configuration extends Record<string, unknown> {
   /** Missing if there is only one. */
   balancers?: { id: number; clients: string; servers: string }[];
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
+  access: 'open' | 'closed';
   people: {
-    operators?: readonly string[];
-    listed?: readonly string[];
+    firstOperator?: string;
     unlimited?: readonly string[];
     guests?: boolean;
   };
@@ -59,13 +59,15 @@ export class RealCluster {
     this.file = path.join(folder, 'cluster.json');
   }
 
-  /** Runs `synod init`. Starts nothing. */
+  /** Runs `synod init --open`. Starts nothing. */
   protected async init(servers: number, balancers: number, ...flags: readonly string[]): Promise<void> {
     const upTo = (length: number) => Array.from({ length }, (_, at) => at + 1);
     [this.serverIds, this.balancerIds] = [upTo(servers), upTo(balancers)];
     const basePort = await freePorts(2 * (servers + balancers));
     const words = [`--servers=${servers}`, `--balancers=${balancers}`, `--base-port=${basePort}`, ...flags];
-    await promisify(execFile)(process.execPath, [BIN, 'init', ...words, '--out', this.folder], { env: process.env });
+    await promisify(execFile)(process.execPath, [BIN, 'init', '--open', ...words, '--out', this.folder], {
+      env: process.env,
+    });
   }
 
   /** The configuration as the file has it now. */

@@ -191,10 +191,7 @@ function personFor(application: Application, open: Open): PersonKey {
   const first = runs.length;
   const person = found ? state.editPerson(found.key) : addPerson(application, open);
   if (!hasDevice(person, open.key)) addDevice(application, person, open);
-  if (state.isFirstOperator(open.key) && person.role === 'member') {
-    state.setRights(person, 'operator');
-    application.audit(withoutCommand(person.nick, person.number), 'is the first operator');
-  }
+  makeFirstOperator(application);
   if (person.cameAs === 'command' && open.visit === undefined) {
     person.cameAs = 'chat';
     if (open.code === '' && !isMeant(state, person, open))
@@ -202,6 +199,16 @@ function personFor(application: Application, open: Open): PersonKey {
   }
   work.charge(person.key, runs, first);
   return person.key;
+}
+
+/** Makes the first operator, if the cluster has none and their device is known. */
+function makeFirstOperator(application: Application): void {
+  const { state } = application;
+  const device = state.access.firstOperator ?? '';
+  const person = state.isFirstOperator(device) ? state.people.get(state.personOf(device)) : undefined;
+  if (person?.role !== 'member' || !hasDevice(person, device)) return;
+  state.setRights(state.editPerson(person.key), 'operator');
+  application.audit(withoutCommand(person.nick, person.number), 'is the first operator');
 }
 
 function addPerson({ state, round }: Application, open: Open): EditablePerson {
@@ -242,6 +249,7 @@ export function applyAccess(application: Application, rules: AccessRules): void 
   state.setAccess(rules);
   const text = `access is ${mode}, ${guests ? 'with' : 'without'} guests; ${unlimited.length} unlimited`;
   application.audit(withoutCommand('configuration'), text);
+  makeFirstOperator(application);
   for (const { id, person: key } of [...state.sessions.values()]) {
     const person = state.people.get(key);
     if (person ? !mayStay(rules, person) : mode === 'closed')

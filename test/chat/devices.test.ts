@@ -1,8 +1,9 @@
 /** People with several devices, each with a key of its own. */
+
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
 import { MAX_DEVICES_EVER } from '../../src/chat/people';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
 import { listDevices, listMembers } from './queries';

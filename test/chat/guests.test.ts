@@ -1,8 +1,9 @@
 /** What is left of a guest who was forgotten. */
+
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { GUEST_MS, MAX_ORPHANED } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { backupOf, linesIn } from '../backup/folders';
 import { keyFor } from '../people';

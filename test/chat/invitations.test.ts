@@ -1,6 +1,7 @@
 /** Invitations by link. */
+
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, told, verdicts, World } from './world';
 

@@ -1,8 +1,8 @@
 /** Who owns a nick, who may connect, and what operators can do. */
 
+import type { RulingKind } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
-import type { RulingKind } from '../../src/chat/permissions';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
 import { askInWords, listMembers, listRooms } from './queries';

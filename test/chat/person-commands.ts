@@ -1,8 +1,8 @@
 /** Random commands about nicks and devices, commands of operators, and ways to open a session. */
 import fc from 'fast-check';
+import type { RulingKind } from '../../src/chat/access';
 import type { Command, Open } from '../../src/chat/commands';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
-import type { RulingKind } from '../../src/chat/permissions';
 import { ROOM_RULES } from '../../src/chat/rooms';
 import { keyFor } from '../people';
 import { id } from './world';

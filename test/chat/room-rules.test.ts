@@ -1,9 +1,9 @@
 /** What operators of a room may do there, and others may not. */
 import fc from 'fast-check';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { matches } from '../../src/chat/names';
 import { ONGOING } from '../../src/chat/people';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { keyFor } from '../people';
 import { ask, askInWords, listInvited, listMembers, listRooms } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';

@@ -1,9 +1,10 @@
 /** What one person may take of a round and of the state, and what gives it back. */
+
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, Entry } from '../../src/chat/commands';
 import { madeUpKey } from '../../src/chat/forgetting';
 import type { ChatLimits } from '../../src/chat/limits';
 import { newPerson } from '../../src/chat/people';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { ALICE, BOB, groupOf, id, say, told, verdicts, World } from './world';
 

@@ -3,11 +3,11 @@
  */
 
 import fc from 'fast-check';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Batch, type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
 import type { Applied } from '../../src/chat/events';
 import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { ChatState } from '../../src/chat/state';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { CODES, deviceCommands, opens, personCommands, SPARE_KEYS } from './person-commands';

@@ -1,14 +1,15 @@
 /** A chat state for tests. Each call applies one round and returns its results. */
 
+import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, type Seen, toGroupCommands } from '../../src/chat/commands';
 import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
 import { eventsOf } from '../../src/chat/events';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { type Retention, retentionText } from '../../src/chat/retention';
 import { ChatState } from '../../src/chat/state';
+import { hashOfCode } from '../../src/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';
 
 export const LIMITS: ChatLimits = {
@@ -20,9 +21,8 @@ export const LIMITS: ChatLimits = {
   foundedPerPerson: 2000,
   sessions: 6,
   sessionsPerPerson: 3,
-  nicksPerPerson: 3,
-  nicks: 8,
-  rulings: 4,
+  invitedPerPerson: 3,
+  people: 8,
   sessionWindow: 16,
   outcomesPerPerson: 8192,
   roundWork: 2 * 1024 * 1024,
@@ -35,11 +35,17 @@ export function id(number: number): SessionId {
   return number.toString(16).padStart(16, '0');
 }
 
+/** What the log has of a code. */
+export const code = hashOfCode;
+
 export const ALICE = id(0xa);
 export const BOB = id(0xb);
 
 type OpenFields = Partial<
-  Pick<Open, 'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'attachment' | keyof Seen>
+  Pick<
+    Open,
+    'session' | 'nick' | 'key' | 'device' | 'code' | 'named' | 'guest' | 'resume' | 'attachment' | 'visit' | keyof Seen
+  >
 >;
 
 /** The results of a batch, with single events instead of runs. */
@@ -103,10 +109,9 @@ export class World {
     return this.apply({ type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more });
   }
 
-  /** Makes the people of these sessions operators. */
-  governedBy(...operators: readonly SessionId[]): this {
-    const rules = { ...OPEN_TO_ALL, operators: operators.map(keyFor) };
-    this.apply({ type: 'access', rules });
+  /** Makes the person of this session the first operator: now, or when they come. @param rules who else may come in */
+  governedBy(operator: SessionId, rules: Partial<AccessRules> = {}): this {
+    this.apply({ type: 'access', rules: { ...OPEN_TO_ALL, ...rules, firstOperator: keyFor(operator) } });
     return this;
   }
 

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { verify } from '../../src/cli/verify';
 import { snapshotChunks } from '../../src/data-folder/snapshot-file';
 import { History } from '../../src/history/history';

@@ -1,9 +1,9 @@
 /** Greedy members, guests and operators against the state machine, with all that they send in a moment in one round. */
 import fc from 'fast-check';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, GroupCommand } from '../../src/chat/commands';
 import type { PersonKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import type { ChatState } from '../../src/chat/state';
 import { openSnapshot, snapshotChunks } from '../../src/data-folder/snapshot-file';
 import { History } from '../../src/history/history';

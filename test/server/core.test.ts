@@ -1,6 +1,7 @@
 /** What the server's core tells its clients, and when. The test does all steps by hand. */
+
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { eventsOf } from '../../src/chat/events';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { openRequest, personKey, salt, sessionId } from '../people';
 import { LIMITS, ServerHarness, say } from './harness';
 

@@ -1,6 +1,6 @@
 /** A whole cluster in this process, on real sockets. Published messages get lost on purpose. */
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type ClusterReport, look } from '../../src/cli/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';

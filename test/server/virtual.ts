@@ -3,9 +3,9 @@
  * can be killed and wiped.
  */
 
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import type { ChatLimits } from '../../src/chat/limits';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { loadStored } from '../../src/data-folder/stored';
 import { seededRandom } from '../../src/lib/prng';

@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
+import { OPEN_TO_ALL } from '../../src/chat/access';
 import { FIRST_LIMITS } from '../../src/chat/limits';
-import { OPEN_TO_ALL } from '../../src/chat/permissions';
 import { thisMachine } from '../../src/lib/machine';
 import { importFiles } from '../../src/transfer/import';
 import { linesIn, newFolder } from '../backup/folders';

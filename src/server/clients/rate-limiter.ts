@@ -67,11 +67,6 @@ export class RateLimiter {
     this.accountOf(person, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
   }
 
-  /** Whether the person has caused more work than their rate has paid for. */
-  isInDebt(person: PersonKey, nowMs: number): boolean {
-    return (this.accounts.get(person)?.bucket.waitMs(0, nowMs) ?? 0) > 0;
-  }
-
   isWaiting(session: SessionId): boolean {
     return this.waiting.has(session);
   }

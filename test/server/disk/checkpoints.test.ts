@@ -1,6 +1,6 @@
 /** Snapshots and volumes follow from the log alone, however late a server writes them. */
 import fc from 'fast-check';
-import { OPEN_TO_ALL } from '../../../src/chat/permissions';
+import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { SnapshotReader } from '../../../src/chat/snapshot';
 import { SchemaError } from '../../../src/lib/schema';
 import type { FileWork } from '../../../src/server/disk/file-work';

@@ -2,7 +2,7 @@
  * Which messages a server accepts from its peers and the balancer. Each answer carries the number of its question, so
  * that late ones can be ignored.
  */
-import { OPEN_TO_ALL } from '../../../src/chat/permissions';
+import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { defaultLimits } from '../../../src/config/limits';
 import type { ClusterConfig } from '../../../src/config/schema';
 import { createLogger } from '../../../src/lib/log';
