@@ -225,7 +225,8 @@ function applyEntry(application: Application, entry: Entry): void {
     if (!isBorn(state.birth)) state.birth = entry.id;
     return;
   }
-  if (!isBorn(state.birth)) return;
+  // Paxos follows a change of members even if the birth was lost with its leader.
+  if (!isBorn(state.birth) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
       return applyGroup(application, entry);

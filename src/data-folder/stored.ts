@@ -37,8 +37,8 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     const isBetter = snapshot.round <= log.state.committed && missing.length < (best?.missing.length ?? Infinity);
     if (isBetter) best = { log, snapshot, missing };
   }
-  if (best) return best;
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
+  if (best) return best;
   const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
   throw new StorageError('corrupt', what);
 }

@@ -48,7 +48,7 @@ test('if the latest snapshot is gone, the one before counts', async () => {
 });
 
 test('a volume of its own history that is missing does not stop a server, but it has to get it again', async () => {
-  const { disk, load } = await storeWith([5]);
+  const { disk, load } = await storeWith([5], { first: 5 });
   const [name] = await disk.list('history');
   await remove(disk, 'history', 0);
   const { snapshot, missing } = await load();
@@ -64,7 +64,7 @@ test('a snapshot of a peer does not count before all of its volumes are there', 
 });
 
 test('a snapshot that lacks volumes gives way to an older one that has them: the log has the rest', async () => {
-  const { disk, load } = await storeWith([5]);
+  const { disk, load } = await storeWith([5], { first: 5 });
   const [own] = await disk.list('history');
   const storage = await storageOn(disk);
   const { chat } = played(rounds.slice(0, 8));
@@ -74,6 +74,12 @@ test('a snapshot that lacks volumes gives way to an older one that has them: the
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });
   await disk.remove(`history/${own}`);
   expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: volumes });
+});
+
+test('a snapshot that lacks volumes gives way to a log that has all rounds', async () => {
+  const { disk, load } = await storeWith([5]);
+  await remove(disk, 'history', 0);
+  expect(await load()).toMatchObject({ snapshot: undefined, missing: [] });
 });
 
 test('a log that begins after the last snapshot counts as damage', async () => {

@@ -93,6 +93,8 @@ export class Checks {
   private readonly digests: string[] = [];
   /** Every message of the log, by its position; and all lines of each room. */
   private readonly lines = new Map<number, string>();
+  /** What tells the messages apart: their texts. Only the greedy member says the same again, so there it is the command. */
+  private readonly posts: string[] = [];
   private readonly rooms = new Map<string, KeptLine[]>();
   private readonly files: KeptFiles;
   private readonly seen = new Map<ServerCore, Seen>();
@@ -372,9 +374,9 @@ export class Checks {
   /** Each acknowledged post is in the log, where it was said to be, once; and no post is there twice. */
   committedOnce(posts: readonly Posted[]): void {
     const found = new Set<string>();
-    for (const text of this.lines.values()) {
-      if (found.has(text)) throw new Violation('exactly once', `${text} was committed twice`);
-      found.add(text);
+    for (const post of this.posts) {
+      if (found.has(post)) throw new Violation('exactly once', `${post} was committed twice`);
+      found.add(post);
     }
     for (const { text, acked } of posts) {
       this.made += 1;
@@ -512,7 +514,9 @@ export class Checks {
         throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
       }
       this.made += this.repeats.check(outcomes);
-      for (const { kind, room, position, text, seq } of eventsOf(runs)) {
+      for (const { kind, room, position, text, session, seq, author } of eventsOf(runs)) {
+        const isGreedy = author === this.reference.people.get(GREEDY_KEY)?.number;
+        if (kind === 'message') this.posts.push(isGreedy ? `${session} ${seq}` : text);
         if (kind === 'message') this.lines.set(position, text);
         if (LINES.has(kind)) this.linesIn(room).push({ position, text });
         // What the configuration says is no command's doing.
