@@ -172,6 +172,10 @@ export class Checks {
     return this.reference.position;
   }
 
+  hasNick(nick: string): boolean {
+    return this.reference.nicks.holderOf(nick) !== undefined;
+  }
+
   /** How many lines were said in a room. */
   linesOf(room: string): number {
     return this.reference.roomsByKey.get(room)?.lines ?? 0;
@@ -514,13 +518,13 @@ export class Checks {
         throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
       }
       this.made += this.repeats.check(outcomes);
-      for (const { kind, room, position, text, session, seq, author } of eventsOf(runs)) {
+      for (const { kind, room, position, text, session, seq, author, nick } of eventsOf(runs)) {
         const isGreedy = author === this.reference.people.get(GREEDY_KEY)?.number;
         if (kind === 'message') this.posts.push(isGreedy ? `${session} ${seq}` : text);
         if (kind === 'message') this.lines.set(position, text);
         if (LINES.has(kind)) this.linesIn(room).push({ position, text });
-        // What the configuration says is no command's doing.
-        if (kind === 'audit' && seq > 0 && !text.endsWith(GREEDY_KEY)) this.ruled += 1;
+        // Only members count what they did.
+        if (kind === 'audit' && /^c\d/.test(nick)) this.ruled += 1;
       }
     }
     this.digests.push(this.reference.digest());

@@ -21,7 +21,7 @@ import { createPeerCodec } from '../../src/wire/peer';
 import { person } from '../people';
 import { Agenda } from './agenda';
 import { Checks, type OpenedShell, type Watched } from './checks';
-import { configOf, NEXT_VERSION, serverConfigOf } from './config';
+import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
 import { Member } from './member';
@@ -448,7 +448,7 @@ export class VirtualCluster {
       random,
       nowMs: () => this.agenda.nowMs,
       history: this.memberCount % 3 === 0 ? 10 : 0,
-      setsRetention: this.memberCount === 1,
+      isWardenIn: () => this.checks.hasNick(WARDEN.nick),
       shortLived: this.plan.shortLived,
       note: (what) => this.note(name, what),
     });

@@ -7,6 +7,16 @@ import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 
+/** The first operator (warden.ts), its private room, and the members whom it makes operators. */
+export const WARDEN = { nick: 'warden', number: 9100 };
+export const VAULT = 'vault';
+export const OPERATORS = ['c1', 'c2'];
+/**
+ * A room that keeps only its last lines, so that files with older ones are written again, and that people leave. What clients
+ * see of it is not judged.
+ */
+export const SHORT_LIVED = { room: 'corridor', lines: 10 };
+
 export function serverConfigOf(id: number): ServerConfig {
   return { id, pub: `pub-${id}`, rep: `rep-${id}`, dataDir: '' };
 }
@@ -21,8 +31,7 @@ export function configOf(plan: Plan): ClusterConfig {
     balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
     keys: '',
-    // The first to come keep order.
-    access: { ...OPEN_TO_ALL, operators: [1, 2].map(personKey) },
+    access: { ...OPEN_TO_ALL, firstOperator: personKey(WARDEN.number) },
     limits: limits(plan),
   };
 }

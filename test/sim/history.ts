@@ -6,6 +6,7 @@
  * (Defago, Schiper, Urban: Total Order Broadcast and Multicast Algorithms, 2004; with the order of real time on top: what
  * was acknowledged before another line was posted comes before it.)
  */
+import type { ClientEvent } from '../../src/client/session/events';
 
 /** A line that a client posted. */
 export interface Posted {
@@ -229,4 +230,11 @@ function checkComplete(transcripts: readonly Transcript[], order: ReadonlyMap<nu
       if (last !== undefined && last !== end) wrong.push(`${client} saw ${room} up to ${last}, it goes up to ${end}`);
     }
   }
+}
+
+/** The counts of the secrets in an event (warden.ts). */
+export function secretsIn(event: ClientEvent): readonly number[] {
+  const lines =
+    event.type === 'history' || event.type === 'found' ? event.lines : event.type === 'message' ? [event] : [];
+  return lines.flatMap(({ text }) => /^secret (\d+)/.exec(text)?.slice(1).map(Number) ?? []);
 }

@@ -1,22 +1,20 @@
 /** A client of the virtual cluster: a device of a person who joins rooms, talks, and remembers what was said and shown. */
+
 import type { Command } from '../../src/chat/commands';
 import { Client } from '../../src/client/session/client';
 import { type ClientEvent, isOtherLog, type MessageEvent } from '../../src/client/session/events';
 import type { ClusterConfig } from '../../src/config/schema';
 import { unreachable } from '../../src/lib/assert';
 import { type Random, randomInt } from '../../src/lib/prng';
-import { keyText, type Signer } from '../../src/lib/signer';
+import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/transport/transport';
+import { OPERATORS, SHORT_LIVED, VAULT, WARDEN } from './config';
 import type { Page, Posted, Shown, Transcript } from './history';
+import { secretsIn } from './history';
 import type { VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const ROOMS = ['lobby', 'attic', 'cellar'];
-/**
- * A room that keeps only its last lines, so that files with older ones are written again, and that people leave. What clients
- * see of it is not judged.
- */
-const SHORT_LIVED = { room: 'corridor', lines: 10 };
 /** Refusals that a person may cause: somebody whom it speaks to is gone, or it may not do what it wants to. */
 const EXPECTED_ERRORS = [
   'no-such-nick',
@@ -28,10 +26,11 @@ const EXPECTED_ERRORS = [
   'is-operator',
   'no-such-person',
   'bad-room',
+  'no-such-room',
 ];
 /** The number of lines that a room had when this client came, if its person was in it already. */
 const SOMEWHERE = -1;
-/** The id of questions for all lines of a conversation. */
+/** What the ids begin with of questions for all lines of a conversation. */
 const WHOLE = 'whole';
 /** What the ids of what operators do begin with. */
 const RULING = 'ruling';
@@ -69,8 +68,8 @@ export interface MemberOptions {
   readonly nowMs: () => number;
   /** How many earlier lines it asks for. */
   readonly history: number;
-  /** It sets how much the room with a short memory keeps. */
-  readonly setsRetention: boolean;
+  /** Whether the warden has its nick by now. */
+  readonly isWardenIn: () => boolean;
   /** The share of what it does that is talk in that room. */
   readonly shortLived: number;
   /** Told of what it says, and of what it is told. */
@@ -123,7 +122,6 @@ export class Member {
       ready: () => this.readyPromise,
     });
     for (const room of [...this.home, SHORT_LIVED.room]) this.client.post({ type: 'join', room });
-    if (options.setsRetention) this.limitRoom();
   }
 
   /** Everything that it said has an outcome, and every question an answer. */
@@ -172,11 +170,11 @@ export class Member {
     else if (dice < 0.9) this.command({ type: 'topic', room, text: `topic ${this.said}` });
     else if (dice < 0.93) this.direct();
     else if (dice < 0.94) this.command({ type: 'away', text: dice < 0.935 ? 'for a while' : '' });
-    else if (dice < 0.945)
-      this.command({ type: 'nick', nick: this.pick([this.person, this.person + SECOND, this.pickNick()]) });
+    else if (dice < 0.945) this.rename();
     else if (dice < 0.95) this.wander();
     else if (dice < 0.955) this.rule(room);
-    else if (dice < 0.97) this.client.ask({ type: 'query', what: 'names', name: room });
+    else if (dice < 0.965) this.client.ask({ type: 'query', what: 'names', name: room });
+    else if (dice < 0.975) this.client.ask({ type: 'history', room: VAULT, before: 0, limit: 5 });
     else this.client.ask({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
   }
 
@@ -215,13 +213,6 @@ export class Member {
     return this.home.every((room) => this.joined.has(room));
   }
 
-  private limitRoom(): void {
-    const { room, lines: count } = SHORT_LIVED;
-    this.rulings.tried += 1;
-    const command = { type: 'retain', room, ageMs: 0, count, bytes: 0, confirmed: true } as const;
-    this.client.post(command, `${RULING} ${this.rulings.tried}`);
-  }
-
   /** Lines that are soon gone. */
   private chatter(): void {
     for (let count = randomInt(this.random, 1, 9); count > 0; count -= 1) {
@@ -234,6 +225,11 @@ export class Member {
   private wander(): void {
     const { room } = SHORT_LIVED;
     this.command(this.random.next() < 0.5 ? { type: 'join', room } : { type: 'leave', room, text: '' });
+  }
+
+  private rename(): void {
+    const taken = this.options.isWardenIn() ? [WARDEN.nick] : [];
+    this.command({ type: 'nick', nick: this.pick([this.person, this.person + SECOND, ...taken]) });
   }
 
   private pickNick(): string {
@@ -252,9 +248,9 @@ export class Member {
     const text = `${this.name} has a reason`;
     const command = this.pick<Command>([
       { type: 'slow', room, pauseMs: this.pick(PAUSES_MS) },
-      { type: 'rule', ruling: 'mute', who, text },
-      { type: 'pardon', ruling: 'mute', who, text },
-      { type: 'pardon', ruling: 'mute', who, text },
+      { type: 'mute', who, on: true, text },
+      { type: 'mute', who, on: false, text },
+      { type: 'mute', who, on: false, text },
     ]);
     this.rulings.tried += 1;
     this.client.post(command, `${RULING} ${this.rulings.tried}`);
@@ -279,6 +275,7 @@ export class Member {
   }
 
   private onEvent(event: ClientEvent): void {
+    if (secretsIn(event).length > 0) throw new Violation('readers', `${this.name} got a secret`);
     if (this.keptThrough !== undefined) return this.onEventAfter(event);
     if ('room' in event && event.room === SHORT_LIVED.room) return;
     switch (event.type) {
@@ -301,7 +298,6 @@ export class Member {
         break;
       case 'presence':
         if (event.event === 'join' && firstNick(event.nick) === this.person) this.onJoined(event.room, event.index);
-        // All nicks are somebody's, and whoever is gone may come back.
         if (event.event === 'nick' && firstNick(event.text) !== firstNick(event.nick))
           throw new Violation('nicks are owned', `${event.nick} took ${event.text}`);
         break;
@@ -315,7 +311,7 @@ export class Member {
         const lines = event.lines.flatMap((line) => (line.type === 'message' ? [shownOf(line)] : []));
         this.pages.push({ room: firstNick(event.room), lines, more: event.more });
         for (const { text } of lines) this.texts.add(text);
-        if (event.id === WHOLE && event.more && lines[0]) this.readAll(event.room, lines[0].index);
+        if (event.id?.startsWith(WHOLE) && event.more && lines[0]) this.readAll(event.room, lines[0].index);
         this.options.note(`gets ${lines.length} lines of ${event.room}, from ${lines[0]?.index ?? 'nowhere'} on`);
         break;
       }
@@ -366,7 +362,7 @@ export class Member {
 
   /** Reads a conversation with lines from before this client came. @param before an index; 0: from the end */
   private readAll(room: string, before: number): void {
-    const origin = { id: WHOLE, line: 0 };
+    const origin = { id: `${WHOLE} ${room} ${before}`, line: 0 };
     this.client.ask({ type: 'history', room, before, limit: PAGE_LINES }, origin);
   }
 
@@ -388,6 +384,9 @@ export class Member {
   private onError(code: string, message: string, id = ''): void {
     if (!EXPECTED_ERRORS.includes(code)) throw new Violation('no errors', `${this.name} was told ${code}: ${message}`);
     if (id.startsWith(RULING)) this.rulings.refused += 1;
+    // The other person has taken their other nick meanwhile.
+    const [kind, room = '', before] = id.split(' ');
+    if (kind === WHOLE) this.readAll(room === firstNick(room) ? room + SECOND : firstNick(room), Number(before));
     const post = this.byId.get(id);
     if (!post) return;
     if (post.acked || post.refused) throw new Violation('acknowledged once', `${id} has two outcomes`);
@@ -396,9 +395,8 @@ export class Member {
   }
 
   private onRuled(id: string): void {
-    const { config, signer } = this.options;
     this.rulings.acked += 1;
-    if (config.access.operators.includes(keyText(signer.key))) return;
+    if (OPERATORS.includes(this.person)) return;
     throw new Violation('operators rule', `${this.name} did ${id}, and is no operator`);
   }
 

@@ -355,6 +355,21 @@ export const mutants: readonly Mutant[] = [
     from: 'this.options.core.members.speaks',
     to: 'this.options.core.members.version',
   }),
+  mutant('a-lost-device-hears-the-rest-of-the-round', {
+    path: 'src/server/applier.ts',
+    from: 'if (client) client.live = false;',
+    to: '',
+  }),
+  mutant('recovering-leaves-sessions-open', {
+    path: 'src/chat/features/people.ts',
+    from: 'application.end(state.edit(id), refusal);',
+    to: 'void [id, refusal];',
+  }),
+  mutant('anybody-reads-a-private-room', {
+    path: 'src/chat/state.ts',
+    from: 'return this.people.get(person)?.rooms.has(room) ?? false;',
+    to: 'return true;',
+  }),
   // These were real, until the simulator found them.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',
@@ -362,14 +377,14 @@ export const mutants: readonly Mutant[] = [
     to: 'if (!live)',
   }),
   mutant('a-nick-is-whoevers-wants-it', {
-    path: 'src/chat/claims.ts',
-    from: 'if (claim.key !== key && !isOffered) return claim;',
-    to: '',
+    path: 'src/chat/nicks.ts',
+    from: 'if (!conflict) return undefined;',
+    to: 'if (conflict !== null) return undefined;',
   }),
   mutant('anybody-rules', {
     path: 'src/chat/checks.ts',
-    from: "if (permissions.isOperator(key)) return undefined;\n  return { code: 'not-operator'",
-    to: "if (permissions !== undefined) return undefined;\n  return { code: 'not-operator'",
+    from: "if (state.isOperator(key)) return undefined;\n  return { code: 'not-operator', message: `only operators of the cluster",
+    to: "if (state !== undefined) return undefined;\n  return { code: 'not-operator', message: `only operators of the cluster",
   }),
   mutant('rulings-without-a-record', {
     path: 'src/chat/apply.ts',

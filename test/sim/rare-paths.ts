@@ -52,6 +52,7 @@ export const RARE_PATHS = [
   'a change entered by another process',
   'a change entered with another disk',
   'commands deferred to a later round',
+  'a device put out',
   'a version switched on',
   'a server too old for its log',
   'a group repeated',

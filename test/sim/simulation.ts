@@ -12,6 +12,7 @@ import { Restores } from './restores';
 import { Trace, Violation } from './trace';
 import { Trouble } from './trouble';
 import { Upgrades } from './upgrades';
+import { Warden } from './warden';
 
 /** Once the faults have stopped, everything is as it should be within this virtual time. */
 const CALM_WITHIN_MS = 30_000;
@@ -83,6 +84,7 @@ class Run {
     for (const fault of plan.faults) this.trouble.plan(fault);
     this.talk();
     const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
+    const warden = new Warden(cluster, plan.seed);
     const operator = new Operator(cluster, plan, this.trouble);
     if (plan.changesMembers) operator.start();
     const upgrades = new Upgrades(cluster, plan);
@@ -101,6 +103,7 @@ class Run {
       const mendedAtMs = cluster.nowMs;
       this.trouble.mend();
       if (greedy) await this.goOnDespiteGreed(greedy);
+      await this.letVisitorIn(warden);
       await this.goOn(() => this.isEqual());
       calmAfterMs = cluster.nowMs - mendedAtMs;
       for (const lasting of plan.lasting) await this.goOnDespite(lasting);
@@ -154,6 +157,15 @@ class Run {
     await this.until(isServed, cluster.nowMs + CALM_WITHIN_MS);
     if (!isServed()) cluster.violate(new Violation('shares', 'beside a greedy member, a calm one is not served'));
     greedy.stop();
+  }
+
+  private async letVisitorIn(warden: Warden): Promise<void> {
+    const { cluster } = this;
+    const isDone = warden.finish();
+    await this.until(isDone, cluster.nowMs + CALM_WITHIN_MS);
+    if (!isDone())
+      cluster.violate(new Violation('goes on', "the visitor's new device is not in, or an old one is not out"));
+    warden.stop();
   }
 
   private async goOnWithoutBalancer(): Promise<void> {

@@ -1,0 +1,162 @@
+/**
+ * The first operator. While the faults come, it invites a visitor into a private room, recovers the account, and removes it.
+ *
+ * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
+ * device that it let in at one count may never get a secret with a higher one, and nobody else may get any.
+ */
+
+import type { Command } from '../../src/chat/commands';
+import { Client, type ConnectOptions } from '../../src/client/session/client';
+import type { ClientEvent } from '../../src/client/session/events';
+import type { Random } from '../../src/lib/prng';
+import { person } from '../people';
+import type { VirtualCluster } from './cluster';
+import { OPERATORS, SHORT_LIVED, VAULT, WARDEN } from './config';
+import { secretsIn } from './history';
+import { streamOf } from './plan';
+import { Host, type VirtualProcess } from './process';
+import { Violation } from './trace';
+
+const VISITOR = 'visitor';
+const ACT_MS = 250;
+/** What the warden is told if somebody has not come yet, was removed, or is there already. */
+const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
+
+interface Device {
+  readonly count: number;
+  readonly client: Client;
+  readonly process: VirtualProcess;
+  hasEnded: boolean;
+  /** Whether it has got a secret with its own count. */
+  hasHeard: boolean;
+}
+
+export class Warden {
+  private readonly process: VirtualProcess;
+  private readonly client: Client;
+  private readonly random: Random;
+  private readonly devices: Device[] = [];
+  /** Members who are no operators yet, and should be. */
+  private readonly awaited = new Set(OPERATORS);
+  private count = 0;
+  private sent = 0;
+  private isCalm = false;
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    seed: number,
+  ) {
+    this.random = streamOf(seed, 35);
+    this.process = cluster.process(new Host(WARDEN.nick));
+    this.client = this.connect(this.process, WARDEN.number, {
+      nick: WARDEN.nick,
+      onEvent: (event) => this.onEvent(event),
+    });
+    const { room, lines: count } = SHORT_LIVED;
+    this.post(
+      { type: 'join', room },
+      { type: 'retain', room, ageMs: 0, count, bytes: 0, confirmed: true },
+      { type: 'leave', room, text: '' },
+    );
+    this.post({ type: 'join', room: VAULT }, { type: 'set-rule', room: VAULT, rule: 'invite-only', on: true });
+    this.process.timers.every(ACT_MS, () => this.act());
+  }
+
+  /** Lets the visitor in once more. @returns whether that device has got a secret, and all earlier ones are out */
+  finish(): () => boolean {
+    this.isCalm = true;
+    this.process.guard(() => {
+      this.invite('invite-person');
+      this.invite('recover');
+    })();
+    const { count, devices } = this;
+    return () =>
+      devices.at(-1)?.count === count && devices.every((one) => (one.count === count ? one.hasHeard : one.hasEnded));
+  }
+
+  stop(): void {
+    this.process.kill();
+    for (const { process } of this.devices) process.kill();
+  }
+
+  private act(): void {
+    if (this.client.unconfirmed > 0) return;
+    for (const who of this.awaited) this.client.post({ type: 'role', who, role: 'operator' }, who);
+    const dice = this.isCalm ? 1 : this.random.next();
+    if (dice < 0.2) this.invite('invite-person');
+    else if (dice < 0.35) this.invite('recover');
+    else if (dice < 0.45) {
+      this.count += 1;
+      this.post({ type: 'remove-person', who: VISITOR, text: '' });
+    }
+    // These are mostly in the same round as what came before.
+    const text = () => `secret ${this.count} ${this.sent}`;
+    this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });
+    this.post({ type: 'direct', nick: VISITOR, text: text(), kind: 'message' });
+    for (const { client, process, hasEnded } of this.devices) {
+      if (!hasEnded && client.unanswered === 0)
+        process.guard(() => client.ask({ type: 'history', room: VAULT, before: 0, limit: 3 }))();
+    }
+  }
+
+  private invite(type: 'invite-person' | 'recover'): void {
+    if (type === 'recover') this.count += 1;
+    this.sent += 1;
+    this.client.invite({ type, nick: VISITOR }, { id: `${this.count} ${this.sent}`, line: 0 });
+    this.post({ type: 'ask-in', room: VAULT, nick: VISITOR });
+  }
+
+  private post(...commands: readonly Command[]): void {
+    this.sent += 1;
+    for (const command of commands) this.client.post(command);
+  }
+
+  private onEvent(event: ClientEvent): void {
+    if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
+    else if (event.type === 'ack') this.awaited.delete(event.id);
+    else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code)) {
+      throw new Violation('no errors', `the warden was told ${event.code}: ${event.message}`);
+    }
+  }
+
+  private addDevice(code: string, count: number): void {
+    const number = this.devices.length + 1;
+    const process = this.cluster.process(new Host(`${VISITOR}-${number}`));
+    const onEvent = (event: ClientEvent) => {
+      const latest = Math.max(-1, ...secretsIn(event));
+      if (latest > count)
+        throw new Violation('readers', `a device that was put out at ${count + 1} got a secret of ${latest}`);
+      device.hasHeard ||= latest === count;
+      if (event.type === 'error' && event.code.endsWith('removed')) this.cluster.checks.paths.take('a device put out');
+      if (event.type !== 'ended') return;
+      device.hasEnded = true;
+      process.kill();
+    };
+    const client = this.connect(process, WARDEN.number + number, { nick: '', code, onEvent });
+    const device = { count, client, process, hasEnded: false, hasHeard: false };
+    this.devices.push(device);
+    client.post({ type: 'join', room: VAULT });
+  }
+
+  private connect(
+    machine: VirtualProcess,
+    number: number,
+    own: Pick<ConnectOptions, 'nick' | 'code' | 'onEvent'>,
+  ): Client {
+    const { balancers, cluster, limits } = this.cluster.config;
+    const place = {
+      endpoints: balancers.map(({ clients }) => clients),
+      cluster,
+      transport: this.cluster.transportOf(machine),
+    };
+    return new Client({
+      ...place,
+      ...own,
+      signer: person(number),
+      device: 'laptop',
+      history: 3,
+      limits: limits.client,
+      machine,
+    });
+  }
+}
