@@ -8,7 +8,7 @@
  *   unconfirmed    the chat ended, and nobody knows whether the post is in the log
  *   closed         the chat has ended, so nothing more can be posted
  *   too-slow       too many messages waited to be read
- *   removed        you were removed from the room, or the room was closed
+ *   removed        you were removed from the room or from the chat, or the room was deleted
  *
  * Other codes come from the servers: `nick-in-use`, `text-too-long`, `muted`, `slow-mode`, …
  */

@@ -38,7 +38,14 @@ afterAll(async () => {
 async function startCluster() {
   const out = mkdtempSync(path.join(tmpdir(), 'synod-examples-'));
   cleanUps.push(() => rmSync(out, { recursive: true }));
-  await init({ servers: 1, basePort: await freePorts(4), out, cluster: 'synod', identity: path.join(out, 'me.pem') });
+  await init({
+    servers: 1,
+    open: true,
+    basePort: await freePorts(4),
+    out,
+    cluster: 'synod',
+    identity: path.join(out, 'me.pem'),
+  });
   const config = loadConfig(path.join(out, 'cluster.json'));
   const log = createLogger('test', 'error', (line) => process.stderr.write(line));
   const optionsOf = async (holder: string) => {
@@ -93,7 +100,7 @@ test('the examples of docs/PROTOCOL.md open a session and post', async () => {
   expect(page).toContain(`the session \`${session}\``);
   const texts = [balancer.publicKey, file.cluster, session].map((text) => Buffer.of(text.length, ...Buffer.from(text)));
   const signature = sign(null, Buffer.concat([Buffer.from('synod open 1\0'), nonce, ...texts]), secret);
-  const firstTime = ['laptop', '', 'ada', true, false, 0, '', 0, '', false];
+  const firstTime = ['laptop', '', 'ada', true, false, 0, '', 0, '', false, []];
   await send([numberOf('open', 'From a client:'), key, salt, signature, ...firstTime]);
   expect((await nextOf('welcome'))[1]).toBe(session);
 
