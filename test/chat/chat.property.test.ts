@@ -6,12 +6,13 @@ import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { LINES } from '../../src/chat/kinds';
 import { keyFor } from '../people';
-import { CODES, deviceCommands, opens, personCommands, SPARE } from './person-commands';
+import { CODES, deviceCommands, opens, personCommands, SPARE, serverEntries, timed } from './person-commands';
+import { brokenPromises } from './promises';
 import { groupOf, id, LIMITS, World } from './world';
 
 const SESSIONS = [1, 2, 3].map(id);
 const ROOMS = ['lobby', 'Lobby', 'garden', '#x', 'no name'];
-const NICKS = ['alice', 'Alice', 'bob', 'bob_2', 'a b'];
+const NICKS = ['alice', 'Alice', 'bob', 'b0b', 'n1', 'a b'];
 
 const session = fc.constantFrom(...SESSIONS);
 const room = fc.constantFrom(...ROOMS);
@@ -23,7 +24,7 @@ const who = fc.oneof(nick, key);
 
 const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deviceCommands(key) },
-  { weight: 2, arbitrary: personCommands(nick, who, room, text) },
+  { weight: 8, arbitrary: personCommands(nick, who, room, text) },
   {
     weight: 6,
     arbitrary: fc.record({
@@ -67,6 +68,7 @@ const other: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ type: fc.constant('detach' as const), session, attachment }),
   fc.record({ type: fc.constant('sweep' as const) }),
   fc.record({ type: fc.constant('birth' as const), id: fc.constant(id(0xddd)) }),
+  serverEntries(nick, key),
 );
 
 type Step = { readonly ms: number } & (
@@ -117,7 +119,7 @@ function play(
   all: readonly Step[],
   look: (world: World, applied: ReturnType<World['apply']>, entry: Entry) => void,
 ): World {
-  const world = new World().governedBy(...SESSIONS.slice(0, 1));
+  const world = new World().governedBy(id(1));
   const clients = new Clients();
   for (const who of SESSIONS) world.open(who, `n${SESSIONS.indexOf(who)}`);
   // The second person has two devices.
@@ -127,7 +129,7 @@ function play(
   world.open(SPARE[0] as SessionId, '', { code });
   for (const { ms, entry, group: made } of all) {
     world.timeMs = Math.max(0, world.timeMs + ms);
-    const next = made ? clients.take(made) : entry;
+    const next = made ? clients.take(made) : timed(world.state, entry);
     const applied = world.apply(next);
     for (const { session: closed } of applied.closed) clients.forget(closed);
     look(world, applied, next);
@@ -223,36 +225,10 @@ test('outcomes are kept until the client has them or the window is full, and no 
   );
 });
 
-test('each person owns the nick by which they are called, and no two have nicks that look alike', () => {
+test('there is always an operator, no name belongs to two, and only devices of a person have their sessions', () => {
   fc.assert(
     fc.property(steps, (all) => {
-      play(all, ({ state }) => {
-        for (const { key, nick: called } of state.people.values()) {
-          expect([called, state.claims.of(called)?.key]).toEqual([called, key]);
-        }
-        for (const { nick: claimed, key } of state.claims) {
-          expect(state.people.has(key)).toBe(true);
-          expect([...state.claims.lookalikes(claimed)].filter((other) => other.key !== key)).toEqual([]);
-        }
-      });
-    }),
-    { numRuns: 25 },
-  );
-});
-
-test('each device belongs to one person, and each session to a device of its person', () => {
-  fc.assert(
-    fc.property(steps, (all) => {
-      play(all, ({ state }) => {
-        for (const { key, devices, removed, inviter } of state.people.values()) {
-          // Whoever is invited by a link has no device until they use it.
-          if (inviter === '' || removed.length > 0) expect(devices.length).toBeGreaterThan(0);
-          for (const device of [...devices.map((one) => one.key), ...removed]) expect(state.personOf(device)).toBe(key);
-        }
-        for (const { person, device } of state.sessions.values()) {
-          expect(state.people.get(person)?.devices.map((one) => one.key)).toContain(device);
-        }
-      });
+      play(all, ({ state }) => expect(brokenPromises(state)).toEqual([]));
     }),
     { numRuns: 25 },
   );
@@ -280,9 +256,11 @@ test('a client that resumes gets the events that it would have received', () => 
     fc.property(steps, (all) => {
       const { state, history, audiences } = play(all, () => {});
       for (const { person, since, read } of state.sessions.values()) {
-        history.forEach(({ room: of, position }, at) => {
+        history.forEach(({ room: of, kind, position }, at) => {
           if (position <= Math.max(since, read)) return;
-          const heard = (audiences[at] ?? []).includes(person);
+          // Of a deleted room only the news of that is left.
+          const isKept = !state.roomsByKey.get(of)?.isDeleted || kind === 'room-deleted';
+          const heard = isKept && (audiences[at] ?? []).includes(person);
           expect([position, person, state.wasMember(person, of, position)]).toEqual([position, person, heard]);
         });
       }
@@ -299,7 +277,6 @@ test('servers have equal digests exactly if they applied the same log', () => {
       expect(two.state.digest()).toBe(one.state.digest());
       expect(two.history).toEqual(one.history);
       const { position } = two.state;
-      // As an operator, the stranger gets in whatever the rulings are.
       two.governedBy(id(9)).open(id(9), 'stranger');
       two.join(id(9), 'hall');
       expect(two.state.position).toBeGreaterThan(position);

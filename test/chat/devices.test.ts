@@ -4,17 +4,17 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
 import { MAX_DEVICES_EVER } from '../../src/chat/people';
-import { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
 import { listDevices, listMembers } from './queries';
-import { ALICE, BOB, id, say, told, verdicts, World } from './world';
+import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
 const PHONE = id(0xa2);
 const TABLET = id(0xa3);
-const CODE = 'a hash';
+const CODE = code('device');
 const MINUTE = 60_000;
 
-const invite = (code = CODE): Command => ({ type: 'invite', code });
+const invite = (hash = CODE): Command => ({ type: 'invite', code: hash });
+const SLOW: Command = { type: 'slow', room: 'lobby', pauseMs: 0 };
 const remove = (device: string): Command => ({ type: 'remove', device });
 
 /** Alice and Bob in the lobby, and Alice's phone, which joined with a code. */
@@ -29,14 +29,6 @@ function refused(world: World, session: SessionId, more: Parameters<World['open'
   return world.open(session, 'somebody', more).opened[0]?.refusal?.code;
 }
 
-/** The state after a snapshot. */
-function restored({ state }: World): ChatState {
-  const walk = state.beginSnapshot();
-  const chunks: unknown[] = [];
-  for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
-  return ChatState.restore(chunks);
-}
-
 describe('a device with a code', () => {
   test('is the person who made the code: same nick, rooms and conversations', () => {
     const world = withPhone();
@@ -45,7 +37,7 @@ describe('a device with a code', () => {
       ['laptop', keyFor(ALICE)],
       ['phone', keyFor(PHONE)],
     ]);
-    expect(state.claims.of('phone')).toBeUndefined();
+    expect(state.nicks.holderOf('phone')).toBeUndefined();
     expect(told(world.say(PHONE, 'lobby', 'from the bus'))).toEqual(['message lobby alice: from the bus']);
     const direct: Command = { type: 'direct', nick: 'alice', text: 'hi', kind: 'message' };
     expect(world.does(BOB, direct).audiences).toEqual([[ALICE, BOB].map(keyFor).sort()]);
@@ -60,9 +52,9 @@ describe('a device with a code', () => {
     world.does(ALICE, invite());
     world.timeMs += 10 * MINUTE + 1;
     expect(refused(world, PHONE, { code: CODE })).toBe('bad-code');
-    world.does(ALICE, invite());
+    world.does(ALICE, invite(code('next')));
     world.timeMs += 10 * MINUTE;
-    expect(refused(world, PHONE, { code: CODE })).toBeUndefined();
+    expect(refused(world, PHONE, { code: code('next') })).toBeUndefined();
   });
 
   test('uses it up, but may repeat its request if it got no answer', () => {
@@ -74,8 +66,8 @@ describe('a device with a code', () => {
 
   test('joins only with the latest code', () => {
     const world = World.withTwo();
-    world.does(ALICE, invite('first'), invite('second'));
-    expect([refused(world, PHONE, { code: 'first' }), refused(world, PHONE, { code: 'second' })]).toEqual([
+    world.does(ALICE, invite(code('first')), invite(code('second')));
+    expect([refused(world, PHONE, { code: code('first') }), refused(world, PHONE, { code: code('second') })]).toEqual([
       'bad-code',
       undefined,
     ]);
@@ -102,15 +94,14 @@ describe('a device with a code', () => {
   test('can join after a snapshot', () => {
     const world = World.withTwo();
     world.does(ALICE, invite());
-    const later = Object.assign(new World(), { state: restored(world), round: world.round });
+    const later = Object.assign(new World(), { state: restored(world.state), round: world.round });
     expect(refused(later, PHONE, { code: CODE })).toBeUndefined();
     expect(refused(later, TABLET, { code: CODE })).toBe('bad-code');
   });
 
   test('may do what the configuration allows any device of its person', () => {
     const world = withPhone().governedBy(PHONE);
-    expect(verdicts(world.does(ALICE, { type: 'access', mode: 'listed' }))).toEqual(['ok']);
-    expect(world.state.sessions.size).toBe(2);
+    expect(verdicts(world.does(ALICE, SLOW))).toEqual(['ok']);
   });
 
   test('is refused if the person has as many as allowed', () => {
@@ -152,7 +143,7 @@ describe('a removed device', () => {
     const world = withPhone();
     expect(verdicts(world.does(PHONE, remove('laptop'), say('lobby', 'still here')))).toEqual(['ok', 'ok']);
     expect(refused(world, ALICE)).toBe('device-removed');
-    expect(restored(world).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
+    expect(restored(world.state).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
   });
 
   test('can be the one that asks', () => {
@@ -179,7 +170,7 @@ describe('a removed device', () => {
     world.open(TABLET, '', { device: 'phone', code: CODE });
     const key = keyFor(TABLET);
     // All keys of these tests begin with `AAAA`.
-    const asked = ['phone', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map(remove);
+    const asked = ['phon', 'AAAA', key.slice(0, 3), 'watch', key.slice(0, 12)].map(remove);
     expect(verdicts(world.does(ALICE, ...asked))).toEqual([...Array(4).fill('no-such-device'), 'ok']);
     expect(listDevices(world.state, keyFor(ALICE)).map(({ key }) => key)).toEqual([ALICE, PHONE].map(keyFor));
   });
@@ -194,19 +185,94 @@ describe('a removed device', () => {
     }
     expect(verdicts(world.does(ALICE, invite()))).toEqual(['too-many-devices']);
     expect(refused(world, PHONE)).toBe('device-removed');
-    expect(restored(world).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
+    expect(restored(world.state).personOf(keyFor(PHONE))).toBe(keyFor(ALICE));
   });
 
   test('gets in neither with a code or link of somebody else, nor with a link that it made, nor as a guest', () => {
     const world = withPhone();
-    const link = (nick: string): Command => ({ type: 'invite-person', nick, code: nick, forDay: false });
+    const link = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
     world.does(PHONE, link('thief'));
     world.does(ALICE, remove('phone'));
     world.does(BOB, invite(), link('eve'));
-    const ways = [{ code: CODE }, { code: 'eve' }, { guest: true }].map((how) => refused(world, PHONE, how));
+    const ways = [{ code: CODE }, { code: code('eve') }, { guest: true }].map((how) => refused(world, PHONE, how));
     expect(ways).toEqual(['other-person', 'other-person', 'device-removed']);
-    expect(refused(world, TABLET, { code: 'thief' })).toBe('bad-code');
+    expect(refused(world, TABLET, { code: code('thief') })).toBe('bad-code');
+  });
+});
+
+describe('a device', () => {
+  const own = ({ state }: World) => listDevices(state, keyFor(ALICE));
+
+  test('gets a name that tells it from the others, on one line and not too long', () => {
+    const world = withPhone({ sessions: 100, sessionsPerPerson: 100 });
+    ['phone', 'phone', ' my\n\u001bpad ', '', 'x'.repeat(500), 'x'.repeat(500)].forEach((device, at) => {
+      world.does(ALICE, invite());
+      world.open(id(at + 1), '', { device, code: CODE });
+    });
+    const long = `${'x'.repeat(59)}…`;
+    const names = ['laptop', 'phone', 'phone 2', 'phone 3', 'my pad', 'device', long, `${long} 2`];
+    expect(own(world).map(({ name }) => name)).toEqual(names);
+    expect(world.does(ALICE, remove('phone 2')).closed).toMatchObject([{ session: id(1) }]);
+  });
+
+  test('was last used when it came or went', () => {
+    const world = withPhone();
+    const uses = () => own(world).map(({ since, lastUse, online }) => [since, lastUse, online]);
+    world.timeMs = 500;
+    world.detach(PHONE);
+    expect(uses()).toEqual([
+      [0, 0, true],
+      [0, 500, false],
+    ]);
+    world.timeMs = 900;
+    world.open(PHONE, '', { resume: true });
+    expect(uses()).toEqual([
+      [0, 0, true],
+      [0, 900, true],
+    ]);
+  });
+});
+
+describe('a password', () => {
+  const [IRC, PASSWORD] = [id(0xa4), code('password')];
+  const add: Command = { type: 'add-password', name: '', code: PASSWORD };
+
+  test('waits for its first use as long as it takes, and then belongs to the key that used it', () => {
+    const world = World.withTwo({ offlineAfterMs: 1e12 });
+    world.does(ALICE, add);
+    expect(listDevices(world.state, keyFor(ALICE))[1]).toMatchObject({ name: 'IRC password', lastUse: 0 });
+    world.sweep(1e10);
+    expect([IRC, IRC, TABLET].map((who) => world.knock(who, 'x', { code: PASSWORD }))).toEqual([
+      'in',
+      'in',
+      'bad-code',
+    ]);
+    expect(told(world.say(IRC, 'lobby', 'hi'))).toEqual(['message lobby alice: hi']);
+    expect(listDevices(world.state, keyFor(ALICE)).slice(1)).toMatchObject([
+      { name: 'IRC password', key: keyFor(IRC), since: 0, lastUse: 1e10 },
+    ]);
+  });
+
+  test('leaves the code for another device as it is, and cannot be that of somebody else', () => {
+    const world = World.withTwo();
+    world.does(ALICE, invite(), add);
+    expect(verdicts(world.does(BOB, add, invite(PASSWORD)))).toEqual(['bad-code', 'bad-code']);
+    expect([world.knock(IRC, '', { code: PASSWORD }), world.knock(PHONE, '', { code: CODE })]).toEqual(['in', 'in']);
+  });
+
+  describe.each([
+    ['it is removed', ALICE, remove('IRC password')],
+    ['the account is recovered', BOB, { type: 'recover', nick: 'alice', code: CODE }],
+    ['its person is removed', BOB, { type: 'remove-person', who: 'alice', text: '' }],
+  ] as const)('ends when %s', (_, who, command) => {
+    test.each([true, false])('(used before: %s)', (isUsed) => {
+      const world = World.withTwo().governedBy(BOB);
+      world.does(ALICE, add);
+      if (isUsed) world.open(IRC, '', { code: PASSWORD });
+      expect(verdicts(world.does(who, command))).toEqual(['ok']);
+      expect([world.state.sessions.has(IRC), world.knock(IRC, '', { code: PASSWORD })]).toEqual([false, 'bad-code']);
+    });
   });
 });
 
@@ -226,12 +292,12 @@ test('two devices that join and leave a room at once are there once, and togethe
   expect(names()).toEqual([]);
 });
 
-test('after years away a member has the same nicks, rooms and rights, and a removed device is still out', () => {
+test('after years away a member has the same nick, rooms and rights, and a removed device is still out', () => {
   const world = withPhone().governedBy(ALICE);
   world.does(PHONE, { type: 'nick', nick: 'ann' }, remove('laptop'), { type: 'close' });
   for (const years of [0, 1, 30]) world.sweep(years * 365 * 24 * 60 * MINUTE);
   expect([world.state.sessions.size, world.state.sweepDue(1e13)]).toEqual([0, false]);
   expect([refused(world, ALICE), refused(world, PHONE)]).toEqual(['device-removed', undefined]);
-  expect(verdicts(world.does(PHONE, say('lobby', 'back'), { type: 'access', mode: 'open' }))).toEqual(['ok', 'ok']);
-  expect(world.state.claims.ownedBy(keyFor(ALICE)).map(({ nick }) => nick)).toEqual(['alice', 'ann']);
+  expect(verdicts(world.does(PHONE, say('lobby', 'back'), SLOW))).toEqual(['ok', 'ok']);
+  expect(world.state.nicks.holderOf('ann')).toBe(keyFor(ALICE));
 });

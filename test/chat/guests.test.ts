@@ -8,7 +8,7 @@ import { ChatState } from '../../src/chat/state';
 import { backupOf, linesIn } from '../backup/folders';
 import { keyFor } from '../people';
 import { ask } from './queries';
-import { ALICE, BOB, id, say, verdicts, World } from './world';
+import { ALICE, BOB, code, id, say, verdicts, World } from './world';
 
 const GUEST = id(1);
 const room = 'lobby';
@@ -16,8 +16,8 @@ const DEPART: Command = { type: 'depart', text: '' };
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
 
 function withGuests(limits = {}): World {
-  const world = World.withTwo({ offlineAfterMs: 1e12, sessionTtlMs: 1e12, nicks: 1000, sessions: 1000, ...limits });
-  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true, operators: [keyFor(ALICE)] } });
+  const world = World.withTwo({ offlineAfterMs: 1e12, sessionTtlMs: 1e12, people: 1000, sessions: 1000, ...limits });
+  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true, firstOperator: keyFor(ALICE) } });
   return world;
 }
 
@@ -56,32 +56,40 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   expect(verdicts(world.does(BOB, direct(state.nickOf(before))))).toEqual(['no-such-nick']);
 });
 
-test.each([
-  ['ban', 'banned'],
-  ['mute', 'muted'],
-] as const)('a %s stays with the key', (ruling, code) => {
+test('a guest who is removed is told so, and forgotten at once', () => {
   const world = withGuests();
   enter(world, GUEST, 'gus');
-  world.does(ALICE, { type: 'rule', ruling, who: 'gus', text: '' });
-  world.detach(GUEST);
-  world.sweep(GUEST_MS + 1);
-  expect(world.state.people.size).toBe(2);
-  const refusal = world.open(GUEST, 'other', { guest: true }).opened[0]?.refusal;
-  expect(refusal?.code ?? verdicts(world.does(GUEST, direct('bob')))[0]).toBe(code);
+  const { closed } = world.does(ALICE, { type: 'remove-person', who: 'gus', text: '' });
+  expect(closed).toMatchObject([{ session: GUEST, refusal: { code: 'removed' } }]);
+  expect([world.state.people.size, world.state.nicks.holderOf('gus')]).toEqual([2, undefined]);
 });
 
-test('a guest cannot add a device', () => {
+test('a guest can neither be made an operator nor be recovered', () => {
   const world = withGuests();
   enter(world, GUEST, 'gus');
-  expect(verdicts(world.does(GUEST, { type: 'invite', code: 'code' }))).toEqual(['too-many-devices']);
+  const done = world.does(
+    ALICE,
+    { type: 'role', who: 'gus', role: 'operator' },
+    { type: 'recover', nick: 'gus', code: code('x') },
+  );
+  expect(verdicts(done)).toEqual(['no-such-person', 'no-such-person']);
 });
 
-test('guests leave half of all nicks to members', () => {
-  const world = withGuests({ nicks: 6 });
+test('a guest cannot add a device or a password', () => {
+  const world = withGuests();
+  enter(world, GUEST, 'gus');
+  expect(verdicts(world.does(GUEST, { type: 'invite', code: code('x') }))).toEqual(['too-many-devices']);
+  expect(verdicts(world.does(GUEST, { type: 'add-password', name: '', code: code('x') }))).toEqual([
+    'too-many-devices',
+  ]);
+});
+
+test('guests leave half of all places to members', () => {
+  const world = withGuests({ people: 6 });
   const refusals = [true, true, false].map(
     (guest, at) => world.open(id(at + 1), `n${at}`, { guest }).opened[0]?.refusal,
   );
-  expect(refusals.map((refusal) => refusal?.code)).toEqual([undefined, 'too-many-nicks', undefined]);
+  expect(refusals.map((refusal) => refusal?.code)).toEqual([undefined, 'too-many-people', undefined]);
 });
 
 test('guests who come, talk and go do not make the state grow', () => {
@@ -96,7 +104,7 @@ test('guests who come, talk and go do not make the state grow', () => {
   }
   expect(state.conversations(keyFor(BOB))).toHaveLength(MAX_ORPHANED);
   // Besides them there are the lobby and the audit room.
-  expect([state.roomsByKey.size, state.people.size, state.claims.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
+  expect([state.roomsByKey.size, state.people.size, state.nicks.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
   expect(state.markers.size).toBe(0);
   expect(ChatState.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
@@ -111,7 +119,7 @@ test('a backup with lines of a conversation that has ended is whole, and does no
 
 test('a sweep forgets at most 2,000 guests, and the next ones the others', () => {
   const world = withGuests();
-  world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, nicks: 10_000 } });
+  world.apply({ type: 'limits', limits: { ...world.state.limits, sessions: 10_000, people: 10_000 } });
   for (let number = 101; number <= 4150; number += 1) {
     enter(world, id(number), `n${number}`);
     world.detach(id(number));

@@ -1,21 +1,14 @@
 /** Invitations by link. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { keyFor } from '../people';
-import { ALICE, BOB, id, told, verdicts, World } from './world';
+import { ALICE, audited, BOB, code, id, told, verdicts, World } from './world';
 
 const DAY = 24 * 3600 * 1000;
 const [PHONE, LAPTOP, TABLET] = [id(1), id(2), id(3)];
-const invite = (nick = 'eve', code = 'link', forDay = false): Command => ({
-  type: 'invite-person',
-  nick,
-  code,
-  forDay,
-});
+const invite = (nick = 'eve', link = 'link'): Command => ({ type: 'invite-person', nick, code: code(link) });
 const uninvite: Command = { type: 'uninvite', nick: 'eve' };
-const visit = (world: World, session: string, code = 'link') =>
-  world.open(session, '', { code }).opened[0]?.refusal?.code ?? 'in';
+const visit = (world: World, session: string, link = 'link') => world.knock(session, '', { code: code(link) });
 
 test('a link lets one device in, and holds the nick until then', () => {
   const world = World.withTwo();
@@ -35,53 +28,69 @@ test('a link lets one device in, and holds the nick until then', () => {
   expect(verdicts(world.does(ALICE, invite('eve', 'again'), uninvite))).toEqual(['nick-in-use', 'bad-code']);
 });
 
-test.each([
-  ['a day is over', (world: World) => Object.assign(world, { timeMs: DAY + 1 })],
-  ['it is taken back', (world: World) => world.does(ALICE, uninvite)],
-])('a link for a day lets devices in until %s', (_, end) => {
+test('of two devices that use a link in one round, the first gets in and the second is told why not', () => {
   const world = World.withTwo();
-  world.does(ALICE, invite('eve', 'link', true));
-  expect([visit(world, PHONE), visit(world, LAPTOP)]).toEqual(['in', 'in']);
-  end(world);
-  expect([visit(world, TABLET), visit(world, PHONE, '')]).toEqual(['bad-code', 'in']);
+  world.does(ALICE, invite());
+  const { opened } = world.apply(...[PHONE, LAPTOP].map((one) => world.opening(one, '', { code: code('link') })));
+  expect(opened.map(({ refusal }) => refusal?.message)).toEqual([
+    undefined,
+    expect.stringContaining('was used already'),
+  ]);
+  expect([PHONE, LAPTOP].map((one) => world.state.people.has(world.state.personOf(keyFor(one))))).toEqual([
+    true,
+    false,
+  ]);
+  expect(audited(world)).toEqual(['alice invited eve', 'eve has joined, invited by alice']);
 });
 
 test('a new link replaces the old one, and after one was taken back the same nick is somebody else', () => {
   const world = World.withTwo();
   world.does(ALICE, invite(), invite('eve', 'second'));
-  const first = world.state.claims.of('eve')?.key;
+  const first = world.state.nicks.holderOf('eve');
   expect(visit(world, PHONE)).toBe('bad-code');
   world.does(ALICE, uninvite);
-  expect([visit(world, PHONE, 'second'), world.state.claims.of('eve')]).toEqual(['bad-code', undefined]);
+  expect([visit(world, PHONE, 'second'), world.state.nicks.holderOf('eve')]).toEqual(['bad-code', undefined]);
   world.does(ALICE, invite());
-  expect(world.state.claims.of('eve')?.key).not.toBe(first);
+  expect(world.state.nicks.holderOf('eve')).not.toBe(first);
 });
 
-test('who came by a link cannot invite, and where there is a list only operators can', () => {
-  const world = World.withTwo().governedBy(ALICE);
+test('in a closed cluster members invite, also those who came by a link, unless the limit is 0', () => {
+  const world = World.withTwo().governedBy(ALICE, { mode: 'closed' });
   world.does(BOB, invite());
   visit(world, PHONE);
-  expect(verdicts(world.does(PHONE, invite('tom', 'next')))).toEqual(['not-operator']);
-  world.does(ALICE, { type: 'rule', ruling: 'admit', who: 'bob', text: '' }, { type: 'access', mode: 'listed' });
-  expect([BOB, ALICE].flatMap((who) => verdicts(world.does(who, invite('tom', 'next'))))).toEqual([
-    'not-operator',
-    'ok',
-  ]);
+  expect(verdicts(world.does(PHONE, invite('tom', 'next')))).toEqual(['ok']);
   expect(visit(world, LAPTOP, 'next')).toBe('in');
+  world.apply({ type: 'limits', limits: { ...world.state.limits, invitedPerPerson: 0 } });
+  const all = [BOB, ALICE].flatMap((who) => verdicts(world.does(who, invite('sam', 'last'))));
+  expect(all).toEqual(['too-many-people', 'ok']);
 });
 
 test('an operator cannot share an invited person with whoever invited them first', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(BOB, invite());
   const again = invite('eve', 'of alice');
-  expect(verdicts(world.does(ALICE, again, uninvite, again))).toEqual(['nick-in-use', 'ok', 'ok']);
-  expect(verdicts(world.does(BOB, invite('eve', 'of bob')))).toEqual(['nick-in-use']);
+  expect(verdicts(world.does(ALICE, again))).toEqual(['ok']);
+  expect(verdicts(world.does(BOB, invite('eve', 'of bob'), uninvite))).toEqual(['nick-in-use', 'no-such-person']);
+  expect([visit(world, PHONE), visit(world, PHONE, 'of alice')]).toEqual(['bad-code', 'in']);
+});
+
+test('nobody becomes an operator while a member has their link', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  const promote: Command = { type: 'role', who: 'eve', role: 'operator' };
+  world.does(BOB, invite());
+  expect(verdicts(world.does(ALICE, promote, invite('eve', 'of alice'), promote))).toEqual([
+    'no-such-person',
+    'ok',
+    'ok',
+  ]);
+  expect(world.state.operators).toBe(1);
+  visit(world, PHONE, 'of alice');
+  expect(world.state.operators).toBe(2);
 });
 
 test('guests and muted people cannot invite', () => {
-  const world = World.withTwo().governedBy(ALICE);
-  world.does(ALICE, { type: 'rule', ruling: 'mute', who: 'bob', text: '' });
-  world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
+  const world = World.withTwo().governedBy(ALICE, { guests: true });
+  world.does(ALICE, { type: 'mute', who: 'bob', on: true, text: '' });
   world.open(PHONE, 'carol', { guest: true });
   expect([PHONE, BOB].flatMap((who) => verdicts(world.does(who, invite())))).toEqual(['not-operator', 'muted']);
 });
@@ -97,32 +106,44 @@ test('an unused link works for a week', () => {
 
 test('an unused invitation ends with its link, and leaves nothing; whoever came stays', () => {
   const world = World.withTwo().governedBy(ALICE);
-  world.does(ALICE, { type: 'access', mode: 'listed' }, invite(), invite('tom', 'other'));
+  world.does(ALICE, invite(), invite('tom', 'other'));
   visit(world, PHONE);
   world.sweep(7 * DAY);
-  expect(world.state.claims.of('tom')).toBeDefined();
+  expect(world.state.nicks.holderOf('tom')).toBeDefined();
   world.sweep(1);
   expect([...world.state.people.values()].map(({ nick }) => nick)).toEqual(['alice', 'bob', 'eve']);
-  expect([world.state.claims.size, world.state.permissions.size]).toEqual([3, 1]);
+  expect([world.state.nicks.size, world.state.inviteesOf(keyFor(ALICE)).size]).toEqual([3, 1]);
 });
 
-test('a member has a share of open invitations, which end with a ban', () => {
-  const world = World.withTwo({ nicks: 100 }).governedBy(ALICE);
-  const four = ['a', 'b', 'c', 'd'].map((nick) => invite(nick, nick));
-  expect(verdicts(world.does(BOB, ...four, invite('c', 'again')))).toEqual(['ok', 'ok', 'ok', 'too-many-nicks', 'ok']);
+test('a member has a share of people to invite, which only an unused invitation gives back', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  const four = ['a', 'b', 'eve', 'd'].map((nick) => invite(nick, nick));
+  expect(verdicts(world.does(BOB, ...four, invite('b', 'again')))).toEqual(['ok', 'ok', 'ok', 'too-many-people', 'ok']);
   visit(world, PHONE, 'a');
-  expect(verdicts(world.does(BOB, invite('d', 'd', true)))).toEqual(['ok']);
-  visit(world, LAPTOP, 'd');
-  world.does(ALICE, { type: 'rule', ruling: 'ban', who: 'bob', text: '' });
-  expect(['b', 'again', 'd'].map((code) => visit(world, TABLET, code))).toEqual(Array(3).fill('bad-code'));
-  expect(['a', 'b', 'c', 'd'].filter((nick) => world.state.claims.of(nick))).toEqual(['a', 'd']);
+  expect(verdicts(world.does(BOB, invite('d'), uninvite, invite('d')))).toEqual(['too-many-people', 'ok', 'ok']);
+});
+
+test.each<[string, Command]>([
+  ['removed', { type: 'remove-person', who: 'bob', text: '' }],
+  ['recovered', { type: 'recover', nick: 'bob', code: code('for bob') }],
+  ['made a member', { type: 'role', who: 'bob', role: 'member' }],
+])('links end when their maker is %s; whoever has used one stays', (_, command) => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.open(id(0xc), 'carol');
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'operator' });
+  world.does(BOB, invite('used', 'used'), invite(), { type: 'recover', nick: 'carol', code: code('carol') });
+  visit(world, PHONE, 'used');
+  world.does(ALICE, command);
+  expect(['link', 'carol'].map((link) => visit(world, TABLET, link))).toEqual(['bad-code', 'bad-code']);
+  expect([...world.state.people.values()].map(({ nick }) => nick)).toEqual(['alice', 'bob', 'carol', 'used']);
+  expect(world.state.sessions.has(PHONE)).toBe(true);
 });
 
 test('an imported person stays when a link for them is taken back or too old', () => {
   const world = World.withTwo();
   world.does(ALICE, invite());
-  world.state.editPerson(world.state.claims.of('eve')?.key ?? '').until = 0;
+  world.state.editPerson(world.state.nicks.holderOf('eve') ?? '').until = 0;
   expect(verdicts(world.does(ALICE, uninvite, uninvite, invite()))).toEqual(['ok', 'bad-code', 'ok']);
   world.sweep(8 * DAY);
-  expect([world.state.claims.of('eve')?.nick, world.state.linksOf(keyFor(ALICE))]).toEqual(['eve', []]);
+  expect([world.state.nicks.holderOf('eve') !== undefined, world.state.linksOf(keyFor(ALICE))]).toEqual([true, []]);
 });

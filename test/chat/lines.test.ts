@@ -33,7 +33,7 @@ const cases: fc.Arbitrary<Case> = fc.record({
 function worldOf({ before }: Case): World {
   const world = World.withTwo().governedBy(ALICE);
   if (before === 'slow') world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 1000 });
-  if (before === 'muted') world.does(ALICE, { type: 'rule', ruling: 'mute', who: 'bob', text: '' });
+  if (before === 'muted') world.does(ALICE, { type: 'mute', who: 'bob', on: true, text: '' });
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, confirmed: true } as const;
   if (before === 'short') world.does(ALICE, { ...retain, count: 10, bytes: 0 });
   if (before === 'shorter') world.does(ALICE, { ...retain, count: 0, bytes: 900 });

@@ -1,16 +1,17 @@
 /** Random commands about nicks and devices, commands of operators, and ways to open a session. */
 import fc from 'fast-check';
-import type { RulingKind } from '../../src/chat/access';
-import type { Command, Open } from '../../src/chat/commands';
+import { ACCESS_MODES } from '../../src/chat/access';
+import type { Command, Entry, Open } from '../../src/chat/commands';
+import { auditedLines } from '../../src/chat/features/people';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { ROOM_RULES } from '../../src/chat/rooms';
+import type { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
-import { id } from './world';
-
-const RULINGS: readonly RulingKind[] = ['ban', 'mute', 'admit', 'expel'];
+import { code, id } from './world';
 
 /** Hashes of codes for devices. */
-export const CODES = ['one', 'two'];
+export const CODES = ['one', 'two', 'three'].map(code);
+const hash = fc.constantFrom(...CODES);
 const NAMES = ['laptop', 'phone'];
 /** Sessions that are not open at first, and the keys of their devices, which belong to nobody yet. */
 export const SPARE = [0xd1, 0xd2].map(id);
@@ -23,7 +24,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
     type: fc.constant('open' as const),
     session: fc.constantFrom(...all),
     device: fc.constantFrom(...NAMES),
-    code: fc.constantFrom('', ...CODES),
+    code: fc.oneof(fc.constant(''), hash),
     nick,
     named: fc.constantFrom(false, false, true),
     guest: fc.constantFrom(false, false, false, true),
@@ -33,6 +34,7 @@ export function opens(sessions: readonly SessionId[], nick: fc.Arbitrary<string>
     position: fc.oneof(fc.constant(0), fc.nat(40)),
     epoch: fc.constantFrom('', 'one', 'two'),
     settled: fc.constantFrom(0, 0, 3),
+    visit: fc.constantFrom(undefined, undefined, undefined, 'reading', 'command', 'passer-by'),
   });
   const other = fc.option(fc.constantFrom(...all.map(keyFor)), { freq: 2 });
   return fc.tuple(fields, other).map(([open, key]) => ({ ...open, key: key ?? keyFor(open.session) }));
@@ -50,9 +52,12 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
       arbitrary: fc.record({
         type: fc.constant('invite-person' as const),
         nick,
-        code: fc.constantFrom(...CODES),
-        forDay: fc.boolean(),
+        code: hash,
       }),
+    },
+    {
+      weight: 1,
+      arbitrary: fc.record({ type: fc.constant('add-password' as const), name: fc.constantFrom(...NAMES), code: hash }),
     },
     { weight: 1, arbitrary: fc.record({ type: fc.constant('uninvite' as const), nick }) },
   );
@@ -65,10 +70,7 @@ export function personCommands(
   room: fc.Arbitrary<string>,
   text: fc.Arbitrary<string>,
 ): fc.Arbitrary<Command> {
-  const ruling = fc.constantFrom(...RULINGS);
   return fc.oneof(
-    fc.record({ type: fc.constant('release' as const), nick }),
-    fc.record({ type: fc.constant('give' as const), nick, to: who }),
     fc.record({ type: fc.constant('kick' as const), room, who, text }),
     fc.record({
       type: fc.constantFrom('appoint' as const, 'silence' as const, 'let-speak' as const),
@@ -86,12 +88,40 @@ export function personCommands(
       next: fc.boolean(),
     }),
     fc.record({ type: fc.constant('depart' as const), text }),
-    fc.record({ type: fc.constant('rule' as const), ruling, who, text }),
-    fc.record({ type: fc.constant('pardon' as const), ruling, who, text }),
-    fc.record({ type: fc.constant('shut' as const), room, text }),
-    fc.record({ type: fc.constant('strip' as const), nick, text }),
-    fc.record({ type: fc.constant('reopen' as const), room, text }),
+    fc.record({ type: fc.constant('role' as const), who, role: fc.constantFrom('operator', 'member') }),
+    fc.record({ type: fc.constant('recover' as const), nick: who, code: hash }),
+    fc.record({ type: fc.constant('remove-person' as const), who, text }),
+    fc.record({ type: fc.constant('mute' as const), who, on: fc.boolean(), text }),
+    fc.record({ type: fc.constant('join' as const), room, create: fc.boolean() }),
+    fc.record({ type: fc.constant('rename-room' as const), room, name: room }),
+    fc.record({ type: fc.constant('delete-room' as const), room, confirmed: fc.boolean() }),
+    fc.record({
+      type: fc.constant('react' as const),
+      room,
+      index: fc.nat(2),
+      emoji: fc.constant('x'),
+      on: fc.boolean(),
+    }),
     fc.record({ type: fc.constant('slow' as const), room, pauseMs: fc.constantFrom(0, 500, 5000) }),
-    fc.record({ type: fc.constant('access' as const), mode: fc.constantFrom('open' as const, 'listed' as const) }),
   );
+}
+
+/** What whoever runs the servers does. Here `audited` says by how many lines a rescue is late: see `timed`. */
+export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
+  const rescue = fc.record({ nick, code: hash });
+  const rules = fc.record({
+    mode: fc.constantFrom(...ACCESS_MODES),
+    firstOperator: key,
+    unlimited: fc.subarray([...SPARE_KEYS]),
+    guests: fc.boolean(),
+  });
+  return fc.oneof(
+    fc.record({ type: fc.constant('rescue' as const), rescue, audited: fc.constantFrom(0, 0, 1) }),
+    fc.record({ type: fc.constant('access' as const), rules }),
+  );
+}
+
+/** Makes a random entry fit the state to which it will be applied. */
+export function timed(state: ChatState, entry: Entry): Entry {
+  return entry.type === 'rescue' ? { ...entry, audited: Math.max(0, auditedLines(state) - entry.audited) } : entry;
 }

@@ -123,7 +123,7 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   const row = chunks.find(([, kind]) => kind === 'markers')?.[2] as [string, unknown[], ...unknown[]];
   expect(row).toHaveLength(2);
   spoil(row);
-  chunks[0]?.[3].splice(5, 1, row.length / 2);
+  chunks[0]?.[3].splice(3, 1, row.length / 2);
   expect(() => ChatState.restore(chunks)).toThrow(new SchemaError(reason));
 });
 

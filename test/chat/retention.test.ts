@@ -79,7 +79,7 @@ describe('the command', () => {
     const done = world.does(ALICE, retain('lobby', { count: 5 }), retain('lobby', { count: 9 }));
     expect(told(done)).toEqual([
       'retain lobby alice: 5 lines',
-      `audit !audit alice: set retention of #lobby: 5 lines (before: for ever), by ${keyFor(ALICE)}`,
+      'audit !audit alice: set retention of #lobby: 5 lines (before: for ever)',
       'retain lobby alice: 9 lines',
     ]);
   });

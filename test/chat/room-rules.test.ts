@@ -6,7 +6,7 @@ import { matches } from '../../src/chat/names';
 import { ONGOING } from '../../src/chat/people';
 import { keyFor } from '../people';
 import { ask, askInWords, listInvited, listMembers, listRooms } from './queries';
-import { ALICE, BOB, id, say, told, verdicts, World } from './world';
+import { ALICE, BOB, code, id, say, told, verdicts, World } from './world';
 
 const CAROL = id(0xc);
 const op = (who: string, on = true): Command => ({ type: 'appoint', room: 'lobby', who, on });
@@ -70,13 +70,13 @@ test('an operator mutes and removes people there, and nowhere else', () => {
 });
 
 test('a room has so many operators, and mutes so many people, and nobody drops off these lists', () => {
-  const world = World.withTwo({ sessions: 100, nicks: 100 });
+  const world = World.withTwo({ sessions: 100, people: 100 });
   const others = Array.from({ length: 64 }, (_, at) => `guest-${at}`);
   for (const [at, nick] of others.entries()) world.open(id(1000 + at), nick);
   const all = (command: (nick: string) => Command) => verdicts(world.does(ALICE, ...others.map(command)));
-  expect(all((nick) => op(nick))).toEqual([...others.slice(1).map(() => 'ok'), 'too-many-rulings']);
+  expect(all((nick) => op(nick))).toEqual([...others.slice(1).map(() => 'ok'), 'list-full']);
   world.does(ALICE, quiet('bob'));
-  expect(all((nick) => quiet(nick))).toEqual([...others.slice(1).map(() => 'ok'), 'too-many-rulings']);
+  expect(all((nick) => quiet(nick))).toEqual([...others.slice(1).map(() => 'ok'), 'list-full']);
   expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['muted']);
   expect(verdicts(world.does(ALICE, topic))).toEqual(['ok']);
 });
@@ -155,9 +155,9 @@ describe('a private room', () => {
       nick.chain((who) => fc.constantFrom(askIn(who), kick(who), op(who), op(who, false))),
       nick.chain((who) =>
         fc.constantFrom<Command>(
-          { type: 'rule', ruling: 'ban', who, text: '' },
-          { type: 'shut', room: 'lobby', text: '' },
-          { type: 'reopen', room: 'lobby', text: '' },
+          { type: 'remove-person', who, text: '' },
+          { type: 'recover', nick: who, code: code(who) },
+          { type: 'set-rule', room: 'lobby', rule: 'archived', on: who === 'bob' },
         ),
       ),
     );
@@ -199,11 +199,11 @@ test('a guest who departs is gone at once, and everybody else only closes the se
   world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
   world.open(CAROL, 'carol', { guest: true });
   world.join(CAROL, 'lobby');
+  const guest = world.state.personOf(keyFor(CAROL));
   world.does(CAROL, { type: 'nick', nick: 'caro' });
-  // A guest has one nick, so the first one is free.
-  expect(world.state.claims.of('carol')).toBeUndefined();
+  expect(world.state.nicks.holderOf('carol')).toBeUndefined();
   expect(told(world.does(CAROL, { type: 'depart', text: 'bye' }))).toEqual(['quit lobby caro: bye']);
-  expect([world.state.claims.of('caro'), world.state.people.has(keyFor(CAROL))]).toEqual([undefined, false]);
+  expect([world.state.nicks.holderOf('caro'), world.state.people.has(guest)]).toEqual([undefined, false]);
   expect(told(world.does(BOB, { type: 'depart', text: 'bye' }))).toEqual([]);
   expect([world.state.sessions.has(BOB), listMembers(world.state, 'lobby').length]).toEqual([false, 2]);
 });

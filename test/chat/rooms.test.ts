@@ -148,12 +148,11 @@ describe('a person', () => {
     expect(world.open(id(1), 'alice').opened[0]?.refusal?.code).toBe('nick-in-use');
   });
 
-  test('keeps an unused nick until they release it', () => {
+  test('have one nick: the old one is free at once', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'nick', nick: 'al' });
-    expect(verdicts(world.does(BOB, { type: 'nick', nick: 'alice' }))).toEqual(['nick-in-use']);
-    world.does(ALICE, { type: 'release', nick: 'alice' });
     expect(verdicts(world.does(BOB, { type: 'nick', nick: 'alice' }))).toEqual(['ok']);
+    expect(verdicts(world.does(ALICE, { type: 'nick', nick: 'alice' }))).toEqual(['nick-in-use']);
   });
 });
 
@@ -191,8 +190,8 @@ describe('a conversation', () => {
     const [before] = world.does(ALICE, direct('bob', 'hi')).events;
     world.does(BOB, { type: 'nick', nick: 'rob' });
     expect(world.does(ALICE, direct('rob', 'still you')).events[0]?.room).toBe(before?.room);
-    // The old nick is still Bob's.
-    for (const name of ['@rob', '@bob']) expect(world.state.resolveRoom(keyFor(ALICE), name)).toBe(before?.room);
+    const found = ['@rob', '@bob'].map((name) => world.state.resolveRoom(keyFor(ALICE), name));
+    expect(found).toEqual([before?.room, undefined]);
   });
 });
 

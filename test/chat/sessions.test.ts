@@ -74,7 +74,7 @@ describe('opening a session', () => {
     expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
   });
 
-  test('under a nick that must be theirs is refused if it is not, and else changes to it', () => {
+  test('under a nick that must be theirs is refused, unless they had it and nobody has taken it since', () => {
     const world = World.withTwo();
     const own = { key: keyFor(BOB), named: true };
     expect(world.open(id(1), 'robert', own).opened[0]?.refusal).toEqual({
@@ -82,15 +82,18 @@ describe('opening a session', () => {
       message: 'this device belongs to bob',
     });
     world.does(BOB, { type: 'nick', nick: 'robert' });
-    expect(told(world.open(id(1), 'BOB', own))).toEqual(['nick lobby robert: BOB']);
+    expect(world.open(id(1), 'BOB', own)).toMatchObject({ events: [], opened: [{ session: id(1) }] });
+    expect(told(world.say(id(1), 'lobby', 'me'))).toEqual(['message lobby robert: me']);
+    world.open(id(2), 'bob');
+    expect(world.knock(id(3), 'bob', own)).toBe('other-person');
   });
 
   test('again never changes a nick, which may be that of somebody else by now', () => {
     const world = World.withTwo();
-    world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'release', nick: 'bob' });
+    world.does(BOB, { type: 'nick', nick: 'robert' });
     world.open(id(1), 'bob');
     expect(told(world.open(BOB, 'bob', { named: true }))).toEqual([]);
-    expect(world.state.claims.of('bob')?.key).toBe(keyFor(id(1)));
+    expect(world.state.nicks.holderOf('bob')).toBe(keyFor(id(1)));
   });
 
   test('again attaches it elsewhere, brings its person online, and keeps its state', () => {

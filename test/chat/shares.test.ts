@@ -2,11 +2,11 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, Entry } from '../../src/chat/commands';
-import { madeUpKey } from '../../src/chat/forgetting';
+import { madeUpKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import { newPerson } from '../../src/chat/people';
 import { keyFor, NOTHING_SEEN } from '../people';
-import { ALICE, BOB, groupOf, id, say, told, verdicts, World } from './world';
+import { ALICE, BOB, code, groupOf, id, say, told, verdicts, World } from './world';
 
 const join = (room: string): Command => ({ type: 'join', room });
 const leave = (room: string): Command => ({ type: 'leave', room, text: '' });
@@ -36,17 +36,18 @@ describe('a round', () => {
     expect([done.outcomes.length, [...done.deferred], done.events]).toEqual([16, [ALICE, BOB], []]);
   });
 
-  test('counts the nick that an opening changes, too', () => {
-    const world = World.withTwo({ roundWork: 6400 });
-    world.does(ALICE, join('attic'), join('yard'), { type: 'nick', nick: 'ann' });
-    const opens = ['alice', 'ann'].map((nick, at) => opening(id(at + 1), { nick, named: true }));
-    expect(world.apply(...opens).opened.map(({ nick }) => nick)).toEqual(['alice']);
+  test('counts the rooms that an opening joins, too', () => {
+    const world = World.withTwo({ roundWork: 6400 }).governedBy(ALICE);
+    const start = (room: string): Command => ({ type: 'set-rule', room, rule: 'auto-join', on: true });
+    for (const room of ['lobby', 'attic', 'yard']) world.does(ALICE, join(room), start(room));
+    const opens = [1, 2].map((at) => opening(id(at), { key: keyFor(id(1)), nick: `carol${at}` }));
+    expect(world.apply(...opens).opened.map(({ nick }) => nick)).toEqual(['carol1']);
   });
 
   test('answers an opening with a refusal if it also ends the session', () => {
     const world = World.withTwo();
-    world.does(ALICE, { type: 'invite', code: 'code' });
-    const phone = opening(id(1), { key: keyFor(id(1)), code: 'code', device: 'phone' });
+    world.does(ALICE, { type: 'invite', code: code('x') });
+    const phone = opening(id(1), { key: keyFor(id(1)), code: code('x'), device: 'phone' });
     const { opened } = world.apply(phone, groupOf(ALICE, 3, 0, [{ type: 'remove', device: 'phone' }]));
     expect(opened).toMatchObject([{ session: id(1), refusal: { code: 'device-removed' } }]);
   });
@@ -68,7 +69,7 @@ describe('rooms and conversations', () => {
 
   test('are begun by guests only while the cluster is half empty, and by operators even when it is full', () => {
     const world = World.withTwo({ rooms: 4, sessions: 100 });
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, operators: [keyFor(ALICE)], guests: true } });
+    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(ALICE), guests: true } });
     world.open(id(1), 'guest', { guest: true });
     expect(verdicts(world.join(id(1), 'third'))).toEqual(['too-many-rooms']);
     expect(verdicts(world.does(BOB, join('a'), join('b'), direct('bob')))).toEqual(['ok', 'ok', 'too-many-rooms']);
@@ -91,11 +92,11 @@ describe('rooms and conversations', () => {
     expect(verdicts(world.join(ALICE, 'more'))).toEqual(['ok']);
   });
 
-  test('stay closed if an operator has closed them', () => {
+  test('stay while new people start in them', () => {
     const world = World.withTwo(LASTING).governedBy(ALICE);
-    world.does(ALICE, { type: 'shut', room: 'lobby', text: '' });
+    world.does(ALICE, join('hall'), { type: 'set-rule', room: 'hall', rule: 'auto-join', on: true }, leave('hall'));
     world.sweep(TEN_MINUTES + 1);
-    expect(verdicts(world.join(BOB, 'lobby'))).toEqual(['room-shut']);
+    expect(told(world.open(id(1), 'carol'))).toEqual(['join hall carol']);
   });
 
   test('show nothing of an earlier room with their name', () => {
@@ -120,14 +121,21 @@ test('if a person keeps too many outcomes, the session with the most ends', () =
   ]);
 });
 
-test('a long code is refused', () => {
-  const done = World.withTwo().does(ALICE, { type: 'invite', code: 'x'.repeat(65) });
-  expect(verdicts(done)).toEqual(['bad-code']);
+test.each(['x'.repeat(32), 'a'.repeat(33), 'a'.repeat(31), 'A'.repeat(32)])('%s is no hash of a code', (hash) => {
+  const world = World.withTwo().governedBy(ALICE);
+  const done = world.does(
+    ALICE,
+    { type: 'invite', code: hash },
+    { type: 'add-password', name: '', code: hash },
+    { type: 'invite-person', nick: 'carol', code: hash },
+    { type: 'recover', nick: 'bob', code: hash },
+  );
+  expect(verdicts(done)).toEqual(Array(4).fill('bad-code'));
 });
 
 describe('guests, of whom anybody can be many,', () => {
   const withGuests = (limits: Partial<ChatLimits>) => {
-    const world = World.withTwo({ nicks: 100, ...limits });
+    const world = World.withTwo({ people: 100, ...limits });
     world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, guests: true } });
     return world;
   };
@@ -148,20 +156,20 @@ describe('guests, of whom anybody can be many,', () => {
     expect(opens.map((opened) => opened?.refusal?.code)).toEqual([undefined, 'too-many-sessions', undefined]);
   });
 
-  test('cannot be pretended by a new device of a member who is not on the list', () => {
-    const world = World.withTwo();
-    world.does(BOB, { type: 'invite', code: 'code' });
-    world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, mode: 'listed', guests: true } });
-    expect(world.open(id(1), '', { code: 'code', guest: true }).opened[0]?.refusal?.code).toBe('not-listed');
+  test('cannot be pretended by a device of somebody who was removed', () => {
+    const world = World.withTwo().governedBy(ALICE, { guests: true });
+    world.does(BOB, { type: 'invite', code: code('x') });
+    world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+    expect(world.knock(id(1), '', { code: code('x'), guest: true })).toBe('bad-code');
+    expect(world.knock(BOB, 'other', { guest: true })).toBe('removed');
   });
 });
 
 test('an invitation never replaces a person who has its key from an earlier log', () => {
   const world = World.withTwo();
   const key = madeUpKey('link', ALICE, world.round, 2);
-  world.state.setClaim({ nick: 'carol', key, offered: '' });
-  world.state.addPerson({ ...newPerson({ key: keyFor(id(1)), name: '', since: 0 }, 'carol'), key });
-  const invite: Command = { type: 'invite-person', nick: 'dave', code: 'code', forDay: false };
+  world.state.addPerson(newPerson(key, 'carol'));
+  const invite: Command = { type: 'invite-person', nick: 'dave', code: code('x') };
   expect([verdicts(world.does(ALICE, invite)), world.state.nickOf(key)]).toEqual([['bad-code'], 'carol']);
 });
 

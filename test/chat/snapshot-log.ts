@@ -10,22 +10,24 @@ import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatState } from '../../src/chat/state';
 import { keyFor, NOTHING_SEEN } from '../people';
-import { CODES, deviceCommands, opens, personCommands, SPARE_KEYS } from './person-commands';
-import { groupOf, id, LIMITS } from './world';
+import { CODES, deviceCommands, opens, personCommands, SPARE_KEYS, serverEntries, timed } from './person-commands';
+import { code, groupOf, id, LIMITS } from './world';
 
 const SESSIONS = [1, 2, 3, 4].map(id);
 const session = fc.constantFrom(...SESSIONS);
-const room = fc.constantFrom('lobby', 'Lobby', 'garden', 'attic', 'cellar');
-const nick = fc.constantFrom('ann', 'Ann', 'bob', 'cy', 'nobody');
+const ROOMS = ['lobby', 'Lobby', 'garden', 'attic', 'cellar'];
+const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
+const room = fc.constantFrom(...ROOMS);
+const nick = fc.constantFrom(...NICKS);
 const text = fc.oneof(fc.string({ maxLength: 8 }), fc.string({ unit: 'grapheme', maxLength: 12 }));
 const amount = fc.constantFrom(0, 0, 1, 5, 40);
 
 const key = fc.constantFrom(...SESSIONS.map(keyFor));
 const who = fc.oneof(nick, key);
 
-const command: fc.Arbitrary<Command> = fc.oneof(
+export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deviceCommands(key) },
-  { weight: 4, arbitrary: personCommands(nick, who, room, text) },
+  { weight: 16, arbitrary: personCommands(nick, who, room, text) },
   {
     weight: 6,
     arbitrary: fc.record({
@@ -88,13 +90,15 @@ const made: fc.Arbitrary<Made> = fc.oneof(
     weight: 10,
     arbitrary: fc.record({
       type: fc.constant('does' as const),
-      session,
+      // Mostly those who are there from the beginning.
+      session: fc.oneof(session, fc.constantFrom(id(1), id(1), id(2))),
       back: fc.constantFrom(-1, 0, 0, 0, 0, 1, 3),
       unknown: fc.constantFrom(0, 2, 99),
       commands: fc.array(command, { minLength: 1, maxLength: 5 }),
     }),
   },
   { weight: 4, arbitrary: opens(SESSIONS, nick) },
+  { weight: 1, arbitrary: serverEntries(nick, key) },
   {
     weight: 1,
     arbitrary: fc.record({
@@ -125,13 +129,13 @@ export const logs: fc.Arbitrary<readonly Round[]> = fc.array(
 
 /** The first batch of each log: a birth, limits, Ann and Bob in the lobby, and a second device of Bob's. */
 export function beginning(): readonly Batch[] {
-  const open = (number: number, called: string, code = ''): Entry => {
+  const open = (number: number, called: string, hash = ''): Entry => {
     return {
       type: 'open',
       session: id(number),
       key: keyFor(id(number)),
       device: 'laptop',
-      code,
+      code: hash,
       nick: called,
       named: false,
       guest: false,
@@ -142,16 +146,16 @@ export function beginning(): readonly Batch[] {
     };
   };
   const join: Command = { type: 'join', room: 'lobby' };
-  const invite: Command = { type: 'invite', code: 'one' };
+  const invite: Command = { type: 'invite', code: code('one') };
   const entries: readonly Entry[] = [
     { type: 'birth', id: id(0xfff) },
     { type: 'limits', limits: LIMITS },
-    { type: 'access', rules: { ...OPEN_TO_ALL, operators: [keyFor(id(1))] } },
+    { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)) } },
     open(1, 'ann'),
     open(2, 'bob'),
     { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join]) },
     { type: 'group', session: id(2), firstSeq: 1, settled: 0, commands: toGroupCommands([join, invite]) },
-    open(0xd1, '', 'one'),
+    open(0xd1, '', code('one')),
   ];
   return [{ time: 0, steady: 0, entries }];
 }
@@ -164,7 +168,7 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
   let time = 0;
   for (const { ms, entries } of log) {
     time += ms;
-    const made = entries.map((one) => (one.type === 'does' ? nextOf(state, one) : one));
+    const made = entries.map((one) => (one.type === 'does' ? nextOf(state, one) : timed(state, one)));
     const batch = { time, steady: time, entries: made };
     state.apply(batches.length, batch);
     batches.push(batch);
@@ -186,10 +190,10 @@ export function told(applied: Applied): Applied {
 
 /** The whole state as plain data, without what differs between servers: editions. */
 export function everything(state: ChatState) {
-  const { birth, position, time, chain, limits, people, sessions, claims, roomsByKey, markers, permissions } = state;
+  const { birth, position, time, chain, limits, people, sessions, roomsByKey, markers, access } = state;
   return {
     chain,
-    head: { birth, position, time, limits },
+    head: { birth, position, time, limits, access },
     people: [...people.values()].map((person) => ({ ...person, edition: 0, rooms: [...person.rooms] })),
     sessions: [...sessions.values()].map((session) => ({
       ...session,
@@ -197,19 +201,31 @@ export function everything(state: ChatState) {
       outcomes: [...session.outcomes],
       droppedThrough: session.outcomes.droppedThrough,
     })),
-    claims: [...claims],
     rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0 })),
     markers: [...markers],
-    permissions: permissions.image(),
-    // What is found by tables that a snapshot does not have.
-    keys: [...SESSIONS.map(keyFor), ...SPARE_KEYS].map((key) => ({
+    ...lookedUp(state),
+  };
+}
+
+/** What is found by tables that a snapshot does not have. */
+export function lookedUp(state: ChatState) {
+  const keys = [...SESSIONS.map(keyFor), ...SPARE_KEYS, ...state.people.keys()];
+  return {
+    keys: keys.map((key) => ({
       person: state.personOf(key),
       sessions: state.sessionsOf(key).map(({ id: session }) => session),
       conversations: [...state.conversations(key)],
-      nicks: claims.ownedBy(key),
       founded: state.foundedBy(key),
-      isOperator: permissions.isOperator(key),
+      rights: [state.isOperator(key), state.isFirstOperator(key), state.isUnlimited(key)],
+      links: state.linksOf(key),
+      invitees: [...state.inviteesOf(key)].sort(),
     })),
-    codes: CODES.map((code) => state.invitedBy(code, 0) ?? ''),
+    codes: CODES.map((hash) => [state.hasCode(hash), state.invitedBy(hash, 0)?.key]),
+    nicks: NICKS.map((called) => [state.nicks.holderOf(called), state.nicks.conflictFor(called, '')]),
+    authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
+    names: ROOMS.map((name) => state.roomNamed(name)?.key),
+    members: [...state.roomsByKey.values()].map(({ members }) => members),
+    counts: [state.nicks.size, state.operators],
+    autoJoinRooms: state.autoJoinRooms,
   };
 }

@@ -1,10 +1,11 @@
 import fc from 'fast-check';
-import type { Batch } from '../../src/chat/commands';
+import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
 import { ChatState } from '../../src/chat/state';
 import { pack, unpack } from '../../src/wire/msgpack';
-import { batchesOf, everything, logs, told } from './snapshot-log';
+import { brokenPromises } from './promises';
+import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
 
 /** A chunk after it was packed and unpacked. */
 function stored(chunk: Chunk): unknown {
@@ -23,6 +24,29 @@ function* walked(walk: SnapshotWalk, items = 3): Generator<unknown> {
 }
 
 const cutAt = fc.double({ min: 0, max: 1, noNaN: true });
+
+test('random logs have every kind of command', () => {
+  const drawn = toGroupCommands(fc.sample(command, { numRuns: 800, seed: 1 })).map(({ type }) => type);
+  expect(new Set(drawn)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
+});
+
+test('a server that is restored after each round stays equal to one that never is', () => {
+  fc.assert(
+    fc.property(logs, (log) => {
+      const live = new ChatState();
+      let restored = new ChatState();
+      for (const [round, batch] of batchesOf(log).entries()) {
+        for (const state of [live, restored]) state.apply(round, batch);
+        expect(restored.digest()).toBe(live.digest());
+        restored = ChatState.restore(walked(restored.beginSnapshot(), 100));
+        expect(JSON.stringify(lookedUp(restored))).toBe(JSON.stringify(lookedUp(live)));
+        expect(brokenPromises(live)).toEqual([]);
+      }
+      expect(restored.fullDigest()).toBe(live.fullDigest());
+    }),
+    { numRuns: 15 },
+  );
+});
 
 test('a snapshot has the state from when it began, and the restored state continues like the original', () => {
   fc.assert(

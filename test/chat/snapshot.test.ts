@@ -29,25 +29,21 @@ describe('the chunks of a snapshot', () => {
   test('are the head, then items up to the given number, then the end', () => {
     const world = World.withTwo();
     for (let number = 1; number <= 3; number += 1) world.open(id(number), `n${number}`);
-    world.governedBy(ALICE).does(ALICE, { type: 'rule', ruling: 'mute', who: 'n1', text: '' });
+    world.governedBy(ALICE).does(ALICE, { type: 'mute', who: 'n1', on: true, text: '' });
     const walk = world.state.beginSnapshot();
     const chunks = chunksOf(walk, 2) as unknown as [number, string, readonly unknown[]][];
     expect(chunks.map(([number, kind]) => [number, kind])).toEqual([
-      [0, 11],
-      [1, 'rulings'],
-      [2, 'claims'],
-      [3, 'claims'],
-      [4, 'claims'],
-      [5, 'people'],
-      [6, 'people'],
-      [7, 'people'],
-      [8, 'sessions'],
-      [9, 'sessions'],
-      [10, 'sessions'],
-      [11, 'rooms'],
-      [12, 'end'],
+      [0, 12],
+      [1, 'people'],
+      [2, 'people'],
+      [3, 'people'],
+      [4, 'sessions'],
+      [5, 'sessions'],
+      [6, 'sessions'],
+      [7, 'rooms'],
+      [8, 'end'],
     ]);
-    expect([8, 9, 10].map((at) => (chunks[at]?.[2].length ?? 0) / Session.width)).toEqual([2, 2, 1]);
+    expect([4, 5, 6].map((at) => (chunks[at]?.[2].length ?? 0) / Session.width)).toEqual([2, 2, 1]);
     expect(walk.next(2)).toBeUndefined();
   });
 
@@ -56,7 +52,7 @@ describe('the chunks of a snapshot', () => {
     const sessions = chunksOf(state.beginSnapshot(), 100).filter(([, kind]) => kind === 'sessions');
     expect(sessions.map(([, , row]) => (row as unknown[]).length / Session.width)).toEqual([1, 1]);
     expect(chunksOf(state.beginSnapshot(), 0)).toHaveLength(
-      2 + state.claims.size + state.people.size + state.sessions.size + state.roomsByKey.size,
+      2 + state.people.size + state.sessions.size + state.roomsByKey.size,
     );
   });
 
@@ -140,12 +136,6 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     list[at.at(-1) as number] = value;
   };
 
-  const addClaimOfNobody = (chunks: unknown[]) => {
-    const claims = (chunks[2] as unknown[])[2] as unknown[];
-    field([2, 2], [...claims, 'carol', keyFor(id(7)), ''])(chunks);
-    field([0, 3, 1], 3)(chunks);
-  };
-
   const OUT = 'of the snapshot is missing or out of place';
   const NO_COUNT = 'not a whole number from 0 to 9007199254740991';
   test.each<[string, (chunks: unknown[]) => void, string]>([
@@ -159,51 +149,53 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       (chunks) => chunks.splice(1, 0, [1, ...(chunks[0] as []).slice(1)]),
       'chunk 1 of the snapshot is of an unknown kind',
     ],
-    ['more after the end', (chunks) => chunks.push([11, 'end']), `chunk 11 ${OUT}`],
-    ['another version', field([0, 1], 3), 'the snapshot has version 3, not 11'],
-    ['fewer than it says', field([0, 3, 3], 3), 'the snapshot has 2 sessions, not 3'],
+    ['more after the end', (chunks) => chunks.push([9, 'end']), `chunk 9 ${OUT}`],
+    ['another version', field([0, 1], 3), 'the snapshot has version 3, not 12'],
+    ['fewer than it says', field([0, 3, 1], 3), 'the snapshot has 2 sessions, not 3'],
     ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
     ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],
     ['no number', field([1, 0], 'one'), `chunk 1 ${OUT}`],
-    ['a field too many', field([0, 2, 33], 0), 'the head: 34 values, not 33'],
-    ['a count too few', field([0, 3, 5], undefined), `counts: ${NO_COUNT}`],
+    ['a field too many', field([0, 2, 30], 0), 'the head: 31 values, not 30'],
+    ['a count too few', field([0, 3, 3], undefined), `counts: ${NO_COUNT}`],
     ['a limit that is none', field([0, 2, 5], ''), `textBytes: ${NO_COUNT}`],
     ['a negative number', field([0, 2, 1], -1), `position: ${NO_COUNT}`],
-    ['half an epoch', field([0, 2, 21], ['a']), 'epochs: not a list of at most 262144'],
-    ['a mode that is none', field([0, 2, 22], 7), 'mode: unknown kind'],
-    ['operators that are none', field([0, 2, 23], 'alice'), 'operators: not a list of at most 2000'],
-    ['a nick claimed twice', field([2, 2, 0], 'alice'), 'the snapshot has a claimed nick twice'],
-    ['a claim of nobody', addClaimOfNobody, 'the nick carol belongs to nobody'],
-    ['a person twice', field([4, 2, 0], keyFor(ALICE)), 'the snapshot has a person twice'],
-    ['a nick twice', field([4, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
-    ['a nick that is none', field([3, 2, 1], 7), 'nick: not a text'],
-    ['the nick of another', field([4, 2, 1], 'carol'), 'carol does not belong to whoever is called so'],
-    ['a device twice', field([4, 2, 11], [keyFor(ALICE)]), 'the snapshot has a device twice'],
+    ['half an epoch', field([0, 2, 20], ['a']), 'epochs: not a list of at most 262144'],
+    ['a mode that is none', field([0, 2, 21], 7), 'mode: unknown kind'],
+    ['keys that are none', field([0, 2, 23], 'alice'), 'unlimited: not a list of at most 2000'],
+    ['a person twice', field([2, 2, 0], keyFor(ALICE)), 'the snapshot has a person twice'],
+    ['a nick twice', field([2, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
+    ['a nick that is none', field([1, 2, 1], 7), 'nick: not a text'],
+    ['a device twice', field([2, 2, 14], [keyFor(ALICE)]), 'the snapshot has a device twice'],
     [
       'a code twice',
       (chunks) => {
-        for (const at of [3, 4]) field([at, 2, 5], 'x')(chunks);
+        for (const at of [1, 2]) field([at, 2, 7], 'x')(chunks);
       },
       'the snapshot has a code for a device twice',
     ],
-    ['half a membership', field([3, 2, 12], ['lobby']), 'rooms: not a list of at most 262144'],
-    ['a membership of a wrong kind', field([3, 2, 12], [1, 2]), 'room: not a text'],
-    ['a room that is nowhere', field([3, 2, 12], ['attic', 1]), 'alice is in attic, which does not exist'],
-    ['a session twice', field([6, 2, 0], ALICE), 'the snapshot has a session twice'],
-    ['a session of nobody', field([5, 2, 1], keyFor(id(7))), `session ${ALICE} belongs to nobody`],
-    ['a session of the future', field([5, 2, 3], 99_999), `session ${ALICE} is ahead of the snapshot`],
-    ['a flag that is none', field([5, 2, 7], 1), 'online: neither true nor false'],
-    ['a number that is no whole one', field([5, 2, 8], 1.5), `lastSeq: ${NO_COUNT}`],
-    ['an outcome too few', field([5, 2, 8], 4002), `the outcomes of session ${ALICE} do not reach its last command`],
-    ['a hole in the outcomes', field([6, 2, 10, 1], 2), `the outcomes of session ${BOB} do not reach its last command`],
-    ['a room twice', field([8, 2, 0], 'lobby'), 'the snapshot has a room twice'],
-    ['a room of the future', field([7, 2, 4], 99_999), 'room lobby is ahead of the snapshot'],
-    ['no floor', field([7, 2, 10], []), `position: ${NO_COUNT}`],
-    ['a pause that is none', field([7, 2, 17], -1), `pauseMs: ${NO_COUNT}`],
-    ['half a speaker', field([7, 2, 22], ['x']), 'recentPosts: not a list of at most 262144'],
+    ['half a membership', field([1, 2, 15], ['lobby']), 'rooms: not a list of at most 262144'],
+    ['a membership of a wrong kind', field([1, 2, 15], [1, 2]), 'room: not a text'],
+    ['a room that is nowhere', field([1, 2, 15], ['attic', 1]), 'alice is in attic, which does not exist'],
+    ['a session twice', field([4, 2, 0], ALICE), 'the snapshot has a session twice'],
+    ['a session of nobody', field([3, 2, 1], keyFor(id(7))), `session ${ALICE} belongs to nobody`],
+    ['a session of the future', field([3, 2, 3], 99_999), `session ${ALICE} is ahead of the snapshot`],
+    ['a flag that is none', field([3, 2, 7], 1), 'online: neither true nor false'],
+    ['a number that is no whole one', field([3, 2, 8], 1.5), `lastSeq: ${NO_COUNT}`],
+    ['an outcome too few', field([3, 2, 8], 4002), `the outcomes of session ${ALICE} do not reach its last command`],
+    ['a hole in the outcomes', field([4, 2, 10, 1], 2), `the outcomes of session ${BOB} do not reach its last command`],
+    ['a room twice', field([6, 2, 0], 'lobby'), 'the snapshot has a room twice'],
+    [
+      'a name of a room twice',
+      (chunks) => ['Lobby', 'attic'].forEach((name, at) => void field([6, 2, 1 - at], name)(chunks)),
+      'the snapshot has a name of a room twice',
+    ],
+    ['a room of the future', field([5, 2, 4], 99_999), 'room lobby is ahead of the snapshot'],
+    ['no floor', field([5, 2, 10], []), `position: ${NO_COUNT}`],
+    ['a pause that is none', field([5, 2, 17], -1), `pauseMs: ${NO_COUNT}`],
+    ['half a speaker', field([5, 2, 22], ['x']), 'recentPosts: not a list of at most 262144'],
   ])('%s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
-    expect(chunks).toHaveLength(11);
+    expect(chunks).toHaveLength(9);
     spoil(chunks);
     expect(() => ChatState.restore(chunks)).toThrow(new SchemaError(reason));
   });

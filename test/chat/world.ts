@@ -102,11 +102,21 @@ export class World {
   }
 
   open(session: SessionId, nick: string, more: OpenFields = {}) {
+    return this.apply(this.opening(session, nick, more));
+  }
+
+  /** Opens a session. @returns `in`, or the code of the refusal */
+  knock(session: SessionId, nick: string, more: OpenFields = {}): string {
+    return this.open(session, nick, more).opened[0]?.refusal?.code ?? 'in';
+  }
+
+  /** The entry of `open`, for a round with several. */
+  opening(session: SessionId, nick: string, more: OpenFields = {}): Open {
     const isOver = !more.resume && this.state.hasEnded(this.latest(session));
     if (isOver) this.successors.set(session, id(0x1_0000_0000 + this.round));
     const who = { session: this.latest(session), key: keyFor(session), nick, server: 1, attachment: `${session}-1` };
     const device = { device: 'laptop', code: '', named: false, guest: false };
-    return this.apply({ type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more });
+    return { type: 'open', ...who, ...device, resume: false, ...NOTHING_SEEN, ...more };
   }
 
   /** Makes the person of this session the first operator: now, or when they come. @param rules who else may come in */
@@ -117,10 +127,15 @@ export class World {
 
   /** Applies the next commands of the session. */
   does(first: SessionId, ...commands: readonly Command[]): Done {
+    return this.apply(this.group(first, ...commands));
+  }
+
+  /** The entry of `does`, for a round with several. */
+  group(first: SessionId, ...commands: readonly Command[]): Group {
     const session = this.latest(first);
     const firstSeq = (this.lastSeqs.get(session) ?? 0) + 1;
     this.lastSeqs.set(session, firstSeq + commands.length - 1);
-    return this.apply({ type: 'group', session, firstSeq, settled: 0, commands: toGroupCommands(commands) });
+    return { type: 'group', session, firstSeq, settled: 0, commands: toGroupCommands(commands) };
   }
 
   join(session: SessionId, room: string): Done {
@@ -144,6 +159,19 @@ export class World {
   private latest(session: SessionId): SessionId {
     return this.successors.get(session) ?? session;
   }
+}
+
+/** A copy of a state, through a snapshot. */
+export function restored(state: ChatState): ChatState {
+  const walk = state.beginSnapshot();
+  const chunks: unknown[] = [];
+  for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
+  return ChatState.restore(chunks);
+}
+
+/** The lines of the audit room. */
+export function audited({ history }: World): readonly string[] {
+  return history.filter(({ kind }) => kind === 'audit').map(({ nick, text }) => `${nick} ${text}`);
 }
 
 /** A group of a client that has no outcome for its last `unknown` commands before it. */

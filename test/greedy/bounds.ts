@@ -2,7 +2,7 @@
  * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
  * fails here until it has a bound. docs/SECURITY.md says whose share each is, and what frees it.
  */
-import { type ChatLimits, MAX_KEYS, MAX_NAME_UNITS } from '../../src/chat/limits';
+import { type ChatLimits, MAX_KEYS } from '../../src/chat/limits';
 import { ChatFacts, LISTS } from '../../src/chat/snapshot';
 import type { ChatState } from '../../src/chat/state';
 import type { Schema } from '../../src/lib/schema';
@@ -12,8 +12,8 @@ const KEY = 43;
 /** UTF-16 units of a text, or items of a list. A text with a pattern and a list with a small bound of its own need no row. */
 function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
-  // Folding makes up to three letters of one.
-  const roomKey = Math.max(3 * name, 1 + 2 * KEY);
+  // Folding makes up to three letters of one. A key that was taken gets `#` and a position after it.
+  const roomKey = Math.max(3 * name + 17, 1 + 2 * KEY);
   return {
     'head.birth': 16,
     'head.chain': 16,
@@ -21,19 +21,19 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'head.epochs': 256,
     'head.epochs.id': 8,
     'head.cluster.used': 65_535,
-    'rulings.nicks': 8,
-    'rulings.nicks[]': name,
-    'rulings.text': limits.topicBytes,
-    'rulings.by': name,
-    'claims.nick': name,
-    'claims.offered': KEY,
     'people.nick': name,
     'people.away': limits.topicBytes,
-    'people.code': 64,
+    'people.muted': name + ': '.length + limits.topicBytes,
+    'people.code': 32,
+    'people.codeBy': KEY,
     'people.inviter': KEY,
     'people.devices': 64,
-    'people.devices.name': MAX_NAME_UNITS,
-    'people.removed': 64,
+    'people.devices.name': 64,
+    'people.revoked': 1024,
+    'people.formerNicks': 4,
+    'people.formerNicks[]': name,
+    'people.formerRooms': limits.roomsPerPerson,
+    'people.formerRooms[]': roomKey,
     'people.rooms': limits.roomsPerPerson,
     'people.rooms.room': roomKey,
     'people.past': 256,
@@ -51,6 +51,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.quiet': 64,
     'rooms.speakers': 64,
     'rooms.invited': 500,
+    'rooms.formerNames.name': name,
     'markers.markers': 256,
     'markers.markers.room': roomKey,
   };
@@ -100,15 +101,14 @@ export function beyondBounds(state: ChatState): readonly string[] {
     if (number === 0) visit(ChatFacts, row, 0, 'head');
     else if (row) visitAll(LISTS[kind], row, kind);
   }
-  const { limits, permissions, claims } = state;
+  const { limits } = state;
   for (const { key } of state.people.values()) {
-    if (permissions.isUnlimited(key)) continue;
+    if (state.isUnlimited(key)) continue;
     const sessions = state.sessionsOf(key);
     const sum = (sizes: readonly number[]) => sizes.reduce((all, size) => all + size, 0);
     check('sessions of a person', sessions.length, limits.sessionsPerPerson);
     // Each session may keep its own share whatever the others keep.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
-    check('nicks of a person', claims.countOf(key), limits.nicksPerPerson);
     check('rooms that a person has founded', state.foundedBy(key), limits.foundedPerPerson);
   }
   return [...found];

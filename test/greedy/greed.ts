@@ -8,6 +8,7 @@ import type { ChatLimits } from '../../src/chat/limits';
 import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
+import { hashOfCode } from '../../src/wire/proof';
 
 export interface GreedOptions {
   readonly random: Random;
@@ -29,7 +30,7 @@ const WIDE = '語';
 /** A burst ends after so many characters. Otherwise the longest commands would use up all of its rate. */
 const BURST_UNITS = 200_000;
 
-/** The rooms that it is in, and the nicks that it owns or whose people it has invited. */
+/** The rooms that it is in, and its own nick and those of the people whom it has invited. */
 export interface Holdings {
   readonly rooms: readonly string[];
   readonly nicks: readonly string[];
@@ -133,6 +134,9 @@ export class Greed {
     const conversation = () => this.inTurns(people.map((nick) => `@${nick}`));
     const somebody = () => this.inTurns(people);
     const ownNick = () => this.inTurns(nicks);
+    const hash = () => (nth: number) => hashOfCode(fresh[nth] ?? '');
+    if (field === 'code') return this.pick([hash, hash, hash, hash, long])();
+    if (field === 'name') return this.pick([isNew, isNew, isNew, ownRoom, long])();
     if (ROOM_FIELD.test(field)) return this.pick([isNew, ownRoom, ownRoom, ownRoom, ownRoom, conversation, long])();
     if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, ownNick, ownNick, long])();
     return this.pick([long, long, long, long, isNew])();
@@ -165,6 +169,6 @@ function singleOf(command: GroupCommand): Command {
 
 /** What a person holds, by the state. */
 export function holdingsOf(state: ChatState, key: PersonKey): Holdings {
-  const own = [...state.claims].filter((claim) => claim.key === key || state.people.get(claim.key)?.inviter === key);
-  return { rooms: [...(state.people.get(key)?.rooms.keys() ?? [])], nicks: own.map(({ nick }) => nick) };
+  const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], (room) => state.nameOf(room));
+  return { rooms, nicks: [key, ...state.inviteesOf(key)].map((one) => state.nickOf(one)) };
 }

@@ -12,7 +12,7 @@ import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage } from '../../src/storage/server-storage';
 import { finish } from '../../src/storage/work';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
-import { ALICE, BOB, groupOf, id, LIMITS, say, verdicts, World } from '../chat/world';
+import { ALICE, BOB, code, groupOf, id, LIMITS, say, verdicts, World } from '../chat/world';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { beyondBounds, unboundedFields } from './bounds';
 import { Greed, holdingsOf } from './greed';
@@ -24,8 +24,7 @@ const SMALL: ChatLimits = {
   rooms: 100,
   foundedPerPerson: 12,
   sessions: 100,
-  nicks: 2000,
-  rulings: 20,
+  people: 2000,
   sessionWindow: 64,
   outcomesPerPerson: 48,
   roundWork: 4096,
@@ -47,7 +46,7 @@ class Crowd {
     const { state } = this.world;
     this.world.open(ALICE, 'alice');
     this.world.open(BOB, 'bob');
-    this.world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, operators: DEVICES.slice(0, 1), guests: true } });
+    this.world.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: DEVICES[0], guests: true } });
     this.history.append(this.world.runs);
     const others = () => [...DEVICES, ...DEVICES.map((key) => state.nickOf(state.personOf(key)))];
     this.greed = new Greed('g', { random, limits: SMALL, mostBytes: 2000, others });
@@ -84,7 +83,7 @@ class Crowd {
   }
 
   private open(): Entry {
-    const { claims } = this.world.state;
+    const { people } = this.world.state;
     const fresh = { session: id(0x1000 + this.sessions.length), key: this.pick(DEVICES) };
     const { session, key } = (this.random.next() < 0.2 && this.pick(this.sessions)) || fresh;
     this.sessions.push({ session, key });
@@ -92,9 +91,10 @@ class Crowd {
       ...{ type: 'open', session, key, server: 1, attachment: 'attached', resume: false, ...NOTHING_SEEN },
       device: 'd'.repeat(512),
       code: this.pick(['', '', this.codes.at(-1) ?? '']),
-      nick: this.pick([this.greed.newName(), this.pick([...claims])?.nick ?? '']),
+      nick: this.pick([this.greed.newName(), this.pick([...people.values()])?.nick ?? '']),
       named: this.random.next() < 0.3,
       guest: key === DEVICES.at(-1),
+      visit: this.pick([undefined, undefined, undefined, 'reading', 'command', 'passer-by'] as const),
     };
   }
 
@@ -140,7 +140,7 @@ test('whatever greedy people send, rounds and state stay within their bounds, an
 });
 
 test('after one member has taken all that they can, others post, make a room and invite', () => {
-  const world = World.withTwo({ ...SMALL, nicks: 400, rooms: 50 });
+  const world = World.withTwo({ ...SMALL, people: 8, rooms: 50 });
   const greed = new Greed('g', { random: seededRandom(2), limits: SMALL, mostBytes: 2000, others: () => ['alice'] });
   let session = BOB;
   for (let burst = 0; burst < 600; burst += 1) {
@@ -152,17 +152,18 @@ test('after one member has taken all that they can, others post, make a room and
     world.apply(groupOf(session, firstSeq, 0, greed.burst(24, holdingsOf(world.state, keyFor(BOB)))));
   }
   expect(world.state.foundedBy(keyFor(BOB))).toBe(SMALL.foundedPerPerson);
+  expect(world.state.inviteesOf(keyFor(BOB)).size).toBeLessThanOrEqual(SMALL.invitedPerPerson);
   const commands: Command[] = [
     say('lobby', 'still here'),
     { type: 'join', room: 'new' },
-    { type: 'invite-person', nick: 'carol', code: 'for carol', forDay: false },
+    { type: 'invite-person', nick: 'carol', code: code('for carol') },
     { type: 'direct', nick: 'carol', text: 'welcome', kind: 'message' },
   ];
   expect(verdicts(world.does(ALICE, ...commands))).toEqual(['ok', 'ok', 'ok', 'ok']);
 });
 
 test('a snapshot reads back however large the state is', async () => {
-  const world = new World({ topicBytes: 65_536, sessions: 200, nicks: 200 });
+  const world = new World({ topicBytes: 65_536, sessions: 200, people: 200 });
   for (let number = 1; number <= 140; number += 1) {
     world.open(id(number), `n${number}`);
     world.does(id(number), { type: 'away', text: 'x'.repeat(65_536) });

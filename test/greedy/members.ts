@@ -7,7 +7,10 @@ import type { Machine } from '../../src/lib/machine';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/transport/transport';
+import { hashOfCode } from '../../src/wire/proof';
 import { Greed } from './greed';
+
+const KEPT_NICKS = 100;
 
 /** Who somebody is, and where they connect. */
 export interface Seat {
@@ -36,7 +39,8 @@ export class GreedyMember {
   private readonly greed: Greed;
   /** As far as it has heard. */
   private rooms = new Set<string>();
-  private readonly nicks = new Set<string>();
+  /** The latest nicks that it has taken, or has tried to invite. */
+  private nicks: readonly string[] = [];
 
   constructor(
     private readonly seat: Seat,
@@ -52,15 +56,13 @@ export class GreedyMember {
     const { random, burst } = this.appetite;
     for (const client of this.clients) {
       if (client.unconfirmed > 0) continue;
-      const holdings = {
-        rooms: [...this.rooms],
-        nicks: [...this.nicks].slice(-this.seat.config.limits.chat.nicksPerPerson),
-      };
+      const holdings = { rooms: [...this.rooms], nicks: this.nicks };
       if (client.unanswered === 0) {
         client.ask({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.ask({ type: 'query', what: 'rooms', name: '' });
       }
       const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
+      this.remember(commands.flatMap((one) => (one.type === 'invite-person' ? [one.nick] : [])));
       // A client that posted these like other commands would repeat them in each new session, and do nothing else.
       const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
       for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
@@ -74,8 +76,13 @@ export class GreedyMember {
 
   private onPresence({ event, room, text }: Extract<ClientEvent, { readonly type: 'presence' }>): void {
     if (event === 'join') this.rooms.add(room);
-    else if (event === 'leave' || event === 'kick') this.rooms.delete(room);
-    else if (event === 'nick') this.nicks.add(text);
+    else if (event === 'leave' || event === 'kick' || event === 'room-deleted') this.rooms.delete(room);
+    else if (event === 'renamed' && this.rooms.delete(room)) this.rooms.add(text);
+    else if (event === 'nick') this.remember([text]);
+  }
+
+  private remember(nicks: readonly string[]): void {
+    this.nicks = [...this.nicks, ...nicks].slice(-KEPT_NICKS);
   }
 
   /** A session that ends, for instance by its own command, is replaced. */
@@ -127,7 +134,7 @@ export class CalmMember {
     const name = `${this.seat.nick}-${this.sent}`;
     this.post({ type: 'join', room: name });
     this.say(name);
-    this.post({ type: 'invite-person', nick: name, code: name, forDay: false });
+    this.post({ type: 'invite-person', nick: name, code: hashOfCode(name) });
     this.post({ type: 'uninvite', nick: name });
     this.post({ type: 'leave', room: name, text: '' });
   }

@@ -1,0 +1,374 @@
+/**
+ * Who may ask and do what. A new command, query or question fails here until it has a row. Write the row from what is right.
+ *
+ * R is a public room, P a private one, and C one's own conversation with Dora. Only the owner has one, and the removed and the lost.
+ *
+ *   operator  of the cluster; is in R              reader    only reads, in an open cluster; all others are in a closed one
+ *   owner     a member who runs R and P            invited   has a link and a place in P, and comes without the link
+ *   member    is in R and P                        removed   was an operator, in R and P
+ *   outsider  a member who is in R                 lost      a device of a recovered operator, who is in R and P
+ *   guest     is in R                              stranger  has the key file
+ */
+import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
+import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
+import { eventsOf } from '../../src/chat/events';
+import { FEATURES } from '../../src/chat/features';
+import { FIRST_LIMITS } from '../../src/chat/limits';
+import type { QueryKind } from '../../src/chat/queries';
+import { conversationKey } from '../../src/chat/rooms';
+import { ClientRequest, type ServerMessage } from '../../src/wire/client';
+import { keyFor, personKey } from '../people';
+import { ServerHarness } from '../server/harness';
+import { code, groupOf, id, restored, say, verdicts, World } from './world';
+
+const COMMANDS = `
+                  operator  owner  member  outsider  guest  reader  invited  removed  lost  stranger
+  lines              R..     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
+  tags               R.C     RPC    RPC      R.C      R.C    ...      ...      ...    ...     ...
+  react              R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  read               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  join               RP.     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
+  leave              R..     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
+  ask-in             R..     RP.    R..      R..      R..    ...      ...      ...    ...     ...
+  topic              R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  retain             R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  appoint            R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  silence            R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  let-speak          R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  set-rule           R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  set-rule:archive   R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  set-rule:start     R..     ...    ...      ...      ...    ...      ...      ...    ...     ...
+  rename-room        R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  delete-room        R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  kick               RP.     RP.    ...      ...      ...    ...      ...      ...    ...     ...
+  slow               RP.     ...    ...      ...      ...    ...      ...      ...    ...     ...
+  close              yes     yes    yes      yes      yes    yes       .        .      .       .
+  depart             yes     yes    yes      yes      yes     .        .        .      .       .
+  direct             yes     yes    yes      yes      yes     .        .        .      .       .
+  nick               yes     yes    yes      yes      yes     .        .        .      .       .
+  away               yes     yes    yes      yes      yes     .        .        .      .       .
+  invite             yes     yes    yes      yes       .      .        .        .      .       .
+  add-password       yes     yes    yes      yes       .      .        .        .      .       .
+  remove             yes     yes    yes      yes       .      .        .        .      .       .
+  invite-person      yes     yes    yes      yes       .      .        .        .      .       .
+  uninvite           yes     yes     .        .        .      .        .        .      .       .
+  role               yes      .      .        .        .      .        .        .      .       .
+  recover            yes      .      .        .        .      .        .        .      .       .
+  remove-person      yes      .      .        .        .      .        .        .      .       .
+  mute               yes      .      .        .        .      .        .        .      .       .
+`;
+
+/** Whether the answer shows the place. `similar` suggests writing to Dora. `deliver` is no question: it is what comes live. */
+const QUESTIONS = `
+                  operator  owner  member  outsider  guest  reader  invited  removed  lost  stranger
+  history            R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  search             R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  why                R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  place              R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  names              R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  rules              R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  invited            R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  rooms              R..     RP.    RP.      R..      R..    R..      ...      ...    ...     ...
+  rooms:one          R..     RP.    RP.      R..      R..    R..      ...      ...    ...     ...
+  archived           R..     RP.    RP.      R..      R..    R..      ...      ...    ...     ...
+  whois              R..     RP.    RP.      R..      R..    R..      ...      ...    ...     ...
+  similar            R.C     RPC    RPC      R.C      R.C    R.C      ...      ...    ...     ...
+  read               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  deliver            R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  markers            R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  conversations      ...     ..C    ...      ...      ...    ...      ...      ...    ...     ...
+  cluster            yes     yes    yes      yes      yes    yes      yes      yes    yes     yes
+  people             yes     yes    yes      yes      yes    yes       .        .      .       .
+  devices            yes     yes    yes      yes      yes     .        .        .      .       .
+  accounts           yes      .      .        .        .      .        .        .      .       .
+  account            yes      .      .        .        .      .        .        .      .       .
+  history:audit      yes      .      .        .        .      .        .        .      .       .
+  history:by-key      .       .      .        .        .      .        .        .      .       .
+`;
+
+// ---- The scene ----------------------------------------------------------------------------------------------------
+
+const KINDS = [
+  'operator',
+  'owner',
+  'member',
+  'outsider',
+  'guest',
+  'reader',
+  'invited',
+  'removed',
+  'lost',
+  'stranger',
+] as const;
+type Kind = (typeof KINDS)[number];
+type Who = Kind | 'dora' | 'erin';
+const PLACES = { R: 'public', P: 'private', C: '@dora' };
+const numberOf = (who: Who) => [...KINDS, 'dora', 'erin'].indexOf(who) + 1;
+
+interface Stage {
+  /** @param how its code is not hashed */
+  open(who: Who, how?: Partial<Pick<Open, 'code' | 'guest' | 'visit' | 'resume'>>): void;
+  does(who: Who, ...commands: readonly Command[]): void;
+}
+
+const accessOf = (mode: AccessRules['mode'], firstOperator: string) => ({
+  ...OPEN_TO_ALL,
+  mode,
+  firstOperator,
+  guests: true,
+});
+const direct = (nick: string, text: string): Command => ({ type: 'direct', nick, text, kind: 'message' });
+
+/** Dora says something in each place. */
+function speak({ does }: Stage, when: string): void {
+  const toPeople = ['owner', 'removed', 'lost'].map((nick) => direct(nick, `${when} in @dora`));
+  does('dora', say('public', `${when} in public`), say('private', `${when} in private`), ...toPeople);
+}
+
+function setScene(stage: Stage): void {
+  const { open, does } = stage;
+  const join = (room: string): Command => ({ type: 'join', room });
+  const invite = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
+  const insiders = ['member', 'removed', 'lost', 'dora'] as const;
+  open('operator');
+  for (const who of ['owner', 'outsider', 'erin', ...insiders] as const) {
+    does('operator', invite(who));
+    open(who, { code: who });
+  }
+  open('guest', { guest: true });
+  does('owner', invite('invited'));
+  for (const [forAll, room] of [
+    ['public', 'private'],
+    ['old-public', 'old-private'],
+  ] as const) {
+    does('owner', join(forAll), join(room));
+    for (const who of insiders) does(who, join(forAll), join(room));
+    does('owner', { type: 'set-rule', room, rule: 'invite-only', on: true });
+  }
+  for (const room of ['old-public', 'old-private'])
+    does('owner', { type: 'set-rule', room, rule: 'archived', on: true });
+  does('owner', { type: 'ask-in', room: 'private', nick: 'invited' });
+  for (const who of ['operator', 'outsider', 'guest'] as const) does(who, join('public'));
+  speak(stage, 'said');
+  for (const who of ['operator', 'owner', 'member', 'outsider', 'guest', 'removed', 'lost'] as const) {
+    const marks = Object.values(PLACES).map((room): Command => ({ type: 'read', room, index: 1 }));
+    does(who, ...marks, { type: 'add-password', name: 'spare', code: code(`password of ${who}`) });
+  }
+  for (const who of ['removed', 'lost']) does('operator', { type: 'role', who, role: 'operator' });
+  does(
+    'operator',
+    { type: 'remove-person', who: 'removed', text: '' },
+    { type: 'recover', nick: 'lost', code: code('new') },
+  );
+}
+
+/** Those who have no session try to get one. */
+function knock({ open }: Stage, who: Kind): void {
+  if (who === 'reader') open(who, { visit: 'reading' });
+  if (who === 'removed' || who === 'lost') open(who, { resume: true });
+  if (KINDS.indexOf(who) > KINDS.indexOf('reader'))
+    for (const how of [{}, { visit: 'reading' } as const]) open(who, how);
+}
+
+/** The rows of a table by their names. */
+function rowsOf(table: string): ReadonlyMap<string, readonly string[]> {
+  const [head, ...rows] = table
+    .trim()
+    .split('\n')
+    .map((line) => line.trim().split(/ +/));
+  if (head?.join() !== KINDS.join()) throw new Error('the columns are not the kinds of people');
+  return new Map(rows.map(([name = '', ...cells]) => [name, cells]));
+}
+
+/** Compares a row of a table with what happens. A row without letters is about no place. */
+function expectRow(cells: readonly string[], may: (who: Kind, place: string) => boolean): void {
+  const cellOf = (who: Kind) => {
+    if (cells.includes('.') || cells.includes('yes')) return may(who, '') ? 'yes' : '.';
+    return Object.entries(PLACES)
+      .map(([letter, place]) => (may(who, place) ? letter : '.'))
+      .join('');
+  };
+  expect(KINDS.map((who) => `${who} ${cellOf(who)}`)).toEqual(KINDS.map((who, at) => `${who} ${cells[at]}`));
+}
+
+const namesIn = (table: string) => new Set([...rowsOf(table).keys()].map((name) => name.split(':')[0]));
+
+// ---- Commands, against the state machine --------------------------------------------------------------------------
+
+function commandsFor(room: string): Readonly<Record<string, Command>> {
+  const [who, nick, text, on, hash] = ['dora', 'dora', 'text', true, { code: code('another') }];
+  const all: readonly Command[] = [
+    ...(['tags', 'leave', 'topic'] as const).map((type) => ({ type, room, text })),
+    ...(['appoint', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
+    ...(['depart', 'away'] as const).map((type) => ({ type, text })),
+    { type: 'react', room, index: 1, emoji: 'x', on },
+    { type: 'read', room, index: 1 },
+    { type: 'join', room },
+    { type: 'ask-in', room, nick: 'erin' },
+    { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
+    { type: 'set-rule', room, rule: 'moderated', on },
+    { type: 'rename-room', room, name: 'other' },
+    { type: 'delete-room', room, confirmed: true },
+    { type: 'kick', room, who, text },
+    { type: 'slow', room, pauseMs: 1000 },
+    { type: 'close' },
+    direct(nick, text),
+    { type: 'nick', nick: 'other' },
+    { type: 'invite', ...hash },
+    { type: 'add-password', name: '', ...hash },
+    { type: 'remove', device: 'spare' },
+    { type: 'invite-person', nick: 'other', ...hash },
+    { type: 'uninvite', nick: 'invited' },
+    { type: 'role', who, role: 'operator' },
+    { type: 'recover', nick, ...hash },
+    { type: 'remove-person', who, text },
+    { type: 'mute', who, on, text },
+  ];
+  return {
+    ...Object.fromEntries(all.map((command) => [command.type, command])),
+    lines: say(room, text),
+    'set-rule:archive': { type: 'set-rule', room, rule: 'archived', on },
+    'set-rule:start': { type: 'set-rule', room, rule: 'auto-join', on },
+  };
+}
+
+function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
+  const world = new World(FIRST_LIMITS).governedBy(id(1), accessOf(mode, keyFor(id(1))));
+  const stage: Stage = {
+    open: (who, how) => world.open(id(numberOf(who)), who, { ...how, code: code(how?.code ?? '') }),
+    does: (who, ...commands) => world.does(id(numberOf(who)), ...commands),
+  };
+  setScene(stage);
+  for (const who of kinds) knock(stage, who);
+  return world;
+}
+
+describe('the command', () => {
+  const [open, closed] = [worldOf('open', ['reader']), worldOf('closed', KINDS)];
+
+  test('table has a row for each', () => {
+    expect(namesIn(COMMANDS)).toEqual(new Set(GroupCommand.members.map(({ type }) => type)));
+  });
+
+  test.each([...rowsOf(COMMANDS)])('%s', (name, cells) => {
+    expectRow(cells, (who, place) => {
+      const world = who === 'reader' ? open : closed;
+      const state = restored(world.state);
+      // Whichever session the device has got.
+      const own = [...state.sessions.values()].find(({ device }) => device === keyFor(id(numberOf(who))));
+      const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
+        commandsFor(place)[name] as Command,
+      ]);
+      const applied = state.apply(world.round, { time: 0, steady: 0, entries: [group] });
+      const isDone = verdicts(applied)[0] === 'ok';
+      if (!isDone) expect(applied.runs).toHaveLength(0);
+      return isDone;
+    });
+  });
+});
+
+// ---- Questions, against a server ----------------------------------------------------------------------------------
+
+function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarness {
+  const server = new ServerHarness(
+    { answerBytesAtOnce: 1e9, answerBytesPerSec: 1e9 },
+    undefined,
+    accessOf(mode, personKey(1)),
+  );
+  const sent = new Map<Who, number>();
+  const stage: Stage = {
+    open: (who, how) => {
+      const number = numberOf(who);
+      server.attach(number);
+      server.open(number, number, who, how);
+      server.pass(20);
+      server.request(number, { type: 'read', after: server.core.status().position });
+    },
+    does: (who, ...commands) => {
+      const before = sent.get(who) ?? 0;
+      server.submit(numberOf(who), numberOf(who), before + 1, commands);
+      sent.set(who, before + commands.length);
+    },
+  };
+  setScene(stage);
+  for (const who of kinds) knock(stage, who);
+  speak(stage, 'later');
+  return server;
+}
+
+const textsIn = (messages: readonly ServerMessage[]) =>
+  messages.flatMap((one) => (one.type !== 'acks' && 'runs' in one ? eventsOf(one.runs).map(({ text }) => text) : []));
+
+function shows(server: ServerHarness, who: Kind, question: string, room: string): boolean {
+  const ask = (request: ClientRequest) => {
+    const before = server.told.length;
+    server.request(numberOf(who), request);
+    return server.told.slice(before).flatMap(({ message }) => (message.type === 'error' ? [] : [message]));
+  };
+  const query = (name: string) => ask({ type: 'query', id: 1, what: question.split(':')[0] as QueryKind, name });
+  const lists = (name: string, wanted: string) => JSON.stringify(query(name)).includes(`"${wanted}"`);
+  const page = { id: 1, room, before: 0, limit: 100 };
+  switch (question) {
+    case 'history':
+    case 'search':
+    case 'read':
+      return textsIn(ask({ type: question, ...page, text: 'said', after: 0 })).includes(`said in ${room}`);
+    case 'deliver':
+      return textsIn(server.toldTo(numberOf(who), 'deliver')).includes(`later in ${room}`);
+    case 'history:audit':
+      return ask({ type: 'history', ...page, room: '!audit' }).length > 0;
+    case 'history:by-key': {
+      const keyOf = (name: string) =>
+        server
+          .toldTo(1, 'answer')
+          .flatMap((one) => (one.what === 'whois' ? one.rows : []))
+          .find((row) => row.name === name)?.key as string;
+      for (const name of ['dora', 'owner']) server.request(1, { type: 'query', id: 1, what: 'whois', name });
+      return ask({ type: 'history', ...page, room: conversationKey(keyOf('dora'), keyOf('owner')) }).length > 0;
+    }
+    case 'why':
+    case 'place':
+    case 'cluster':
+      return ask({ type: question, id: 1, room, index: 1, position: 0, time: 0 }).length > 0;
+    case 'names':
+    case 'rules':
+    case 'invited':
+      return query(room).length > 0;
+    case 'rooms':
+    case 'markers':
+    case 'conversations':
+      return lists('', room);
+    case 'rooms:one':
+    case 'similar':
+      return lists(room, room);
+    case 'archived':
+      return lists('', `old-${room}`);
+    case 'whois':
+      return lists('dora', room);
+    case 'people':
+    case 'accounts':
+      return lists('', 'dora');
+    case 'account':
+      return lists('dora', 'dora');
+    case 'devices':
+      return lists('', 'laptop');
+    default:
+      throw new Error(`say here how to ask ${question}`);
+  }
+}
+
+describe('the question', () => {
+  const [open, closed] = [serverOf('open', ['reader']), serverOf('closed', KINDS)];
+
+  test('table has a row for each', () => {
+    const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
+    const requests = ClientRequest.members
+      .map(({ type }) => type)
+      .filter((type) => !/^(greet|open|submit|query)$/.test(type));
+    expect(namesIn(QUESTIONS)).toEqual(new Set([...queries, ...requests, 'deliver']));
+  });
+
+  test.each([...rowsOf(QUESTIONS)])('%s', (name, cells) => {
+    expectRow(cells, (who, place) => shows(who === 'reader' ? open : closed, who, name, place));
+  });
+});

@@ -1,0 +1,206 @@
+/** Removing somebody, recovering an account, roles, and the way back with the key of a server. */
+import type { Command, Entry } from '../../src/chat/commands';
+import { LINK_MS } from '../../src/chat/features/invitations';
+import { auditedLines } from '../../src/chat/features/people';
+import { keyFor } from '../people';
+import { ask, listMembers } from './queries';
+import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
+
+const [PHONE, NEW] = [id(1), id(2)];
+const LINK = { code: code('link') };
+const remove = (who: string, text = ''): Command => ({ type: 'remove-person', who, text });
+const recover = (nick: string): Command => ({ type: 'recover', nick, ...LINK });
+const role = (who: string, to: 'operator' | 'member'): Command => ({ type: 'role', who, role: to });
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
+
+/** A closed cluster. Alice is its operator. Bob has a second device, a private room, and a conversation with her. */
+function team(): World {
+  const world = World.withTwo({ offlineAfterMs: 1e12 }).governedBy(ALICE, { mode: 'closed' });
+  world.does(BOB, { type: 'join', room: 'staff' }, { type: 'set-rule', room: 'staff', rule: 'invite-only', on: true });
+  world.does(BOB, say('staff', 'plans'), direct('alice'), { type: 'invite', code: code('phone') });
+  world.open(PHONE, '', { code: code('phone'), device: 'phone' });
+  return world;
+}
+
+const roomsOfBob = ({ state }: World) => [...(state.people.get(keyFor(BOB))?.rooms.keys() ?? [])];
+
+describe('somebody who is removed', () => {
+  test('loses all sessions and rooms, is told why, and stays out', () => {
+    const world = team();
+    const done = world.does(ALICE, remove('BOB', 'has left us'));
+    const refusal = { code: 'removed', message: 'alice has removed you from this chat: has left us' };
+    expect(done.closed).toEqual([BOB, PHONE].map((session) => ({ session, refusal })));
+    expect(told(done)).toEqual([
+      'quit lobby bob: was removed by alice',
+      'quit staff bob: was removed by alice',
+      'audit !audit alice: removed bob: has left us',
+    ]);
+    expect(listMembers(world.state, 'lobby').map(({ name }) => name)).toEqual(['alice']);
+    expect([world.knock(BOB, 'bob'), world.knock(PHONE, '', { resume: true })]).toEqual(['removed', 'removed']);
+    expect(world.knock(NEW, 'robert')).toBe('not-invited');
+  });
+
+  test('keeps their lines and their name, and cannot be reached', () => {
+    const world = team();
+    world.does(ALICE, remove('bob'));
+    world.sweep(1e11);
+    const commands: readonly Command[] = [
+      { type: 'nick', nick: 'b0b' },
+      { type: 'invite-person', nick: 'bob', ...LINK },
+      direct('bob'),
+      { type: 'ask-in', room: 'lobby', nick: 'bob' },
+      role('bob', 'operator'),
+      remove('bob'),
+    ];
+    expect(verdicts(world.does(ALICE, ...commands))).toEqual([
+      ...['nick-in-use', 'nick-in-use', 'no-such-nick'],
+      ...Array(3).fill('no-such-person'),
+    ]);
+    expect(ask(world.state, keyFor(ALICE), 'conversations')).toEqual([{ name: '@bob', lines: 1 }]);
+  });
+
+  test('while they post has the lines from before that, and none from after', () => {
+    const world = team();
+    const done = world.apply(
+      world.group(BOB, say('lobby', 'before')),
+      world.group(ALICE, remove('bob')),
+      world.group(BOB, say('lobby', 'after')),
+      world.group(PHONE, direct('alice')),
+    );
+    expect(verdicts(done)).toEqual(['ok', 'ok', 'session-gone', 'session-gone']);
+    expect(done.events.filter(({ kind }) => kind === 'message').map(({ text }) => text)).toEqual(['before']);
+  });
+
+  test('comes back by `recover` as a member with their rooms, but not with their old devices', () => {
+    const world = team();
+    world.does(ALICE, role('bob', 'operator'), remove('bob'), recover('bob'));
+    expect(audited(world).at(-1)).toBe('alice let bob back in');
+    expect([world.knock(BOB, 'bob'), world.knock(NEW, '', LINK)]).toEqual(['device-removed', 'in']);
+    expect([roomsOfBob(world), world.state.isOperator(keyFor(BOB))]).toEqual([['lobby', 'staff'], false]);
+    expect(told(world.say(NEW, 'staff', 'back'))).toEqual(['message staff bob: back']);
+  });
+
+  test('does not come back into a room that was deleted, or into another one with the name of theirs', () => {
+    const world = team();
+    world.join(BOB, 'empty');
+    world.does(
+      ALICE,
+      remove('bob'),
+      { type: 'join', room: 'staff' },
+      { type: 'delete-room', room: 'staff', confirmed: true },
+    );
+    world.sweep(11 * 60_000);
+    world.does(ALICE, { type: 'join', room: 'empty' }, { type: 'join', room: 'staff' }, recover('bob'));
+    expect(roomsOfBob(world)).toEqual(['lobby']);
+  });
+
+  test('before they have joined is forgotten', () => {
+    const world = team();
+    world.does(BOB, { type: 'invite-person', nick: 'eve', ...LINK });
+    world.does(ALICE, remove('eve'));
+    expect([world.knock(NEW, '', LINK), world.state.nicks.holderOf('eve')]).toEqual(['bad-code', undefined]);
+  });
+});
+
+describe('a recovered account', () => {
+  test('loses all devices at once, and its link leads to the same person, who is told', () => {
+    const world = team();
+    const { closed } = world.does(ALICE, recover('bob'));
+    expect(closed.map(({ session, refusal }) => [session, refusal.code])).toEqual([
+      [BOB, 'device-removed'],
+      [PHONE, 'device-removed'],
+    ]);
+    expect(audited(world).at(-1)).toBe('alice recovered the account of bob');
+    expect([world.knock(PHONE, ''), world.knock(NEW, '', LINK)]).toEqual(['device-removed', 'in']);
+    expect([world.state.personOf(keyFor(NEW)), roomsOfBob(world)]).toEqual([keyFor(BOB), ['lobby', 'staff']]);
+    const conversation = world.state.resolveRoom(keyFor(BOB), '@alice');
+    expect(world.history.filter(({ room }) => room === conversation).map(({ text }) => text)).toEqual([
+      'psst',
+      'alice has recovered the account of bob: all earlier devices and passwords have stopped working',
+    ]);
+  });
+
+  test('is not reached by a code that the finder has made', () => {
+    const world = team();
+    world.does(PHONE, { type: 'invite', code: code('finder') });
+    world.does(ALICE, recover('bob'));
+    expect(world.knock(NEW, '', { code: code('finder') })).toBe('bad-code');
+  });
+
+  test('stays when its link is too old, and can get another one', () => {
+    const world = team();
+    world.does(ALICE, recover('bob'));
+    world.sweep(LINK_MS + 1);
+    expect([world.knock(NEW, '', LINK), roomsOfBob(world)]).toEqual(['bad-code', ['lobby', 'staff']]);
+    world.does(ALICE, recover('bob'));
+    expect(world.knock(NEW, '', LINK)).toBe('in');
+  });
+
+  test("cannot be one's own", () => {
+    expect(verdicts(team().does(ALICE, recover('alice')))).toEqual(['last-device']);
+  });
+});
+
+describe('the last operator', () => {
+  test('can neither leave nor step down until there is another one who has joined', () => {
+    const world = team();
+    world.does(ALICE, { type: 'invite-person', nick: 'eve', ...LINK }, role('eve', 'operator'));
+    const done = world.does(ALICE, remove('alice'), role('alice', 'member'));
+    const refusal = {
+      code: 'last-operator',
+      message: 'alice is the last operator; give somebody else that role first',
+    };
+    expect(done.outcomes.map((one) => one.refusal)).toEqual([refusal, refusal]);
+    expect(verdicts(world.does(ALICE, role('bob', 'operator'), remove('alice')))).toEqual(['ok', 'ok']);
+    expect([world.knock(ALICE, ''), world.state.operators]).toEqual(['removed', 1]);
+  });
+
+  test.each([
+    ['remove', remove, 'session-gone'],
+    ['recover', recover, 'session-gone'],
+    ['demote', (who: string) => role(who, 'member'), 'not-operator'],
+  ])('is the first of two who %s each other in one round', (_, against, second) => {
+    const world = team();
+    world.does(ALICE, role('bob', 'operator'));
+    const done = world.apply(world.group(BOB, against('alice')), world.group(ALICE, against('bob')));
+    expect(verdicts(done)).toEqual(['ok', second]);
+    expect([world.state.isOperator(keyFor(BOB)), world.state.sessions.has(BOB)]).toEqual([true, true]);
+  });
+});
+
+describe('the key of a server', () => {
+  const rescue = ({ state }: World, nick: string): Entry => ({
+    type: 'rescue',
+    rescue: { nick, ...LINK },
+    audited: auditedLines(state),
+  });
+
+  test.each([
+    ['alice', 'recovered the account of alice'],
+    ['bob', 'let bob back in'],
+    ['root', 'invited root'],
+  ])('makes a link to %s as an operator', (nick, done) => {
+    const world = team();
+    world.does(ALICE, remove('bob'));
+    world.apply(rescue(world, nick));
+    expect(audited(world).at(-1)).toBe(`server-key ${done} as an operator`);
+    expect([world.state.sessions.has(ALICE), world.knock(NEW, '', LINK)]).toEqual([nick !== 'alice', 'in']);
+    const key = world.state.personOf(keyFor(NEW));
+    expect([world.state.nickOf(key), world.state.isOperator(key)]).toEqual([nick, true]);
+  });
+
+  test('does nothing by a late copy, which would lock out the new device', () => {
+    const world = team();
+    const entry = rescue(world, 'alice');
+    world.apply(entry, entry);
+    world.open(NEW, '', LINK);
+    expect(world.apply(entry)).toMatchObject({ events: [], closed: [] });
+    expect(audited(world).filter((line) => line.startsWith('server-key'))).toHaveLength(1);
+    expect(world.knock(id(3), '', LINK)).toBe('bad-code');
+  });
+
+  test.each(['a1ice', 'no nick', ''])('makes nobody who is called %j', (nick) => {
+    const world = team();
+    expect([world.apply(rescue(world, nick)).events, world.state.people.size]).toEqual([[], 2]);
+  });
+});

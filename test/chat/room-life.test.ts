@@ -1,0 +1,186 @@
+/** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
+import type { Command } from '../../src/chat/commands';
+import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomRule } from '../../src/chat/rooms';
+import { keyFor } from '../people';
+import { ask, listRooms } from './queries';
+import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
+
+const CAROL = id(0xc);
+const join = (room: string, create?: boolean): Command => ({ type: 'join', room, create });
+const rename = (room: string, name: string): Command => ({ type: 'rename-room', room, name });
+const erase = (room: string, confirmed = true): Command => ({ type: 'delete-room', room, confirmed });
+const rule = (room: string, name: RoomRule, on = true): Command => ({ type: 'set-rule', room, rule: name, on });
+const namesOf = (rows: readonly { readonly name: string }[] = []) => rows.map(({ name }) => name);
+
+test('a join can insist on a room that is there, or on a new one', () => {
+  const done = World.withTwo().does(
+    BOB,
+    join('carol', false),
+    join('LOBBY', true),
+    join('lobby', false),
+    join('new', true),
+  );
+  expect([verdicts(done), told(done)]).toEqual([['no-such-room', 'room-exists', 'ok', 'ok'], ['join new bob']]);
+});
+
+test.each([
+  ['alice', ['@alice']],
+  ['loby', ['lobby']],
+  ['lobyb', ['lobby']],
+  ['lob', ['lobby']],
+  ['lo', []],
+  ['bob', []],
+  ['staf', []],
+])('whoever asks for the room %s may have meant %j', (name, meant) => {
+  const world = World.withTwo();
+  world.does(ALICE, join('staff'), rule('staff', 'invite-only'));
+  expect(namesOf(ask(world.state, keyFor(BOB), 'similar', name))).toEqual(meant);
+});
+
+describe('a renamed room', () => {
+  test('keeps its lines and people, and its old name leads to it', () => {
+    const world = World.withTwo();
+    world.does(ALICE, say('lobby', 'one'), rename('lobby', '#Hall'));
+    expect(world.does(BOB, say('hall', 'two'), say('lobby', 'three')).events).toMatchObject([
+      { room: 'lobby', index: 2 },
+      { room: 'lobby', index: 3 },
+    ]);
+    expect([namesOf(listRooms(world.state, keyFor(BOB))), audited(world)]).toEqual([
+      ['Hall'],
+      ['alice renamed #lobby to #Hall'],
+    ]);
+    world.open(CAROL, 'carol');
+    const { outcomes } = world.does(CAROL, join('lobby'), join('hall'));
+    expect(outcomes.map(({ refusal }) => refusal?.message)).toEqual(['#lobby is now called #Hall', undefined]);
+  });
+
+  test('does not tell its new name to those who may not join', () => {
+    const world = World.withTwo();
+    world.does(ALICE, join('staff'), rule('staff', 'invite-only'), rename('staff', 'layoffs'));
+    expect(world.join(BOB, 'staff').outcomes[0]?.refusal?.message).toBe('#staff is only for people who were invited');
+  });
+
+  test('cannot take the name of another room, but its own in another case, and its old one again', () => {
+    const world = World.withTwo();
+    world.join(BOB, 'attic');
+    const done = world.does(ALICE, ...['ATTIC', 'a b', 'Lobby', 'hall', 'lobby'].map((name) => rename('lobby', name)));
+    expect(verdicts(done)).toEqual(['room-exists', 'bad-room', 'ok', 'ok', 'ok']);
+    expect(['lobby', 'hall'].map((name) => world.state.roomNamed(name)?.name)).toEqual(['lobby', 'lobby']);
+  });
+
+  test.each([
+    ['a new room', join('lobby', true)],
+    ['another renamed one', rename('attic', 'lobby')],
+  ])('gives its old name to %s only if somebody who runs it says so', (_, takeOver) => {
+    const world = World.withTwo();
+    world.does(BOB, join('attic'), { type: 'appoint', room: 'attic', who: 'alice', on: true });
+    world.does(ALICE, join('attic'), say('lobby', 'old'), rename('lobby', 'hall'));
+    expect([BOB, ALICE].flatMap((who) => verdicts(world.does(who, takeOver)))).toEqual(['room-exists', 'ok']);
+    expect(world.say(ALICE, 'lobby', 'new').events).toMatchObject([
+      { room: expect.not.stringMatching(/^lobby$/), index: 1 },
+    ]);
+    expect(world.state.roomNamed('hall')?.lines).toBe(1);
+  });
+
+  test('holds only its last few names', () => {
+    const world = World.withTwo();
+    for (let at = 0; at <= MAX_FORMER_NAMES; at += 1) world.does(ALICE, rename('lobby', `name${at}`));
+    expect([world.state.roomNamed('lobby'), world.state.roomNamed('name0')?.key]).toEqual([undefined, 'lobby']);
+    expect(world.join(BOB, 'lobby').events).toMatchObject([{ room: expect.stringMatching(/^lobby#/) }]);
+  });
+});
+
+test('an archived room can be read and joined, is listed apart, and takes no post, not even of an operator', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(ALICE, say('lobby', 'last'), rule('lobby', 'archived'));
+  const posts: readonly Command[] = [
+    say('lobby', 'x'),
+    { type: 'topic', room: 'lobby', text: 'x' },
+    { type: 'tags', room: 'lobby', text: '+x=1' },
+    { type: 'react', room: 'lobby', index: 1, emoji: 'x', on: true },
+  ];
+  expect(verdicts(world.does(ALICE, ...posts))).toEqual(posts.map(() => 'archived'));
+  const lists = () => (['rooms', 'archived'] as const).map((what) => namesOf(ask(world.state, keyFor(BOB), what)));
+  expect([lists(), world.state.canRead(keyFor(CAROL), 'lobby')]).toEqual([[[], ['lobby']], true]);
+  world.open(CAROL, 'carol');
+  expect(verdicts(world.join(CAROL, 'lobby'))).toEqual(['ok']);
+  world.does(ALICE, rule('lobby', 'archived', false));
+  expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
+});
+
+describe('a deleted room', () => {
+  test('needs a confirmation if it has lines, and then leaves only the news of it', () => {
+    const world = World.withTwo();
+    world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));
+    const asked = world.does(ALICE, erase('lobby', false)).outcomes[0]?.refusal;
+    expect(asked).toEqual({ code: 'deletes-lines', message: 'this would delete #lobby with 1 line for everybody' });
+    const { audiences } = world.does(ALICE, erase('lobby'));
+    const { state } = world;
+    expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 line']]);
+    const left = world.history.filter((event) => event.room === 'lobby' && state.keeps(event));
+    expect(left.map(({ kind }) => kind)).toEqual(['room-deleted']);
+    expect(state.readableRanges(keyFor(BOB), 0)).toEqual([
+      { room: 'lobby', from: left[0]?.position, to: left[0]?.position },
+    ]);
+    expect([state.canRead(keyFor(ALICE), 'lobby'), listRooms(state, keyFor(ALICE))]).toEqual([false, []]);
+    expect(state.roomsByKey.get('lobby')?.topic).toBe('');
+    expect(verdicts(world.does(BOB, say('lobby', 'x'), join('lobby', false)))).toEqual(['not-in-room', 'no-such-room']);
+  });
+
+  test('frees all its names, for rooms that have nothing of it', () => {
+    const world = World.withTwo();
+    world.does(ALICE, say('lobby', 'secret'), rename('lobby', 'hall'), erase('hall'));
+    expect(verdicts(world.does(BOB, join('lobby', true), join('hall', true)))).toEqual(['ok', 'ok']);
+    expect(world.state.roomNamed('lobby')).toMatchObject({
+      lines: 0,
+      members: [keyFor(BOB)],
+      operators: [keyFor(BOB)],
+    });
+    expect(world.say(BOB, 'lobby', 'first').events).toMatchObject([{ index: 1 }]);
+  });
+});
+
+test.each([
+  ['has no operators', { type: 'appoint', room: 'lobby', who: 'alice', on: false }],
+  ['new people start in', rule('lobby', 'auto-join')],
+] as const)('only operators of the cluster rename, archive or delete a room that %s', (_, command) => {
+  const world = World.withTwo().governedBy(BOB);
+  world.does(BOB, command);
+  const done = world.does(ALICE, rename('lobby', 'hall'), rule('lobby', 'archived'), erase('lobby'));
+  expect(verdicts(done)).toEqual(Array(3).fill('not-operator'));
+  expect(verdicts(world.does(BOB, rename('lobby', 'hall'), erase('hall')))).toEqual(['ok', 'ok']);
+  expect(world.state.autoJoinRooms).toEqual([]);
+});
+
+describe('the rooms that new people start in', () => {
+  test('are joined with the first device of a member, and by no guest', () => {
+    const world = World.withTwo({ sessions: 100 }).governedBy(ALICE, { guests: true });
+    world.does(ALICE, rule('lobby', 'auto-join'), { type: 'invite-person', nick: 'eve', code: code('eve') });
+    const joins = (...open: Parameters<World['open']>) =>
+      told(world.open(...open)).filter((one) => one.startsWith('join'));
+    expect(joins(id(1), '', { code: code('eve') })).toEqual(['join lobby eve']);
+    expect([joins(id(2), 'sam'), joins(id(3), 'gus', { guest: true })]).toEqual([['join lobby sam'], []]);
+    world.does(id(1), { type: 'leave', room: 'lobby', text: '' }, { type: 'invite', code: code('phone') });
+    expect(joins(id(4), '', { code: code('phone') })).toEqual([]);
+  });
+
+  test('are neither private nor archived, and only so many', () => {
+    const world = World.withTwo({ roomsPerPerson: 100, rooms: 100 }).governedBy(ALICE);
+    const [closed, start] = [rule('lobby', 'invite-only'), rule('lobby', 'auto-join')];
+    const done = world.does(
+      ALICE,
+      closed,
+      start,
+      rule('lobby', 'invite-only', false),
+      start,
+      closed,
+      rule('lobby', 'archived'),
+    );
+    expect(verdicts(done)).toEqual(['ok', 'bad-room', 'ok', 'ok', 'bad-room', 'bad-room']);
+    const more = Array.from(
+      { length: MAX_AUTO_JOINED },
+      (_, at) => verdicts(world.does(ALICE, join(`r${at}`), rule(`r${at}`, 'auto-join')))[1],
+    );
+    expect(more).toEqual([...Array(MAX_AUTO_JOINED - 1).fill('ok'), 'list-full']);
+  });
+});
