@@ -1,7 +1,7 @@
-// A bot that answers !ping. Start it with its key file: node bot.js client-bot.key
+// A bot that answers !ping. Start it with the clients' key file: node bot.js client.key
 import { connect } from 'synod';
 
-const [key = 'client-bot.key', room = 'lobby'] = process.argv.slice(2);
+const [key = 'client.key', room = 'lobby'] = process.argv.slice(2);
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort());
 

@@ -1,7 +1,7 @@
 // Copies the lines of a room into another room, which may be in another cluster. It copies each line once, even if it is stopped
 // and started again: the number in its own last line tells where to continue. It looks back 500 lines.
 //
-//   node bridge.js client-a.key lobby client-b.key mirror
+//   node bridge.js a/client.key lobby b/client.key mirror
 import { connect, type Message, SynodError } from 'synod';
 
 const [fromKey = '', from = '', toKey = '', to = ''] = process.argv.slice(2);

@@ -82,6 +82,7 @@ async function shootPage(cluster: Cluster): Promise<void> {
   const browser = await launchBrowser();
   const page = await browser.newPage({ viewport: { width: 390, height: 620 }, colorScheme: 'dark' });
   await page.goto(link);
+  await page.getByRole('button', { name: 'Join' }).click();
   await page.fill('textarea', 'I only opened a link');
   await page.keyboard.press('Enter');
   await page.locator('.message .mark').waitFor();

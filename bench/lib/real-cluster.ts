@@ -47,6 +47,8 @@ export class RealCluster {
   readonly file: string;
   /** The executable of the processes that are started from now on. */
   bin = BIN;
+  /** Whether everybody with the clients' key file gets in. */
+  protected isOpen = true;
   /** What each process wrote to standard error. */
   readonly logs = new Map<string, string>();
   /** Those that the cluster began with. */
@@ -59,15 +61,14 @@ export class RealCluster {
     this.file = path.join(folder, 'cluster.json');
   }
 
-  /** Runs `synod init --open`. Starts nothing. */
+  /** Runs `synod init`. Starts nothing. */
   protected async init(servers: number, balancers: number, ...flags: readonly string[]): Promise<void> {
     const upTo = (length: number) => Array.from({ length }, (_, at) => at + 1);
     [this.serverIds, this.balancerIds] = [upTo(servers), upTo(balancers)];
     const basePort = await freePorts(2 * (servers + balancers));
     const words = [`--servers=${servers}`, `--balancers=${balancers}`, `--base-port=${basePort}`, ...flags];
-    await promisify(execFile)(process.execPath, [BIN, 'init', '--open', ...words, '--out', this.folder], {
-      env: process.env,
-    });
+    if (this.isOpen) words.push('--open');
+    await promisify(execFile)(process.execPath, [BIN, 'init', ...words, '--out', this.folder], { env: process.env });
   }
 
   /** The configuration as the file has it now. */

@@ -5,6 +5,8 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { synod } from '../../src/cli/supervise';
+import { readOrMakeIdentity } from '../../src/keys/identity';
+import { keyText } from '../../src/lib/signer';
 import { launchBrowser } from '../lib/browser';
 import { BenchCluster } from '../lib/cluster';
 import { endWith } from '../lib/command';
@@ -16,9 +18,10 @@ const SLOWER = 6;
 const STARTS = 5;
 const HISTORY_LINES = 20_000;
 const LINES_A_MINUTE = 5000;
-/** Notes when the input and the lines are first there, and how long keys wait. */
+/** Clicks on "Join" at once. Notes when the input and the lines are first there, and how long keys wait. */
 const WATCH = `window.seen = { waits: [] };
   new MutationObserver(() => {
+    document.querySelector('.ending button')?.click();
     if (!seen.input && document.querySelector('textarea')) seen.input = performance.now();
     if (!seen.lines && document.querySelector('.message')) seen.lines = performance.now();
   }).observe(document, { childList: true, subtree: true });
@@ -41,8 +44,12 @@ async function run(): Promise<void> {
     );
   print(`all files: ${bytes('.br')} bytes with Brotli, ${bytes('.gzip')} with gzip`);
   const browser = await launchBrowser();
-  const cluster = await BenchCluster.start({ servers: 3, storage: 'disk' });
+  const cluster = await BenchCluster.create({ servers: 3, storage: 'disk' });
   const { file } = cluster.config;
+  cluster.configure(({ people }) => {
+    people.firstOperator = keyText(readOrMakeIdentity(`${file}.pem`).key);
+  });
+  await cluster.serve();
   const port = await freePorts(1);
   const flags = ['--config', file, '--identity', `${file}.pem`];
   cluster.start('door', ['door', '--identity', `${file}.pem`, '--port', '0', '--web-port', String(port)]);
@@ -54,8 +61,11 @@ async function run(): Promise<void> {
     writer.post({ type: 'join', room: 'lobby' });
     while (lines < HISTORY_LINES) post();
     while (writer.unconfirmed > 0) await sleep(1000);
-    const [program, ...args] = synod(['invite', 'reader', '--day', '--url', `http://127.0.0.1:${port}`, ...flags]);
-    const link = execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+    let readers = 0;
+    const link = () => {
+      const [program, ...args] = synod(['invite', `reader${++readers}`, '--url', `http://127.0.0.1:${port}`, ...flags]);
+      return execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+    };
     for (const slower of [1, SLOWER]) await measureStart(browser, link, slower);
     await measureHistory(browser, link);
     await measureFlood(browser, link, post);
@@ -67,20 +77,21 @@ async function run(): Promise<void> {
 }
 
 /** A browser that has never seen the page. */
-async function open(browser: Browser, link: string, slower: number, viewport = { width: 390, height: 844 }) {
+async function open(browser: Browser, link: () => string, slower: number, viewport = { width: 390, height: 844 }) {
+  const address = link();
   const page = await browser.newPage({ viewport });
   const devTools = await page.context().newCDPSession(page);
   await page.addInitScript(WATCH);
   // Until the browser's own processes have started.
   await sleep(2000);
   await devTools.send('Emulation.setCPUThrottlingRate', { rate: slower });
-  await page.goto(link, { waitUntil: 'commit' });
+  await page.goto(address, { waitUntil: 'commit' });
   do await sleep(2000);
   while (!(await page.evaluate('seen.lines')));
   return { page, devTools };
 }
 
-async function measureStart(browser: Browser, link: string, slower: number): Promise<void> {
+async function measureStart(browser: Browser, link: () => string, slower: number): Promise<void> {
   const starts: { input: number; lines: number }[] = [];
   while (starts.length < STARTS) {
     const { page } = await open(browser, link, slower);
@@ -96,7 +107,7 @@ async function measureStart(browser: Browser, link: string, slower: number): Pro
   print(`first visit, CPU slowed ${slower} times: one can write after ${input} ms, and read after ${lines} ms`);
 }
 
-async function measureHistory(browser: Browser, link: string): Promise<void> {
+async function measureHistory(browser: Browser, link: () => string): Promise<void> {
   const { page, devTools } = await open(browser, link, 1, { width: 1440, height: 900 });
   const scrollUp = `{ const pane = document.querySelector('.lines'); pane.scrollTop = 0; pane.textContent.includes('line 1.') }`;
   while (!(await page.evaluate(scrollUp))) await sleep(20);
@@ -108,7 +119,7 @@ async function measureHistory(browser: Browser, link: string): Promise<void> {
   await page.close();
 }
 
-async function measureFlood(browser: Browser, link: string, post: () => void): Promise<void> {
+async function measureFlood(browser: Browser, link: () => string, post: () => void): Promise<void> {
   const { page } = await open(browser, link, SLOWER);
   const flood = setInterval(post, 60_000 / LINES_A_MINUTE);
   const typed = 'the quick brown fox '.repeat(10);

@@ -1,6 +1,7 @@
 /** People who talk in #lobby through windows, `--json` and the door for IRC, and the history of what they do and see. */
 import { openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
 import { ChatWindow } from '../e2e/chat-window';
 import { IrcClient } from '../e2e/irc-client';
 import { JsonClient } from '../e2e/json-client';
@@ -118,6 +119,8 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
 
 /** The echo of a line is its acknowledgement. */
 async function withIrc(person: Person, { doorPort }: Cluster): Promise<Say> {
+  // Without a key file the person would be a guest, and be forgotten in a long outage.
+  readOrMakeIdentity(identityFile(person.nick));
   const client = await new IrcClient(person.nick, ['CAP REQ echo-message', 'CAP END']).enter(doorPort);
   await client.does('JOIN #lobby');
   client.onLine = (line) => {

@@ -1,4 +1,7 @@
 /** A door without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. */
+import { OPEN_TO_ALL } from '../../src/chat/access';
+import type { Command } from '../../src/chat/commands';
+import { ChatSession } from '../../src/client/session/chat-session';
 import { Client } from '../../src/client/session/client';
 import { keyOfPassword, signerOfKey } from '../../src/doors/accounts';
 import { sharedDoor } from '../../src/doors/doorkeeper';
@@ -11,6 +14,7 @@ import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { sharingConnections } from '../../src/transport/channels';
 import { CHANNELS } from '../../src/wire/frames';
+import { person, personKey } from '../people';
 import { LocalCluster } from '../server/local-cluster';
 import { createTestTransport } from '../transport/limits';
 import { until } from '../transport/until';
@@ -20,7 +24,9 @@ let cluster: LocalCluster;
 export let runs = 0;
 
 beforeAll(async () => {
-  cluster = await LocalCluster.start(1, () => ({ random: seededRandom(1), loss: 0, reorder: 0, late: 0 }));
+  const access = { ...OPEN_TO_ALL, firstOperator: personKey(0) };
+  const noLoss = () => ({ random: seededRandom(1), loss: 0, reorder: 0, late: 0 });
+  cluster = await LocalCluster.start(1, noLoss, undefined, {}, access);
   await cluster.until('it serves', ({ balancer }) => balancer.phase === 'serving');
 });
 afterAll(() => cluster.stop());
@@ -122,9 +128,10 @@ export class TestDoor {
       textBytes: limits.client.textBytes,
       password: this.password,
       keeper: sharedDoor(Buffer.alloc(32), machine),
-      connect: ({ nick, key, guest }, hooks) => {
+      connect: ({ nick, key, guest, code = '' }, hooks) => {
         const client = new Client({
           ...fixed,
+          code,
           ...hooks,
           nick,
           guest: guest && this.asksForGuests,
@@ -181,4 +188,24 @@ export async function register(
   await bob.gets('*closed');
   door.keys.delete(nick);
   return ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${nick}\0${password}`)}`];
+}
+
+/** @param story gets a function that lets "op", the operator of the cluster, give a command */
+export async function withOperator(story: (does: (command: Command) => Promise<void>) => Promise<void>) {
+  const { limits, balancers } = cluster.config;
+  const transport = createTestTransport();
+  const who = { nick: 'op', signer: person(0), device: 'desk', history: 0, limits: limits.client };
+  const where = {
+    endpoints: balancers.map(({ clients }) => clients),
+    cluster: 'test',
+    transport,
+    machine: thisMachine,
+  };
+  const session = new ChatSession((hooks) => new Client({ ...who, ...where, ...hooks }), { onEvent: () => {} });
+  try {
+    await story(async (command) => expect(await session.post(command)).toMatchObject({ type: 'ack' }));
+  } finally {
+    session.drop();
+    await transport.close();
+  }
 }

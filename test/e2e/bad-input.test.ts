@@ -66,7 +66,7 @@ test('each problem of a configuration is a line of its own', async () => {
   const { status, stderr } = await synod(['status', '--config', file]);
   expect(status).toBe(78);
   expect(stderr.trimEnd().split('\n')).toEqual([
-    expect.stringMatching(/^synod: .* access: .*listed/),
+    expect.stringMatching(/^synod: .* access: .*closed/),
     expect.stringMatching(/^synod: .* storge: .*did you mean storage/),
   ]);
 });

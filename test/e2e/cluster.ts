@@ -12,6 +12,7 @@ import { JsonClient } from './json-client';
 const LOOK_MS = 100;
 
 const FAULTY_DISK = path.resolve(__dirname, 'faulty-disk.js');
+const WRONG_CLOCK = path.resolve(__dirname, '../chaos/wrong-clock.js');
 
 /** The disk of one server. */
 export class FaultyDisk {
@@ -68,17 +69,21 @@ export interface ClusterSettings {
   readonly supervised?: boolean;
   /** Whether its clients post as fast as others may, not as fast as they can. */
   readonly limited?: boolean;
+  /** Whether only people who are invited get in, as after a plain `synod init`. */
+  readonly closed?: boolean;
 }
 
 export class Cluster extends RealCluster {
   readonly config = this.file;
   private readonly clients: JsonClient[] = [];
   private readonly disks = new Map<string, FaultyDisk>();
+  private readonly clocks = new Map<string, string>();
   /** More options for `balancer` or `server N`, from its next start on. */
   readonly options = new Map<string, readonly string[]>();
 
   private constructor(private readonly settings: ClusterSettings) {
     super(mkdtempSync(path.join(tmpdir(), 'synod-e2e-')));
+    this.isOpen = !settings.closed;
   }
 
   /** Writes a configuration on free ports; starts nothing. */
@@ -105,12 +110,13 @@ export class Cluster extends RealCluster {
 
   protected override launchOf(name: string): Launch {
     const { storage, supervised = false } = this.settings;
-    const disk = this.disks.get(name);
+    const [disk, clock] = [this.disks.get(name), this.clocks.get(name)];
     const stored = storage && name.startsWith('server') ? ['--storage', storage] : [];
     return {
       supervised,
       flags: [...stored, ...this.security, ...(this.options.get(name) ?? [])],
       ...(disk && { preload: FAULTY_DISK, env: { FAULTY_DISK_FILE: disk.file } }),
+      ...(clock && { preload: WRONG_CLOCK, env: { WRONG_CLOCK_FILE: clock, WRONG_CLOCK_STEADY: '1' } }),
     };
   }
 
@@ -145,13 +151,21 @@ export class Cluster extends RealCluster {
     return disk;
   }
 
-  /** The key of whoever made it. */
-  get operator(): string {
-    return this.read().people.operators?.[0] ?? '';
+  /** From its next start on, time can pass at once for the server. @returns a function that says how far its clocks are ahead */
+  fastClock(id: number): (aheadMs: number) => void {
+    const file = path.join(this.folder, `clock-${id}`);
+    this.clocks.set(`server ${id}`, file);
+    writeFileSync(file, '0');
+    return (aheadMs) => {
+      writeFileSync(`${file}.next`, String(aheadMs));
+      renameSync(`${file}.next`, file);
+    };
   }
 
   client(nick: string, ...flags: string[]): JsonClient {
-    const client = new JsonClient(this.config, nick, [...flags, ...this.security], this.bin);
+    // A link leaves its key in the data folder, where other tests would find it.
+    const env = flags.some((flag) => flag.includes('#join=')) ? { XDG_DATA_HOME: this.folder } : {};
+    const client = new JsonClient(this.config, nick, [...flags, ...this.security], this.bin, env);
     this.clients.push(client);
     return client;
   }

@@ -1,4 +1,5 @@
 /** One person on several devices, who closes clients and comes back, with real processes. */
+import { userInfo } from 'node:os';
 import path from 'node:path';
 import type { AnswerEvent, HistoryEvent } from '../../src/client/session/events';
 import { Cluster, synod } from './cluster';
@@ -78,4 +79,31 @@ test('a message to somebody who is away waits, also through changes of both nick
   const { lines } = talk as unknown as HistoryEvent;
   const texts = lines.flatMap((line) => (line.type === 'message' ? [line.text] : []));
   expect(texts).toEqual(['call me', 'today']);
+});
+
+test('a nick stays its person\u2019s, whoever comes while it is away', async () => {
+  const refusal = async (nick: string) => {
+    const other = cluster.client(nick, ...device('mallory'));
+    expect(await other.exited).toBe(1);
+    return other.events.find(({ code }) => code === 'nick-in-use')?.message;
+  };
+  const mine = cluster.client('paul', ...device('paul'));
+  await mine.joined();
+  await mine.kill();
+  expect(await refusal('paul')).toMatch(/^paul belongs to somebody else; choose another/);
+  expect(await refusal('pau1')).toMatch(/^pau1 looks like paul, which belongs to somebody else/);
+  await cluster.client('paul', ...device('paul')).joined();
+});
+
+test('who reads the history becomes nobody, and can still join a person with a code', async () => {
+  const owner = cluster.client('olga', ...device('olga'));
+  owner.post('1', 'for all to read');
+  await owner.allAcked();
+  const { stdout } = await synod(['history', '--config', cluster.config, ...device('reader')]);
+  expect(stdout).toContain('<olga> for all to read');
+  const { code } = await owner.command('/devices add');
+  await cluster.client('olga', '--join', String(code), ...device('reader')).joined();
+  const everybody = (await synod(['people', 'list', '--json', '--config', cluster.config])).stdout;
+  expect(everybody).toContain('"olga"');
+  expect(everybody).not.toContain(`"${userInfo().username}`);
 });

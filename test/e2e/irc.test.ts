@@ -1,8 +1,10 @@
 /** IRC clients at the doors of a real cluster: talking while everything behind and at the door fails. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { connect } from 'node:tls';
+import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
 import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';
 import { IrcClient } from './irc-client';
@@ -31,6 +33,12 @@ function client(nick: string, ...setup: readonly string[]): IrcClient {
   return made;
 }
 
+/** Somebody who has a key file on this machine, and so is no guest at its own door. */
+function resident(nick: string, ...setup: readonly string[]): IrcClient {
+  readOrMakeIdentity(identityFile(nick));
+  return client(nick, ...setup);
+}
+
 /** Lets each of them say so many lines, one after the other, while something happens. */
 async function talk(
   people: readonly IrcClient[],
@@ -50,7 +58,7 @@ async function talk(
 test('three clients lose nothing while the leader, the balancer and the door fail', async () => {
   const port = await cluster.startDoor();
   const people = await Promise.all(
-    ['anna', 'ben', 'cleo'].map((nick) => client(nick, 'CAP REQ echo-message', 'CAP END').enter(port)),
+    ['anna', 'ben', 'cleo'].map((nick) => resident(nick, 'CAP REQ echo-message', 'CAP END').enter(port)),
   );
   for (const person of people) await person.does('JOIN #office');
   for (const person of people) await person.does();
@@ -94,9 +102,9 @@ test('three clients lose nothing while the leader, the balancer and the door fai
 
 test('whoever returns gets what they missed, once, and nothing else', async () => {
   const port = await cluster.startDoor();
-  const finn = await client('finn').enter(port);
+  const finn = await resident('finn').enter(port);
   await finn.does('JOIN #yard', 'PRIVMSG #yard :long ago');
-  const ella = await client('ella').enter(port);
+  const ella = await resident('ella').enter(port);
   await ella.does('JOIN #yard', 'JOIN #porch');
   finn.send('PRIVMSG #yard :just now');
   await ella.until(/just now$/);
@@ -121,7 +129,7 @@ test('whoever returns gets what they missed, once, and nothing else', async () =
 
 test('a new nick is told once, in however many rooms somebody is', async () => {
   const port = await cluster.startDoor();
-  const [gina, hugo] = [await client('gina').enter(port), await client('hugo').enter(port)];
+  const [gina, hugo] = [await resident('gina').enter(port), await resident('hugo').enter(port)];
   for (const one of [gina, hugo]) await one.does('JOIN #one,#two,#three');
   const told = await gina.does('NICK gigi');
   await hugo.until(/ NICK /);
@@ -136,6 +144,22 @@ test('a new nick is told once, in however many rooms somebody is', async () => {
   const again = await client('gigi').enter(port);
   expect(await again.until(/ JOIN /)).toMatch(/^:gigi!gigi@\w+\.synod JOIN /);
 }, 120_000);
+
+test('a sender with a random nick is only a guest, and leaves no key file', async () => {
+  const port = await cluster.startDoor();
+  const owner = await resident('owner').enter(port);
+  await owner.does('JOIN #builds');
+  const sender = await client('ci-4711').enter(port);
+  sender.send('JOIN #builds', 'PRIVMSG #builds :passed', 'QUIT');
+  await Promise.all([owner.until(/^:ci-4711\S+ PRIVMSG #builds :passed$/), sender.until(/^\*closed/)]);
+  expect(await cluster.client('looker').command('/names', 'builds')).toMatchObject({
+    rows: [
+      { name: 'owner', guest: false },
+      { name: 'ci-4711', guest: true },
+    ],
+  });
+  expect(existsSync(identityFile('ci-4711'))).toBe(false);
+});
 
 test('a web page cannot talk as the owner of the door', async () => {
   const port = await cluster.startDoor();

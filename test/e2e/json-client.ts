@@ -37,15 +37,17 @@ export class JsonClient {
   onEvent: (event: ClientEvent) => void = () => {};
   private readonly child: ChildProcess;
   private waiters: Waiter[] = [];
+  private commands = 0;
 
   constructor(
     config: string,
     readonly nick: string,
     flags: readonly string[] = [],
     bin = BIN,
+    env: NodeJS.ProcessEnv = {},
   ) {
     const args = [bin, 'chat', '--json', '--config', config, '--nick', nick, ...flags];
-    this.child = spawn(process.execPath, args, { stdio: 'pipe' });
+    this.child = spawn(process.execPath, args, { stdio: 'pipe', env: { ...process.env, ...env } });
     this.exited = new Promise((resolve) => {
       this.child.once('close', (code, signal) => resolve(signal ?? code ?? 0));
     });
@@ -114,6 +116,14 @@ export class JsonClient {
 
   write(line: string): void {
     this.child.stdin?.write(`${line}\n`);
+  }
+
+  /** Gives a command as it is typed. @returns the first event that answers it */
+  command(text: string, room = 'lobby'): Promise<ClientEvent> {
+    this.commands += 1;
+    const id = `command ${this.commands}`;
+    this.write(JSON.stringify({ type: 'command', id, room, text }));
+    return this.next((event) => event.id === id && event.type !== 'sent', `an answer to ${text}`);
   }
 
   /** Every post handed over so far is acknowledged. */

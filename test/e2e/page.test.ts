@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
-import { userInfo } from 'node:os';
 import path from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { CHROMIUM, launchBrowser } from '../../bench/lib/browser';
@@ -11,6 +10,7 @@ import { freePorts } from '../../bench/lib/ports';
 import { until } from '../transport/until';
 import { ChatWindow } from './chat-window';
 import { Cluster, type ClusterSettings, synod } from './cluster';
+import { IrcClient } from './irc-client';
 import { Conversation, closeAll, closedLater, irssi, testWith } from './programs';
 
 const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
@@ -30,17 +30,24 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => browser?.close());
 
-async function startCluster(settings?: ClusterSettings): Promise<void> {
-  offences = [];
-  cluster = await Cluster.create(settings);
-  cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
-  cluster.startAll();
-  await cluster.untilServing();
-  const web = await freePorts(1);
-  ports = { web, irc: await cluster.startDoor('--web-port', String(web)) };
+/** A test with a cluster and a door of its own. */
+function testPage(
+  name: string,
+  story: () => Promise<void>,
+  { programs = [], door = [], ...settings }: ClusterSettings & { programs?: 'irssi'[]; door?: string[] } = {},
+): void {
+  testWith(['chromium', ...programs], name, async () => {
+    offences = [];
+    cluster = await Cluster.create({ servers: 1, ...settings });
+    cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
+    cluster.startAll();
+    await cluster.untilServing();
+    const web = await freePorts(1);
+    ports = { web, irc: await cluster.startDoor('--web-port', String(web), ...door) };
+    await story();
+  });
 }
 
-beforeEach(() => startCluster(), 120_000);
 afterEach(async () => {
   await closeAll();
   await cluster.stop();
@@ -72,8 +79,21 @@ async function visit(link: string, options: BrowserContextOptions = LAPTOP): Pro
   return page;
 }
 
+async function join(page: Page): Promise<Page> {
+  await page.getByRole('button', { name: 'Join', exact: true }).click();
+  return page;
+}
+
+/** @returns the link of a new device */
+async function addDevice(page: Page): Promise<string> {
+  const links = page.locator('.notice a');
+  const before = await links.count();
+  await say(page, '/devices add');
+  return links.nth(before).innerText();
+}
+
 async function enter(link: string, options?: BrowserContextOptions): Promise<Page> {
-  const page = await visit(link, options);
+  const page = await join(await visit(link, options));
   await page.locator('#people li').first().waitFor({ state: 'attached' });
   return page;
 }
@@ -123,8 +143,7 @@ async function network() {
   return { url: `http://127.0.0.1:${port}`, set, reset };
 }
 
-testWith(
-  ['chromium', 'irssi'],
+testPage(
   'a phone, a laptop, the window and irssi talk while the leader, the balancer and the worker die',
   async () => {
     const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
@@ -149,56 +168,58 @@ testWith(
     const spoken = await pages.bob.locator('[role=log] p').allTextContents();
     expect([spoken.includes('irs: line-irs-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
   },
+  { servers: 3, programs: ['irssi'] },
 );
 
-testWith(['chromium'], 'a page keeps its connection to the door when that goes to another balancer', async () => {
-  await cluster.stop();
-  await startCluster({ servers: 1, balancers: 2 });
-  await cluster.signal('balancer 2', 'SIGKILL');
-  const page = await enter(await invite('bob'));
-  page.on('websocket', () => offences.push('connected again'));
-  await cluster.addBalancer(2);
-  await cluster.signal('balancer', 'SIGKILL');
-  await synod(['chat', '--plain', '--config', cluster.config], 'by the second one\n');
-  await sees(page, 'by the second one');
-});
+testPage(
+  'a page keeps its connection to the door when that goes to another balancer',
+  async () => {
+    await cluster.signal('balancer 2', 'SIGKILL');
+    const page = await enter(await invite('bob'));
+    page.on('websocket', () => offences.push('connected again'));
+    await cluster.addBalancer(2);
+    await cluster.signal('balancer', 'SIGKILL');
+    await synod(['chat', '--plain', '--config', cluster.config], 'by the second one\n');
+    await sees(page, 'by the second one');
+  },
+  { balancers: 2 },
+);
 
-testWith(['chromium'], 'a link works once, or for a day, until it is taken back; so does a device', async () => {
-  const refused = async (link: string, why: RegExp) => sees(await visit(link), why, 'main');
-  await refused(`http://127.0.0.1:${ports.web}`, /You need an invitation/);
-  const own = (nick: string, ...flags: string[]) => synod(['invite', nick, '--config', cluster.config, ...flags]);
-  expect((await own('bob')).stderr).toMatch(/^synod: whoever opens.*\n$/);
-  expect(await own(userInfo().username, '--day')).toMatchObject({ status: 2, stdout: '' });
-  const [single, day, unused] = [await invite('bob'), await invite('eve', '--day'), await invite('tom')];
+testPage('a link works once, until it is taken back; so does a device', async () => {
+  const refused = async (link: string, why: RegExp) => sees(await join(await visit(link)), why, 'main');
+  await sees(await visit(`http://127.0.0.1:${ports.web}`), /You need an invitation/, 'main');
+  expect((await synod(['invite', 'bob', '--config', cluster.config])).stderr).toMatch(/^synod: whoever uses.*\n$/);
+  const [single, unused] = [await invite('bob'), await invite('tom')];
+  // A filter of mail opens the link, and clicks on nothing.
+  const filter = await visit(single);
+  await sees(filter, /into the chat as bob/, 'main');
+  await inspect(filter, 'join');
   const bob = await enter(single);
   expect(bob.url()).not.toContain('join');
-  await refused(single, /used already/);
-  await Promise.all([enter(day), enter(day)]);
+  await sees(await join(filter), /used already/, 'main');
   await bob.goto(unused);
-  await sees(bob, /for somebody else/, 'main');
+  await sees(await join(bob), /for somebody else/, 'main');
   await bob.click('a');
-  for (const nick of ['eve', 'tom']) await invite(nick, '--revoke');
-  for (const link of [day, unused]) await refused(link, /taken back/);
+  await invite('tom', '--revoke');
+  await refused(unused, /taken back/);
 
   const exported = `new Promise((resolve) => { indexedDB.open('synod').onsuccess = ({ target }) => {
     target.result.transaction('keys').objectStore('keys').get('device').onsuccess = ({ target }) =>
       crypto.subtle.exportKey('pkcs8', target.result.privateKey).then(resolve, ({ message }) => resolve(message)) } })`;
   expect(await bob.evaluate(exported)).toContain('not extractable');
 
-  await say(bob, '/devices add');
-  const phone = await enter(await bob.innerText('.notice a'), { ...PHONE, userAgent: 'Android' });
+  const phone = await enter(await addDevice(bob), { ...PHONE, userAgent: 'Android' });
   await phone.fill('textarea', 'half a thought');
-  await say(bob, '/devices remove Android-browser');
-  await sees(phone, /was removed from your devices/, 'main');
+  await say(bob, '/devices remove browser on Android');
+  await sees(phone, /bob has removed this device/, 'main');
   expect(await phone.inputValue('textarea')).toBe('half a thought');
   await inspect(phone, 'removed');
-  await say(bob, '/devices add');
-  await phone.fill('input', (await bob.locator('.notice a').nth(1).innerText()).replace(/.*=/, ''));
+  await phone.fill('input', /join=(\w+)/.exec(await addDevice(bob))?.[1] ?? '');
   await phone.keyboard.press('Enter');
-  await sees(phone, 'bob');
+  await sees(await join(phone), 'bob');
 });
 
-testWith(['chromium'], 'nothing is lost to a silent network, closed tabs or a full storage', async () => {
+testPage('nothing is lost to a silent network, closed tabs or a full storage', async () => {
   const net = await network();
   const ann = cluster.client('ann');
   await ann.joined();
@@ -244,13 +265,12 @@ testWith(['chromium'], 'nothing is lost to a silent network, closed tabs or a fu
   ).toEqual([...all, 'with a full storage'].sort());
 });
 
-testWith(['chromium'], 'a page that slept for longer than its session lives goes on', async () => {
+testPage('a page that slept for longer than its session lives goes on', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const net = await network();
   const page = await enter(await invite('bob', '--url', net.url));
-  await say(page, '/devices add');
-  const [, code = ''] = (await page.innerText('.notice a')).split('=');
+  const link = await addDevice(page);
   net.set(false);
   net.reset();
   await say(page, 'before sleep');
@@ -261,17 +281,16 @@ testWith(['chromium'], 'a page that slept for longer than its session lives goes
   for (const id of cluster.serverIds) cluster.startServer(id);
   await cluster.untilServing();
   const identity = path.join(cluster.folder, 'bob.pem');
-  const other = await synod(
-    ['chat', '--config', cluster.config, '--identity', identity, '--join', code],
-    'during sleep\n',
-  );
+  // The link of a page is enough for a terminal.
+  const env = { ...process.env, XDG_DATA_HOME: cluster.folder };
+  const other = await synod(['chat', link, '--identity', identity], 'during sleep\n', env);
   expect(other.status).toBe(0);
   net.set(true);
   await sees(page, 'before sleep', '.message');
   expect(await shown(page)).toBe('bob during sleep\nbob before sleep');
 });
 
-testWith(['chromium'], 'history loads as one scrolls, and search and links lead to a line', async () => {
+testPage('history loads as one scrolls, and search and links lead to a line', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   for (let number = 1; number <= 600; number += 1) ann.post(`${number}`, `number ${number}.`);
@@ -318,11 +337,10 @@ testWith(['chromium'], 'history loads as one scrolls, and search and links lead 
   expect(await page.locator('.row').count()).toBeLessThan(200);
 });
 
-testWith(['chromium'], 'the keyboard is enough, text stays text, and axe finds nothing at any size', async () => {
+testPage('the keyboard is enough, text stays text, and axe finds nothing at any size', async () => {
   const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
   await Promise.all([ann.joined(), dana.joined()]);
-  const link = await invite('bob', '--day');
-  const page = await enter(link, { ...LAPTOP, permissions: ['notifications'] });
+  const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
   const { keyboard } = page;
   const markup = '<b>bold?</b> javascript:void(0) https://example.org/"title="x';
   ann.post('1', markup);
@@ -360,7 +378,7 @@ testWith(['chromium'], 'the keyboard is enough, text stays text, and axe finds n
   await keyboard.type('yes?\n');
   await ann.sees(['yes?'], '@bob');
 
-  const phone = await enter(link, PHONE);
+  const phone = await enter(await addDevice(page), PHONE);
   await phone.fill('textarea', '/j');
   await inspect(phone, 'phone');
   await phone.fill('textarea', '');
@@ -373,7 +391,7 @@ testWith(['chromium'], 'the keyboard is enough, text stays text, and axe finds n
   }
 });
 
-testWith(['chromium'], 'a link leads to its line in a room that one is not in, and PgUp scrolls', async () => {
+testPage('a link leads to its line in a room that one is not in, and PgUp scrolls', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   for (let number = 1; number <= 200; number += 1) ann.post(`${number}`, `number ${number}.`);
@@ -388,7 +406,7 @@ testWith(['chromium'], 'a link leads to its line in a room that one is not in, a
   await page.locator('.to-end').waitFor();
 });
 
-testWith(['chromium'], 'lines behind the list of rooms stay unread, and direct messages are spoken', async () => {
+testPage('lines behind the list of rooms stay unread, and direct messages are spoken', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const page = await enter(await invite('bob'), PHONE);
@@ -404,7 +422,7 @@ testWith(['chromium'], 'lines behind the list of rooms stay unread, and direct m
   expect(await page.getAttribute('.highlighted a', 'href')).toMatch(/^#synod:..bob\+ann.\d+$/);
 });
 
-testWith(['chromium'], 'tabs share their settings, and a room that was left stays left', async () => {
+testPage('tabs share their settings, and a room that was left stays left', async () => {
   const one = await enter(await invite('bob', '--room', 'other'));
   const two = await one.context().newPage();
   await two.goto(`http://127.0.0.1:${ports.web}`);
@@ -423,7 +441,7 @@ testWith(['chromium'], 'tabs share their settings, and a room that was left stay
   await sees(one, '#lobby', 'h1');
 });
 
-testWith(['chromium'], 'what was read just before a reload stays read', async () => {
+testPage('what was read just before a reload stays read', async () => {
   const ann = cluster.client('ann');
   await ann.joined();
   const page = await enter(await invite('bob'));
@@ -437,3 +455,43 @@ testWith(['chromium'], 'what was read just before a reload stays read', async ()
   await sees(page, 'back', '.message');
   expect(await shown(page, 'nav li')).toBe('#lobby\n@ann');
 });
+
+testPage(
+  'a page asks before it makes a room, and ends with a sentence when its person is recovered or removed',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const lost = await enter(await invite('bob'));
+    await say(lost, '/join ann');
+    await sees(lost, 'Did you mean', '.question');
+    await inspect(lost, 'missing-room');
+    await lost.getByRole('button', { name: '@ann' }).click();
+    await sees(lost, '@ann', 'h1');
+    await say(lost, '/join plans');
+    await lost.getByRole('button', { name: 'Create the public room' }).click();
+    await sees(lost, '#plans', 'h1');
+    expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby' }, { name: 'plans' }] });
+
+    const { link } = await ann.command('/people recover bob');
+    await sees(lost, /ann has recovered the account of bob/, 'main');
+    await lost.reload();
+    await sees(lost, /no longer a device of bob/, 'main');
+    const page = await enter(`http://127.0.0.1:${ports.web}/${new URL(String(link)).hash}`);
+    expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@ann/);
+
+    const json = cluster.client('bob', await addDevice(page), '--identity', path.join(cluster.folder, 'bob.pem'));
+    await page.getByRole('button', { name: 'Make an IRC password' }).click();
+    const made = /(?:\w{4}-){5}\w{4}/;
+    await sees(page, made);
+    const irc = closedLater(new IrcClient('bob', [`PASS bob:${made.exec(await shown(page, '.notice'))}`]));
+    await Promise.all([irc.enter(ports.irc), json.joined()]);
+    await ann.command('/people remove bob');
+    ann.post('1', 'without him');
+    const told = 'ann has removed you from this chat';
+    await Promise.all([sees(page, told, 'main'), irc.until(/^\*closed/), json.exited, ann.allAcked()]);
+    for (const got of [await page.innerText('body'), irc.lines.join(), JSON.stringify(json.events)]) {
+      expect([got.includes(told), got.includes('without him')]).toEqual([true, false]);
+    }
+  },
+  { closed: true, door: ['--shared'] },
+);

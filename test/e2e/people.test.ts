@@ -1,125 +1,303 @@
-/** People on a real cluster: whose a nick is, who is let in, what operators do, and how fast one may be. */
+/** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what operators do. */
+import { cpSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';
+import { IrcClient } from './irc-client';
 import type { JsonClient } from './json-client';
 
+const DAY_MS = 24 * 3600 * 1000;
+
 let cluster: Cluster;
+let setAhead: (ms: number) => void;
+let ircPort: number;
+/** She has made the cluster, and has the private room #board. */
+let ann: JsonClient;
+const ircClients: IrcClient[] = [];
+
 beforeAll(async () => {
-  cluster = await Cluster.start({ limited: true });
+  cluster = await Cluster.create({ servers: 1, closed: true, limited: true });
+  setAhead = cluster.fastClock(1);
+  cluster.startAll();
+  ann = cluster.client('ann', '--room', 'lobby', '--room', 'board');
+  [ircPort] = await Promise.all([cluster.startDoor('--shared'), ann.joined('board')]);
+  await does(ann, '/private on', 'board');
 }, 60_000);
-afterAll(() => cluster.stop());
-
-/** Somebody else than the one who made the cluster, who is its operator. */
-const somebody = (name: string) => ['--identity', path.join(cluster.folder, `${name}.pem`)];
-
-async function keyOf(name: string): Promise<string> {
-  const { stdout } = await synod(['identity', ...somebody(name)]);
-  return stdout.split('\n')[0] ?? '';
-}
-
-/** The operator gives a command, and waits until the log has it. */
-async function rules(operator: JsonClient, text: string): Promise<void> {
-  operator.write(JSON.stringify({ type: 'command', id: text, text }));
-  const answer = await operator.until(({ id }) => id === text, text);
-  expect(answer).toMatchObject({ type: 'ack' });
-}
-
-const sees = (client: JsonClient, event: string, nick: string) =>
-  client.until((seen) => seen.type === 'presence' && seen.event === event && seen.nick === nick, `${event} ${nick}`);
-const fails = (client: JsonClient, code: string) =>
-  client.until((event) => event.type === 'error' && event.code === code, code);
-
-test('a nick stays its person\u2019s, whoever comes while it is away', async () => {
-  const mine = cluster.client('carol', ...somebody('carol'));
-  await mine.joined();
-  await mine.kill();
-  const other = cluster.client('carol', ...somebody('mallory'));
-  expect((await fails(other, 'nick-in-use')).message).toMatch(/^carol belongs to somebody else; choose another/);
-  expect(await other.exited).toBe(1);
-  const alike = cluster.client('caro1', ...somebody('mallory'));
-  expect((await fails(alike, 'nick-in-use')).message).toMatch(
-    /^caro1 looks like carol, which belongs to somebody else/,
-  );
-  const again = cluster.client('carol', ...somebody('carol'));
-  expect(await again.joined()).toBeDefined();
+afterAll(async () => {
+  for (const client of ircClients) client.close();
+  await cluster.stop();
 });
 
-test('an operator keeps order, and what was done can be read by operators only', async () => {
-  const operator = cluster.client('op');
-  const mallory = cluster.client('mallory', ...somebody('mallory'));
-  await Promise.all([operator.joined(), mallory.joined()]);
-  mallory.write(JSON.stringify({ type: 'command', id: 'no', text: '/ban op' }));
-  await fails(mallory, 'not-operator');
+/** The key of another device than Ann's. */
+const device = (name: string) => ['--identity', path.join(cluster.folder, `${name}.pem`)];
+const attempt = (...args: string[]) => synod([...args, '--config', cluster.config]);
 
-  await rules(operator, '/slow 1h');
+/** @returns what the command printed */
+async function run(...args: string[]): Promise<string> {
+  const { stdout, stderr, status } = await attempt(...args);
+  expect([status, status === 0 ? '' : stderr]).toEqual([0, '']);
+  return stdout.trim();
+}
+
+async function rowsOf(...args: string[]): Promise<Record<string, unknown>[]> {
+  return (await run(...args, '--json')).split('\n').map((line) => JSON.parse(line));
+}
+
+async function does(client: JsonClient, text: string, room?: string) {
+  const answer = await client.command(text, room);
+  expect(answer).not.toMatchObject({ type: 'error' });
+  return answer;
+}
+
+async function says(client: JsonClient, text: string, room = 'lobby'): Promise<void> {
+  client.post(text, text, room);
+  await client.allAcked();
+}
+
+const linkFor = async (nick: string, by = ann) => String((await does(by, `/people invite ${nick}`)).link);
+
+/** Somebody new comes in by Ann's link, on a device with their name. */
+async function newcomer(nick: string, room = 'lobby'): Promise<JsonClient> {
+  const link = await linkFor(nick);
+  if (room === 'board') await does(ann, `/invite ${nick}`, room);
+  const client = cluster.client(nick, link, '--room', room, ...device(nick));
+  await client.joined(room);
+  return client;
+}
+
+/** @returns the error with which a client has ended */
+async function refusalOf(client: JsonClient) {
+  expect(await client.exited).toBe(1);
+  return client.events.findLast(({ type }) => type === 'error');
+}
+
+const fails = (client: JsonClient, code: string) =>
+  client.until((event) => event.type === 'error' && event.code === code, code);
+const passwordOf = async (client: JsonClient) => String((await does(client, '/devices password')).code);
+
+function logIn(nick: string, password: string): Promise<IrcClient> {
+  const login = `AUTHENTICATE ${btoa(`\0${nick}\0${password}`)}`;
+  const client = new IrcClient(nick, ['CAP REQ sasl', 'AUTHENTICATE PLAIN', login, 'CAP END']);
+  ircClients.push(client);
+  return client.enter(ircPort);
+}
+const isLoggedIn = ({ lines }: IrcClient) => lines.some((line) => line.includes(' 903 '));
+
+/** What the audit room says about somebody, each line with its author. */
+async function audited(nick: string): Promise<readonly string[]> {
+  const { lines } = await does(ann, '/audit 500');
+  const all = (lines as { nick: string; text: string }[]).map((line) => `${line.nick}: ${line.text}`);
+  return all.filter((line) => line.includes(nick));
+}
+
+test('a key file alone lets nobody read or write', async () => {
+  await says(ann, 'for members');
+  const flags = ['--key', path.join(cluster.folder, 'keys/client.key'), ...device('stranger')];
+  await synod(['identity', ...device('stranger')]);
+  for (const command of [['history'], ['chat', '--plain', '--nick', 'stranger'], ['people', 'list']]) {
+    const { status, stdout, stderr } = await synod([...command, ...flags]);
+    expect([status, stdout + stderr]).toEqual([1, expect.stringContaining('only people who were invited get in')]);
+    expect(stdout).not.toContain('for members');
+  }
+  expect(await rowsOf('people', 'list')).toMatchObject([{ name: 'ann', role: 'operator', state: 'active' }]);
+});
+
+test('a link is all that a new machine needs, and only once', async () => {
+  const home = path.join(cluster.folder, 'home');
+  // Not this checkout, whose own cluster may have been started.
+  const [checkout, installed] = [path.join(__dirname, '../..'), path.join(cluster.folder, 'package')];
+  for (const part of ['package.json', 'src/bin.js', 'dist'])
+    cpSync(path.join(checkout, part), path.join(installed, part), { recursive: true });
+  symlinkSync(path.join(checkout, 'node_modules'), path.join(installed, 'node_modules'));
+  const there = (args: readonly string[], input = '') =>
+    synod(args, input, { HOME: home }, path.join(installed, 'src/bin.js'));
+  const link = await run('invite', 'hugo');
+  expect(await there(['chat', link], 'by the link\n')).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining('next time: synod chat\n'),
+  });
+  expect(await there(['chat'], 'without it\n')).toMatchObject({ status: 0 });
+  expect((await there(['history'])).stdout).toMatch(/<hugo> by the link\n.*<hugo> without it\n$/);
+  expect(await refusalOf(cluster.client('hugo', link, ...device('second')))).toMatchObject({ code: 'bad-code' });
+});
+
+test('who has lost their only device gets everything back, and the finder is out', async () => {
+  const lost = await newcomer('bob', 'board');
+  await says(lost, 'hello', 'board');
+  await says(ann, 'between us', '@bob');
+  const password = await passwordOf(lost);
+  const [{ link } = {}] = await rowsOf('people', 'recover', 'bob');
+  await says(ann, 'after the loss', 'board');
+  const told = 'ann has recovered the account of bob';
+  expect(await refusalOf(lost)).toMatchObject({ code: 'device-removed', message: expect.stringContaining(told) });
+  expect(JSON.stringify(lost.events)).not.toContain('after the loss');
+  expect(await refusalOf(cluster.client('bob', ...device('bob')))).toMatchObject({ code: 'device-removed' });
+  expect(isLoggedIn(await logIn('bob', password))).toBe(false);
+
+  const fresh = cluster.client('bob', String(link), '--room', 'board', ...device('new phone'));
+  await fresh.joined('board');
+  const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
+  expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann'] });
+  expect(JSON.stringify(await does(fresh, '/history', 'board'))).toMatch(/"hello".*"after the loss"/);
+  expect(JSON.stringify(await does(fresh, '/history', '@ann'))).toMatch(new RegExp(`between us.*${told}`));
+  expect(await audited('bob')).toEqual([
+    'ann: invited bob',
+    'bob: has joined, invited by ann',
+    'ann: recovered the account of bob',
+  ]);
+  await fresh.end();
+});
+
+test('of somebody who is removed nothing gets in any more, until that is undone', async () => {
+  const alice = await newcomer('alice');
+  await says(alice, 'her line');
+  const [password, unused] = [await passwordOf(alice), await linkFor('friend', alice)];
+  const irc = await logIn('alice', password);
+  expect(await rowsOf('people', 'show', 'alice')).toMatchObject([
+    { inviter: 'ann', invited: ['friend'], devices: [{ online: true }, { name: 'IRC password', online: true }] },
+  ]);
+  expect(await rowsOf('people', 'remove', 'alice', 'has', 'left')).toMatchObject([{ nick: 'alice', state: 'removed' }]);
+  await says(ann, 'after she left');
+  const message = 'ann has removed you from this chat: has left';
+  expect(await refusalOf(alice)).toMatchObject({ code: 'removed', message });
+  await irc.until(/^\*closed/);
+  expect(JSON.stringify([alice.events, irc.lines])).not.toContain('after she left');
+
+  const tries = [
+    cluster.client('alice', ...device('alice')),
+    cluster.client('alicia', ...device('at home')),
+    cluster.client('friend', unused, ...device('friend')),
+  ];
+  expect((await Promise.all(tries.map(refusalOf))).map((error) => error?.code)).toEqual([
+    'removed',
+    'not-invited',
+    'bad-code',
+  ]);
+  expect(isLoggedIn(await logIn('alice', password))).toBe(false);
+  expect(await ann.command('/people invite alice')).toMatchObject({ code: 'nick-in-use' });
+  expect(await cluster.history()).toContain('<alice> her line');
+  expect(await run('people', 'list')).toMatch(/^alice +member +removed .* ann$/m);
+
+  const back = cluster.client('alice', await run('people', 'recover', 'alice'), ...device('alice'));
+  expect(await back.until(({ type }) => type === 'welcome', 'a welcome')).toMatchObject({ rooms: ['lobby', '@ann'] });
+  expect((await audited('alice')).slice(2)).toEqual([
+    'alice: invited friend',
+    'ann: removed alice: has left',
+    'ann: let alice back in',
+  ]);
+  await back.end();
+});
+
+test('an operator keeps order and gives roles, and only operators read what was done', async () => {
+  const mallory = await newcomer('mallory');
+  expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'not-operator' });
+  await does(ann, '/slow 1h');
   mallory.write('first');
   mallory.write('second');
   await fails(mallory, 'slow-mode');
-  await rules(operator, '/slow off');
-  await rules(operator, '/mute mallory shouting');
-  await sees(operator, 'mute', 'mallory');
+  await does(ann, '/slow off');
+  await does(ann, '/mute mallory shouting');
+  await ann.until(({ event, nick }) => event === 'mute' && nick === 'mallory', 'the mute');
   mallory.write('third');
-  expect((await fails(mallory, 'muted')).message).toBe('you are muted by op: shouting');
-  await rules(operator, '/kick mallory');
-  await sees(mallory, 'kick', 'mallory');
-  await rules(operator, '/ban mallory spam');
-  expect((await fails(mallory, 'banned')).message).toBe('you are banned by op: spam');
-  expect(await mallory.exited).toBe(1);
+  expect((await fails(mallory, 'muted')).message).toBe('you are muted by ann: shouting');
+  await does(ann, '/kick mallory');
+  await mallory.until(({ event }) => event === 'kick', 'the kick');
 
-  // It is in the log: also after all servers have started again.
-  for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGKILL');
-  for (const id of cluster.serverIds) cluster.startServer(id);
-  const again = cluster.client('somebody', ...somebody('mallory'));
-  await fails(again, 'banned');
-  const audit = ['history', '--config', cluster.config, '--room', '!audit'];
-  const { stdout } = await synod(audit);
-  const done = stdout.split('\n').filter((line) => line.includes('<op>'));
-  const [mallorys, by] = [await keyOf('mallory'), `, by ${cluster.operator}`];
-  expect(done.map((line) => line.replace(/^.*<op> /, ''))).toEqual([
-    `posts in #lobby: once in 3600 s${by}`,
-    `posts in #lobby: as often as you like${by}`,
-    `muted mallory (${mallorys}): shouting${by}`,
-    `kicked mallory (${mallorys}) from #lobby${by}`,
-    `banned mallory (${mallorys}): spam${by}`,
-  ]);
-  expect(stdout).toContain(`<configuration> access open; operators ${cluster.operator}; `);
-  const refused = await synod([...audit, ...somebody('carol')]);
+  const audit = ['history', '--room', '!audit', ...device('mallory')];
+  const refused = await attempt(...audit);
   expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining('there is no room or conversation')]);
+  expect(await rowsOf('people', 'role', 'mallory', 'operator')).toEqual([{ nick: 'mallory', role: 'operator' }]);
+  const printed = await run(...audit);
+  expect(printed).toContain('<ann> is the first operator');
+  expect(printed.match(/(?<=<ann> ).*/g)?.slice(-5)).toEqual([
+    'posts in #lobby: once in 3600 s',
+    'posts in #lobby: as often as you like',
+    'muted mallory: shouting',
+    'kicked mallory from #lobby',
+    'made mallory an operator',
+  ]);
+  await does(mallory, '/people role mallory member');
+  expect(await attempt('people', 'remove', 'ann')).toMatchObject({
+    status: 1,
+    stderr: 'synod: ann is the last operator; give somebody else that role first\n',
+  });
+  await mallory.end();
 });
 
-test('a cluster can be closed to all who are not on its list, while it runs', async () => {
-  const operator = cluster.client('op');
-  const guest = cluster.client('guest', ...somebody('guest'));
-  await Promise.all([operator.joined(), guest.joined()]);
-  await rules(operator, '/access listed');
-  await fails(guest, 'not-listed');
-  const refused = cluster.client('guest', ...somebody('guest'));
-  expect((await fails(refused, 'not-listed')).message).toContain(await keyOf('guest'));
-  await rules(operator, `/admit ${await keyOf('guest')}`);
-  await cluster.client('guest', ...somebody('guest')).joined();
-  await rules(operator, '/access open');
-  await cluster.client('stranger', ...somebody('stranger')).joined();
+test('a room with a typo in its name is renamed, and its lines come along', async () => {
+  await does(ann, '/create markting');
+  await says(ann, 'the plan', 'markting');
+  await does(ann, '/rename marketing', 'markting');
+  expect(await rowsOf('history', '--room', 'marketing')).toMatchObject([{ room: 'marketing', text: 'the plan' }]);
+  expect(await does(ann, '/rooms')).toMatchObject({ rows: ['board', 'lobby', 'marketing'].map((name) => ({ name })) });
 });
 
 test('who posts faster than one may is slowed down, and loses nothing', async () => {
-  const lines = Array.from({ length: 300 }, (_, at) => `line ${at}`);
-  const args = [
-    'chat',
-    '--json',
-    '--config',
-    cluster.config,
-    '--nick',
-    'quick',
-    '--room',
-    'race',
-    ...somebody('quick'),
-  ];
-  const { stdout, status } = await synod(args, `${lines.join('\n')}\n`);
-  const events = stdout
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line) as { type: string; state?: string; reason?: string });
-  expect(status).toBe(0);
-  expect(events.filter(({ type }) => type === 'ack')).toHaveLength(lines.length);
-  expect(events.find(({ state }) => state === 'slowed')?.reason).toMatch('each client may post 100 lines a second');
+  const quick = await newcomer('quick', 'race');
+  for (let line = 0; line < 300; line += 1) quick.post(String(line), `line ${line}`, 'race');
+  expect(await quick.end()).toBe(0);
+  expect(quick.acked).toEqual(expect.arrayContaining(quick.posted));
+  expect(quick.events.find(({ state }) => state === 'slowed')?.reason).toMatch(
+    'each client may post 100 lines a second',
+  );
+});
+
+test('a restore says who comes back, and ends the invitations that were open', async () => {
+  const backup = path.join(cluster.folder, 'backup');
+  await (await newcomer('rex')).end();
+  const link = await linkFor('sam');
+  await run('backup', backup);
+  await does(ann, '/people remove rex');
+  const sam = cluster.client('sam', link, ...device('sam'));
+  await sam.joined();
+  await cluster.signal('server 1', 'SIGKILL');
+  cluster.wipe(1);
+  expect(await run('restore', backup)).toMatch(
+    /after \d{4}-\S+Z is undone:\n.*were removed since.*remove them again\n.*used an invitation.*\n.*open invitations have ended/,
+  );
+  cluster.startServer(1);
+  const [rex, stranger] = [cluster.client('rex', ...device('rex')), cluster.client('sam', link, ...device('thief'))];
+  await Promise.all([rex.joined(), fails(ann, 'other-birth')]);
+  expect(await refusalOf(stranger)).toMatchObject({ code: 'bad-code' });
+  expect(await sam.exited).toBe(1);
+  await rex.end();
+});
+
+test('after two weeks away people are who they were, and a stolen device is still out', async () => {
+  const [stolen, carol] = [await newcomer('dave', 'board'), await newcomer('carol', 'board')];
+  const [password, unused] = [await passwordOf(carol), await linkFor('late')];
+  const desk = cluster.client('dave', String((await does(stolen, '/devices add')).link), ...device('desk'));
+  await does(ann, '/people role dave operator');
+  const { rows } = await does(desk, '/devices');
+  await does(desk, `/devices remove ${(rows as { name: string }[])[0]?.name}`);
+  await Promise.all([desk.end(), carol.end(), stolen.exited]);
+
+  // After a jump the server may wait for some seconds before it ends anything.
+  let aheadMs = 15 * DAY_MS;
+  await until('the link has run out', async () => {
+    aheadMs += 30_000;
+    setAhead(aheadMs);
+    await sleep(250);
+    return (await ann.command('/people show late')).type === 'error';
+  });
+  const [back, thief] = [cluster.client('dave', ...device('desk')), cluster.client('dave', ...device('dave'))];
+  const late = cluster.client('late', unused, ...device('late'));
+  expect(await does(back, '/people show dave')).toMatchObject({ rows: [{ role: 'operator' }] });
+  expect(back.events.find(({ type }) => type === 'welcome')?.rooms).toContain('board');
+  await (await logIn('carol', password)).until(/ JOIN #board$/);
+  expect([await refusalOf(thief), await refusalOf(late)]).toMatchObject([
+    { code: 'device-removed' },
+    { code: 'bad-code' },
+  ]);
+  await back.end();
+});
+
+test('an operator who has lost everything gets back in with the key of a server', async () => {
+  const link = await run('people', 'recover', 'ann', '--server-key', ...device('new laptop'));
+  expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });
+  ann = cluster.client('ann', link, ...device('new laptop'));
+  expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an operator');
+  // The configuration still names the lost device as the first operator.
+  expect(await attempt('people', 'list')).toMatchObject({ status: 1, stdout: '' });
 });

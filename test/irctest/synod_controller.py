@@ -91,7 +91,7 @@ class Cluster:
         base = str(free_base_port(2 + 2 * SERVERS))
         self.secret.write_text(SECRET + "\n")
         self.secret.chmod(0o600)
-        init = ["init", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent), "--operator", operator_key()]
+        init = ["init", "--open", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent), "--operator", operator_key()]
         subprocess.run(BIN + init, env=self.environment, check=True, stdout=subprocess.DEVNULL)
         config = json.loads(self.config.read_text())
         config.setdefault("people", {})["guests"] = True

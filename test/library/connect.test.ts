@@ -8,13 +8,13 @@ import { type ConnectOptions, connect } from '../../src/library';
 import { newKeyPair } from '../../src/transport/security';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-library-'));
-const key = path.join(folder, 'client-bot.key');
+const key = path.join(folder, 'client.key');
 const identity = path.join(folder, 'identity.pem');
 
 beforeAll(async () => {
   const address = `tcp://127.0.0.1:${await freePorts(1)}`;
   const balancer = { address, publicKey: newKeyPair().publicKey };
-  await writeKeyFile(key, { cluster: 'test', holder: 'client-bot', ...newKeyPair(), balancer });
+  await writeKeyFile(key, { cluster: 'test', holder: 'client', ...newKeyPair(), balancer });
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

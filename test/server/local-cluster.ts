@@ -35,6 +35,7 @@ export class LocalCluster {
     policy: (server: number) => LossPolicy,
     storageOf: (server: number) => Storage = () => memoryStorage(),
     settings: Partial<LimitSettings> = {},
+    access = OPEN_TO_ALL,
   ): Promise<LocalCluster> {
     const addresses = await Promise.all(Array.from({ length: 2 + 2 * size }, () => freeAddress()));
     const next = () => addresses.pop() as string;
@@ -46,7 +47,7 @@ export class LocalCluster {
       balancers: [{ id: 1, clients: next(), servers: next() }],
       storage: 'memory',
       keys: '',
-      access: OPEN_TO_ALL,
+      access,
       limits: limitsOf(DEFAULT_TIMEOUTS, {
         ...DEFAULT_LIMITS,
         postsPerSecond: 1_000_000,

@@ -44,10 +44,7 @@ export function fetchFirstLines(model: ChatModel): Updated {
     : noEffects(model);
 }
 
-/**
- * Fetches the last lines of all rooms that the person was in before the chat opened, so that unread lines are counted, and
- * conversations get the present nick of the other person.
- */
+/** Fetches the last lines of all rooms that the person was in before the chat opened, so that unread lines are counted. */
 export function fetchLastLines(model: ChatModel): Updated {
   const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
   return own.reduce<Updated>(

@@ -17,6 +17,14 @@ export class ReadMarkers {
     dropOldest(this.unsent);
   }
 
+  /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
+  onNameFreed(room: string, next?: string): void {
+    const index = this.unsent.get(room);
+    this.unsent.delete(room);
+    this.sent.delete(room);
+    if (next !== undefined && index !== undefined) this.mark(next, index);
+  }
+
   /** @returns whether something was posted */
   tick(nowMs: number): boolean {
     if (this.unsent.size === 0 || nowMs < this.lastMs + READ_MARKER_MS) return false;

@@ -589,6 +589,8 @@ export class ClientSession {
     if (found > 0) this.questions.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
+    if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);
+    if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }
 
   /** Somebody came, went, or marked themselves away. */

@@ -619,6 +619,11 @@ export class Connection implements Handler, Recipient {
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
     if (what === 'renamed') this.onRenamed(event);
+    if (what === 'renamed' || what === 'room-deleted') {
+      // After the lines before it, which count once they are written.
+      const next = what === 'renamed' ? event.text : undefined;
+      this.output.afterWritten(() => this.receipts.onNameFreed(room, next));
+    }
     if (what === 'room-deleted' || (isOwn && (what === 'leave' || what === 'kick'))) {
       this.rooms.delete(fold(room));
       this.unasked.delete(fold(room));

@@ -32,6 +32,15 @@ export class Receipts {
     raise(this.written, room, index);
   }
 
+  /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
+  onNameFreed(room: string, next?: string): void {
+    for (const lines of [this.unconfirmed, this.written, this.asked?.lines]) {
+      const index = lines?.get(room);
+      lines?.delete(room);
+      if (lines && next !== undefined && index !== undefined) raise(lines, next, index);
+    }
+  }
+
   /** To be called every second or so. @returns the token of a PING to send now */
   tick(nowMs: number, newToken: () => string, fetchesItself = false): string | undefined {
     if (this.asked || this.written.size === 0) return undefined;

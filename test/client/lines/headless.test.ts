@@ -1,11 +1,13 @@
 /** Lines in, lines out, and how it ends: the shell of the line modes on a model of a cluster. */
 import { PassThrough, Readable, Writable } from 'node:stream';
+import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { jsonFormat, plainFormat } from '../../../src/client/lines/formats';
 import { type HeadlessOptions, runHeadless } from '../../../src/client/lines/headless';
 import type { ErrorEvent } from '../../../src/client/session/events';
 import { thisMachine } from '../../../src/lib/machine';
 import { keyText } from '../../../src/lib/signer';
 import { person, personKey } from '../../people';
+import { until } from '../../transport/until';
 import { CLUSTER, ModelTransport } from '../session/model-transport';
 import { LIMITS, NOBODY } from '../session/script';
 
@@ -139,14 +141,7 @@ describe('lines from a pipe', () => {
 test('a typed /retain deletes lines only when it is entered again', async () => {
   const model = new ModelTransport();
   const { cluster } = model;
-  const rules = {
-    mode: 'open',
-    operators: [keyText(person(1).key)],
-    listed: [],
-    unlimited: [],
-    guests: false,
-  } as const;
-  cluster.apply({ type: 'access', rules });
+  cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyText(person(1).key) } });
   const input = Object.assign(new PassThrough(), { isTTY: true });
   const told: string[] = [];
   const complain = (line: string) => told.push(line);
@@ -168,6 +163,19 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   expect((await ended).status).toBe(0);
   const asked = /^this would delete \d+ of the 30\d lines .*Nothing was changed: enter it again to confirm$/;
   expect(told).toEqual([expect.stringMatching(asked), expect.stringMatching(asked)]);
+});
+
+test('lines follow their room to its new name, also if another room takes the old one', async () => {
+  const [model, input] = [new ModelTransport(), new PassThrough()];
+  const ended = run(input, { room: 'old', timeoutMs: 5000 }, model);
+  input.write('one\n/rename new\n');
+  await until('it is renamed', () => model.cluster.events.some(({ kind }) => kind === 'renamed'));
+  input.end('two\n/create old\nthree\n');
+  const { status, out } = await ended;
+  expect([status, out.match(/#\w+ <alice> \w+/g)]).toEqual([
+    0,
+    ['#old <alice> one', '#new <alice> two', '#old <alice> three'],
+  ]);
 });
 
 describe('a post without a confirmation in time', () => {

@@ -54,9 +54,8 @@ test.each([
   ['kick', { by: 'alice', text: 'spam' }, 'bob was removed from the room by alice: spam'],
   ['mute', { by: 'alice' }, 'bob was muted by alice'],
   ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
-  ['shut', 'off topic', 'bob has closed this room: off topic'],
-  ['shut', '', 'bob has closed this room'],
-  ['reopen', '', 'bob has opened this room again'],
+  ['renamed', 'hall', 'bob renamed this room to #hall'],
+  ['room-deleted', '', 'bob deleted this room'],
   ['slow', { pauseMs: 10_000 }, 'bob limited how often people may post here: once in 10 s'],
 ] as const)('%s %j', (event, more, expected) => {
   expect(eventText(presence({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(

@@ -45,7 +45,8 @@ export class ModelTransport {
     };
   }
 
-  private pump(client: number): void {
+  /** Takes the next frame of this client, and hands out all that is on its way to anybody. */
+  pump(client: number): void {
     this.cluster.arrive(client);
     if (this.commits) this.cluster.commit();
     for (const to of this.shells.keys()) {

@@ -48,7 +48,8 @@ describe('questions', () => {
   test('only questions about the cluster are sent before the session is open', () => {
     const script = new Script().attached(1);
     script.look();
-    for (const what of ['rooms', 'nicks', 'rulings', 'markers'] as const) script.ask({ type: 'query', what, name: '' });
+    for (const what of ['rooms', 'devices', 'accounts', 'markers'] as const)
+      script.ask({ type: 'query', what, name: '' });
     script.ask({ type: 'cluster' });
     const asked = script.look();
     expect([requestsIn(asked, 'query'), requestsIn(asked, 'cluster')]).toMatchObject([[], [{ id: 5 }]]);

@@ -208,12 +208,12 @@ describe('the next process', () => {
       .command({ type: 'topic', room: 'lobby', text: 'x'.repeat(200) })
       .command({ type: 'join', room: 'dev' })
       .command({ type: 'read', room: 'lobby', index: 1 })
-      .command({ type: 'rule', ruling: 'mute', who: 'bob', text: '' });
+      .command({ type: 'mute', who: 'bob', on: true, text: '' });
     const next = reopened(lastSaved(script.flush()));
     const told = eventsIn(next.attached(1).refused('other-birth').look(), 'error');
     expect(told.map(({ id, message }) => [id, message])).toEqual([
       ['restored 1', expect.stringMatching(/^not done, as it was written for .*: topic lobby x{68}…$/)],
-      ['restored 4', expect.stringMatching(/: rule mute bob$/)],
+      ['restored 4', expect.stringMatching(/: mute bob true$/)],
       [undefined, expect.any(String)],
     ]);
     next.salts = 2;

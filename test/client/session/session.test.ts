@@ -350,7 +350,7 @@ describe('resuming', () => {
   test.each([
     ['kick', 'alice', ['attic']],
     ['kick', 'bob', ['lobby', 'attic']],
-    ['shut', 'bob', ['attic']],
+    ['room-deleted', 'bob', ['attic']],
   ] as const)('in an older copy of the log, the rooms are joined again: %s of %s', (kind, nick, rooms) => {
     const script = new Script().online();
     script.deliver(ownJoin(1, 0), ownJoin(2, 0, 'attic'), line(3, 0, { kind, nick }));
@@ -360,11 +360,11 @@ describe('resuming', () => {
     expect(decodeGroup(group)).toMatchObject({ commands: rooms.map((room) => ({ type: 'join', room })) });
   });
 
-  test('a ban ends the session with an error', () => {
+  test('a removal ends the session with an error', () => {
     const script = new Script().online();
     script.look();
-    const effects = script.refused('banned').look();
-    expect(eventsIn(effects, 'error')).toMatchObject([{ code: 'banned' }]);
+    const effects = script.refused('removed').look();
+    expect(eventsIn(effects, 'error')).toMatchObject([{ code: 'removed' }]);
     expect(eventsIn(effects, 'ended')).toMatchObject([{ status: 1 }]);
   });
 

@@ -38,7 +38,7 @@ const KEPT: SavedSession = {
   done: [4],
   commands: [
     { type: 'say', room: 'lobby', text: 'one\u0007 “two” 👍', kind: 'message' },
-    { type: 'rule', ruling: 'mute', who: 'bob', text: '' },
+    { type: 'role', who: 'bob', role: 'member' },
     { type: 'retain', room: 'lobby', ageMs: 1, count: 2, bytes: 3, confirmed: true },
   ],
   earlier: [{ at: 5, session: 'a'.repeat(16), seq: 3 }],
@@ -191,7 +191,7 @@ test.each([
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers do not fit'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, birth: 'x'.repeat(16) }), 'birth: not a birth id'],
   [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
-  [KEPT_TEXT.replace('1,"bob"', '9,"bob"'), 'ruling: unknown kind'],
+  [KEPT_TEXT.replace('"bob",1', '"bob",9'), 'role: unknown kind'],
   [KEPT_TEXT.replace('“two”', '\\ud800'), 'commands: cannot be sent'],
 ])('a damaged file is put aside: %.30s', (content, why) => {
   const file = abandoned(content);

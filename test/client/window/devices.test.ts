@@ -162,43 +162,11 @@ describe('a conversation', () => {
     }
   });
 
-  test.each(['before', 'after'])('takes a message to an earlier nick, acknowledged %s it comes', (when) => {
-    const story = Story.online().hear(message({ room: '@rob' }), message({ room: '@carol', position: 2 }));
-    const ack: ClientEvent = { type: 'ack', id: '1', seq: 1, position: 5, round: 5 };
-    const own = message({ room: '@rob', nick: 'alice', session: OWN, text: 'hi', index: 2, position: 5 });
-    story.enter('/msg bob hi').hear(...(when === 'before' ? [ack, own] : [own, ack]));
-    expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
-    expect(roomOf(story, '@rob')).toMatchObject({ echoes: [], unread: 1 });
-  });
-
-  test('gets the present nick if it was opened by an earlier one, and keeps both drafts', () => {
-    const story = Story.online().hear(...lines('@rob', 1, 2));
-    story.press('M-2').type('one').press('M-1').enter('/query bob').type('two');
-    story.hear({ type: 'history', room: '@bob', lines: lines('@rob', 1, 2), more: false, id: 'earlier @bob' });
+  test('that was opened by the new nick before the change came keeps both drafts', () => {
+    const story = Story.online().hear(...lines('@bob', 1, 2));
+    story.press('M-2').type('one').press('M-1').enter('/query rob').type('two').hear(renamed);
     expect([story.current, names(story)]).toEqual(['@rob', ['lobby', '@rob']]);
-    expect(roomOf(story, '@rob').lines).toHaveLength(2);
     expect(roomOf(story, '@rob').draft).toBe('one\ntwo');
-  });
-
-  test('of the last window is looked up at once, because the nick may have changed since', () => {
-    const story = new Story();
-    const drafts = [{ name: '@bob', text: '' }];
-    story.state = openWindow({ nick: 'alice', room: 'lobby', greeting: [], drafts }, story.state.size, 0).model;
-    story.hear({
-      type: 'welcome',
-      session: OWN,
-      server: 1,
-      person: 1,
-      nick: 'alice',
-      position: 20,
-      rooms: ['lobby', '@rob'],
-    });
-    story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
-    expect(story.effects()).toContainEqual(expect.objectContaining({ id: 'earlier @bob' }));
-    for (const room of ['@rob', '@bob']) {
-      story.hear({ type: 'history', room, lines: lines('@rob', 1, 2), more: false, id: `earlier ${room}` });
-    }
-    expect([names(story), roomOf(story, '@rob').unread]).toEqual([['lobby', '@rob'], 2]);
   });
 
   test.each(['/room lobby', '/close'])('begins anew when the next guest has the same nick, after %s', (typed) => {
@@ -229,13 +197,13 @@ describe('a conversation', () => {
 test('/devices lists devices, adds and removes them', () => {
   const asked = (typed: string) => Story.online().enter(typed).effects();
   expect(asked('/devices')).toMatchObject([{ question: { type: 'query', what: 'devices' } }]);
-  expect(asked('/devices add')).toEqual([{ type: 'invite' }]);
+  expect(asked('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
   expect(asked('/devices remove old laptop')).toMatchObject([{ command: { type: 'remove', device: 'old laptop' } }]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
-    expect(rows(Story.online().enter(typed)).at(-1)).toBe('09:10 -- /devices takes add, or remove NAME');
+    expect(rows(Story.online().enter(typed)).at(-1)).toBe('09:10 -- /devices takes add, password, or remove NAME');
   }
-  const name = 'laptop';
-  const devices = [{ name, key: 'abcdefghijklmnop', current: false, since: new Date(2026, 10, 23).getTime() }];
+  const [since, lastUse] = [23, 24].map((day) => new Date(2026, 10, day).getTime()) as [number, number];
+  const devices = [{ name: 'laptop', key: 'abcdefghijklmnop', current: false, online: false, since, lastUse }];
   const story = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'answer',
     what: 'devices',
@@ -244,7 +212,7 @@ test('/devices lists devices, adds and removes them', () => {
   });
   expect(rows(story).slice(-2)).toEqual([
     '09:10 -- your devices',
-    '           laptop: since 2026-11-23, key abcdefgh…',
+    '           laptop: last used 2026-11-24, added 2026-11-23',
   ]);
   const waiting = Story.online({ columns: 120, rows: 24 }).hear({
     type: 'status',
@@ -291,12 +259,6 @@ describe('a window that was not told which room to open', () => {
     story.hear(welcome(['dev']));
     expect([story.current, joins(story)]).toEqual(['lobby', ['lobby']]);
   });
-});
-
-test('/devices remove takes a key as /devices shows it', () => {
-  expect(Story.online().enter('/devices remove abcdefgh…').effects()).toMatchObject([
-    { command: { device: 'abcdefgh' } },
-  ]);
 });
 
 test('an empty list says that it is empty', () => {

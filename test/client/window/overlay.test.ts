@@ -96,7 +96,7 @@ test('in a narrow window each explanation is below its command or key', () => {
 test('/help operators lists the commands for operators', () => {
   const story = Story.online().enter('/help operators');
   expect(conversation(story)[0]).toMatch(/^ Help for operators/);
-  expect([...everyRow(story)].join('\n')).toMatch(/\/ban WHO/);
+  expect([...everyRow(story)].join('\n')).toMatch(/\/people remove NICK/);
 });
 
 test('help on one command is printed in the room', () => {

@@ -39,3 +39,14 @@ test('a client that fetches what it missed is asked only after a minute', () => 
   write('lobby', 1);
   expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
 });
+
+test('lines count under the new name of their room, and not for another room with the old name', () => {
+  const got: string[] = [];
+  const receipts = new Receipts((room, index) => got.push(`${room} ${index}`));
+  for (const room of ['old', 'deleted']) receipts.onWritten(room, 9);
+  receipts.onNameFreed('old', 'new');
+  receipts.onNameFreed('deleted');
+  for (const room of ['old', 'deleted']) receipts.onWritten(room, 1);
+  receipts.settle();
+  expect(got).toEqual(['new 9', 'old 1', 'deleted 1']);
+});

@@ -6,7 +6,7 @@ import { LoginThrottle, PageLink } from '../../../src/doors/web/page-link';
 import { thisMachine } from '../../../src/lib/machine';
 import type { OnFrames } from '../../../src/transport/sockets';
 import type { Frames } from '../../../src/transport/transport';
-import { type ClientRequest, createClientCodec } from '../../../src/wire/client';
+import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/wire/client';
 import { encodeClient, encodeToClient } from '../../../src/wire/frames';
 
 const codec = createClientCodec('test');
@@ -20,6 +20,7 @@ const OPEN: ClientRequest = {
   nick: 'new',
   named: true,
   guest: true,
+  visit: 'passer-by',
   position: 0,
   epoch: '',
   settled: 0,
@@ -43,6 +44,7 @@ function attached() {
     cluster: 'test',
     limits: defaultLimits().client,
     frameBytes: 200,
+    wayIn: () => 'https://chat.example.org/#cluster=test&key=KEY',
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
   };
@@ -68,7 +70,7 @@ function attached() {
 test('a stranger can only open a session, and not as a new person or guest', () => {
   const { send, requests } = attached();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
-  expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, guest: false }]);
+  expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, guest: false, visit: undefined }]);
 });
 
 test('nothing of another attachment passes, in either direction', () => {
@@ -104,4 +106,18 @@ test('a page that was refused can neither ask nor try another key', () => {
   send(codec.encodeRequest({ type: 'cluster', id: 1 }));
   send(codec.encodeRequest({ ...OPEN, key: Buffer.alloc(32, 1) }));
   expect(requests()).toHaveLength(1);
+});
+
+test("the clients' key goes only to a page that was welcomed", () => {
+  const linesAfter = (message: ServerMessage) => {
+    const { link, send, receive } = attached();
+    send(codec.encodeRequest(OPEN));
+    receive([encodeToClient({ type: 'data', attachment: 7, number: 1 }), codec.encodeMessage(message)]);
+    return link.output.take().lines.filter((line) => line.includes('#'));
+  };
+  const who = { session: '0'.repeat(16), nick: 'bob' };
+  const log = { position: 0, birth: '', time: 0, lastSeq: 0, rooms: [] };
+  expect(linesAfter({ type: 'alive' })).toEqual([]);
+  expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
+  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, person: 1 })).toEqual(['#cluster=test&key=KEY']);
 });

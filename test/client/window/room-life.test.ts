@@ -1,0 +1,52 @@
+/** Rooms are made and deleted on purpose, and old lines show who wrote them. */
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { logLine } from '../../../src/client/text/events';
+import { message, presence, Story } from './window-model';
+
+const wide = () => Story.online({ columns: 140, rows: 24 });
+// biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
+const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
+const shown = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare).join('\n');
+
+test('/join of a room that does not exist makes none, and says what may be meant', () => {
+  const story = wide().enter('/join carol');
+  expect(story.effects()).toEqual([{ type: 'post', id: '1', command: { type: 'join', room: 'carol', create: false } }]);
+  story.hear({ type: 'error', code: 'no-such-room', message: '', id: '1' });
+  expect(story.effects()).toMatchObject([{ question: { what: 'similar', name: 'carol' } }]);
+  story.hear({ type: 'answer', what: 'similar', name: 'carol', rows: [{ name: '@carol' }, { name: 'carols' }] });
+  expect(shown(story)).toMatch(/there is no #carol; did you mean \/query carol or \/join carols\?\n.*\/create carol /);
+  expect(story.rooms).toHaveLength(1);
+  expect(story.enter('/create carol').effects()).toMatchObject([{ command: { room: 'carol', create: true } }]);
+});
+
+test('/delete-room deletes lines only when it is entered again, after the warning', () => {
+  const story = wide();
+  const confirms = () => story.enter('/delete-room').effects();
+  const warn = (id: string) => story.hear({ type: 'error', code: 'deletes-lines', message: 'this would delete', id });
+  expect([confirms(), confirms()].flat()).toMatchObject(Array(2).fill({ command: { confirmed: false } }));
+  expect(shown(warn('2'))).toContain('this would delete. Nothing was changed: enter /delete-room again to confirm');
+  story.enter('/names').effects();
+  expect(confirms()).toMatchObject([{ command: { confirmed: false } }]);
+  warn('3');
+  expect(confirms()).toMatchObject([{ command: { type: 'delete-room', room: 'lobby', confirmed: true } }]);
+});
+
+test('a deleted room closes with a sentence, and its draft is kept', () => {
+  const story = wide().hear(message({ room: 'dev' }));
+  story.press('M-2').type('a draft');
+  story.hear(presence({ room: 'dev', event: 'room-deleted', position: 2 }));
+  expect([story.current, story.rooms.length]).toEqual(['lobby', 1]);
+  expect(shown(story)).toMatch(/your draft in #dev is saved.*\n.*bob deleted #dev/);
+});
+
+test('an old line has the present nick of its author', () => {
+  const line = message({ nickNow: 'rob', index: 2 });
+  expect(shown(wide().hear(line))).toContain(' rob: hello');
+  expect(logLine(line)).toContain('<rob> hello');
+});
+
+test('a new password is on a line of its own', () => {
+  const story = wide().hear({ type: 'invited', what: 'add-password', nick: 'alice', code: 'ABCD-EFGH' });
+  expect(shown(story)).toMatch(/log in to IRC as alice with this password.*\n.* ABCD-EFGH$/);
+});
