@@ -48,7 +48,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     wire: ['limits'],
     paxos: ['options'],
-    chat: ['limits'],
+    chat: ['limits', 'access'],
     transport: 'types',
     server: 'types',
     balancer: 'types',
@@ -87,11 +87,11 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: NAMES_AND_SAID,
   },
   // Each of a door's people is a client. What doors share knows no protocol, and IRC and the web do not know each other.
-  doors: { lib: 'all', client: ['session/chat-session', 'session/client'], chat: ['names'] },
+  doors: { lib: 'all', client: ['session/chat-session', 'session/client', 'session/invitations'], chat: ['names'] },
   'doors/irc': {
     lib: 'all',
     doors: 'all',
-    client: ['session/saved-session', 'text/dates', 'text/events'],
+    client: ['session/saved-session', 'commands/devices', 'text/dates', 'text/events'],
     wire: 'types',
     chat: [...NAMES_AND_SAID, 'features/'],
   },
@@ -180,7 +180,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
 /** Each third-party package has one home. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['transport/'],
-  uqr: ['cli/invite'],
+  uqr: ['cli/invite.ts'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
   zod: ['config/', 'keys/', 'backup/', 'transfer/'],

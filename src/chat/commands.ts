@@ -77,7 +77,7 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
     const { room, text: line, kind, tags } = command;
     texts.push(line);
     const next = commands[at + 1];
-    if (next?.type === 'say' && next.room === room && next.kind === kind && !tags && !next.tags) return;
+    if (next?.type === 'say' && next.room === room && next.kind === kind && (tags ?? next.tags) === undefined) return;
     together.push({ type: 'lines', room, texts: Texts.of(texts), kind, tags });
     texts = [];
   });

@@ -11,6 +11,8 @@ export const MAX_KEYS = 2000;
 export const MAX_PAUSE_MS = 24 * 3600 * 1000;
 /** Commands in one group. */
 export const MAX_GROUP_COMMANDS = 4096;
+/** How many people one answer lists. */
+export const PEOPLE_ROWS = 1000;
 /** Sessions in one `touch`. */
 export const MAX_TOUCH_SESSIONS = 4096;
 

@@ -1,6 +1,6 @@
 /** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PEOPLE_ROWS } from '../chat/features/people';
+import { PEOPLE_ROWS } from '../chat/limits';
 import type { RowOf } from '../chat/queries';
 import type { AnswerEvent } from '../client/session/events';
 import { linkOf, newCode } from '../client/session/invitations';

@@ -9,6 +9,7 @@ import { lastPositionOf } from '../chat/events';
 import { listOwnRooms } from '../chat/features/read-markers';
 import type { SessionId } from '../chat/ids';
 import { isPostedLine } from '../chat/kinds';
+import { hasDevice } from '../chat/people';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { decodeBatch } from '../wire/batch';
@@ -116,6 +117,7 @@ export class Applier {
     const session = chat.sessions.get(opened.session);
     invariant(session, `session ${opened.session} was opened but does not exist`);
     clients.open(client, session.person);
+    client.device = session.device;
     this.toClient(client, {
       type: 'welcome',
       session: session.id,
@@ -179,10 +181,15 @@ export class Applier {
     pending.overtaken(session, expectedSeq, now - options.limits.server.retryMs / 8, now);
   }
 
-  /** A device that was put out gets nothing of this round, as what is said after that may be in it. */
+  /**
+   * A device that was put out gets nothing of this round, as what is said after that may be in it. That also holds if it had
+   * closed its session just before.
+   */
   private cutOff({ session, refusal }: Closed): void {
-    const client = refusal.code === 'session-gone' ? undefined : this.parts.clients.ofSession(session);
-    if (client) client.live = false;
+    const client = this.parts.clients.ofSession(session);
+    if (!client) return;
+    const person = this.parts.chat.people.get(client.person);
+    if (refusal.code !== 'session-gone' || (person && !hasDevice(person, client.device))) client.live = false;
   }
 
   private onClosed({ session, refusal }: Closed): void {

@@ -7,7 +7,8 @@ import { init } from '../../src/cli/init';
 import { examine } from '../../src/data-folder/examine';
 import { loadStored } from '../../src/data-folder/stored';
 import { createStorage, openStorage } from '../../src/storage/server-storage';
-import { ALICE, BOB, id, World } from '../chat/world';
+import { ALICE, BOB, code, id, World } from '../chat/world';
+import { keyFor } from '../people';
 import { backupOf, damage, load, newFolder } from './folders';
 
 const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
@@ -39,10 +40,27 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   expect([world.state.cluster.used, snapshot?.chat.cluster.used]).toEqual([[9], []]);
   expect(snapshot?.chat.sessions.size).toBe(0);
   expect(snapshot?.volumes).toEqual((await load(backup)).volumes);
+  // The devices were last used when their sessions ended.
+  for (const who of [ALICE, BOB]) world.detach(who);
   for (const list of ['people', 'roomsByKey'] as const) {
     const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0 }));
     expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
   }
+});
+
+test('a restore ends all links and codes, but no password', async () => {
+  const world = talked().governedBy(ALICE);
+  world.open(id(3), 'carol');
+  world.does(
+    ALICE,
+    { type: 'invite', code: code('device') },
+    { type: 'invite-person', nick: 'eve', code: code('eve') },
+    { type: 'recover', nick: 'carol', code: code('carol') },
+    { type: 'add-password', name: '', code: code('password') },
+  );
+  const { chat } = await restore(await backupOf(world));
+  const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.steady));
+  expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
 });
 
 test('hosts get the same files from the same backup, and another birth from another one', async () => {
@@ -101,10 +119,13 @@ test('a configuration that still tells of changes of members is refused', async 
   await expect(restoreCommand(await backupOf(talked()), { config })).rejects.toThrow('remove "founders"');
 });
 
-test('a host that does not know its name restores the server whose key it has', async () => {
+test('a host that does not know its name restores the server whose key it has, and says what comes back', async () => {
   const [out, from] = [newFolder(), await backupOf(talked())];
   await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });
   const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
   expect(told.match(/^server \d/gm)).toEqual(['server 2']);
+  expect(told).toContain('all that happened after 1970-01-01T00:00:00.001Z is undone');
+  for (const words of ['removed since', 'used an invitation', 'all open invitations have ended'])
+    expect(told).toContain(words);
   await expect(restoreCommand(from, { config: out })).rejects.toThrow('no server is on this host');
 });

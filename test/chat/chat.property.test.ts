@@ -258,8 +258,9 @@ test('a client that resumes gets the events that it would have received', () => 
       for (const { person, since, read } of state.sessions.values()) {
         history.forEach(({ room: of, kind, position }, at) => {
           if (position <= Math.max(since, read)) return;
-          // Of a deleted room only the news of that is left.
-          const isKept = !state.roomsByKey.get(of)?.isDeleted || kind === 'room-deleted';
+          // Of a deleted room only the news of that is left, and nothing of an earlier one with the same key.
+          const now = state.roomsByKey.get(of);
+          const isKept = position > (now?.since ?? 0) && (!now?.isDeleted || kind === 'room-deleted');
           const heard = isKept && (audiences[at] ?? []).includes(person);
           expect([position, person, state.wasMember(person, of, position)]).toEqual([position, person, heard]);
         });

@@ -1,5 +1,7 @@
 /** Several lines in one command have the same effect as one by one. */
+
 import fc from 'fast-check';
+import { toGroupCommands } from '../../src/chat/commands';
 import type { Lines } from '../../src/chat/features/lines';
 import type { ChatState } from '../../src/chat/state';
 import { Texts } from '../../src/chat/text';
@@ -133,4 +135,11 @@ test('other commands and actions between lines keep their place', () => {
     ['topic', 'out', 3],
     ['message', 'c', 4],
   ]);
+});
+
+test('a line with tags is a command of its own, even if they are empty', () => {
+  const lines = [undefined, '', '', undefined].map(
+    (tags) => ({ type: 'say', room: 'lobby', text: 'x', kind: 'message', tags }) as const,
+  );
+  expect(toGroupCommands(lines)).toHaveLength(4);
 });

@@ -17,13 +17,13 @@ const SESSIONS = [1, 2, 3, 4].map(id);
 const session = fc.constantFrom(...SESSIONS);
 const ROOMS = ['lobby', 'Lobby', 'garden', 'attic', 'cellar'];
 const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
-const room = fc.constantFrom(...ROOMS);
+const room = fc.constantFrom(...ROOMS, 'lobby', 'lobby');
 const nick = fc.constantFrom(...NICKS);
 const text = fc.oneof(fc.string({ maxLength: 8 }), fc.string({ unit: 'grapheme', maxLength: 12 }));
 const amount = fc.constantFrom(0, 0, 1, 5, 40);
 
 const key = fc.constantFrom(...SESSIONS.map(keyFor));
-const who = fc.oneof(nick, key);
+const who = fc.oneof(nick, key, fc.constant('bob'));
 
 export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deviceCommands(key) },
@@ -127,24 +127,25 @@ export const logs: fc.Arbitrary<readonly Round[]> = fc.array(
   { minLength: 10, maxLength: 60, size: 'max' },
 );
 
+function open(number: number, called: string, hash = ''): Entry {
+  return {
+    type: 'open',
+    session: id(number),
+    key: keyFor(id(number)),
+    device: 'laptop',
+    code: hash,
+    nick: called,
+    named: false,
+    guest: false,
+    server: 1,
+    attachment: 'one',
+    resume: false,
+    ...NOTHING_SEEN,
+  };
+}
+
 /** The first batch of each log: a birth, limits, Ann and Bob in the lobby, and a second device of Bob's. */
 export function beginning(): readonly Batch[] {
-  const open = (number: number, called: string, hash = ''): Entry => {
-    return {
-      type: 'open',
-      session: id(number),
-      key: keyFor(id(number)),
-      device: 'laptop',
-      code: hash,
-      nick: called,
-      named: false,
-      guest: false,
-      server: 1,
-      attachment: 'one',
-      resume: false,
-      ...NOTHING_SEEN,
-    };
-  };
   const join: Command = { type: 'join', room: 'lobby' };
   const invite: Command = { type: 'invite', code: code('one') };
   const entries: readonly Entry[] = [
@@ -169,14 +170,29 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
   for (const { ms, entries } of log) {
     time += ms;
     const made = entries.map((one) => (one.type === 'does' ? nextOf(state, one) : timed(state, one)));
-    const batch = { time, steady: time, entries: made };
+    const batch = { time, steady: time, entries: [...made, ...wayBack(state, batches.length)] };
     state.apply(batches.length, batch);
     batches.push(batch);
   }
   return batches;
 }
 
-function nextOf(state: ChatState, { session: who, back, unknown, commands }: Extract<Made, { type: 'does' }>): Entry {
+/** If no operator has a session, one comes back. Otherwise little would happen in the rest of the log. */
+function wayBack(state: ChatState, round: number): readonly Entry[] {
+  if ([...state.sessions.values()].some(({ person }) => state.isOperator(person))) return [];
+  const rescue = { nick: 'ann', code: code(`round ${round}`) };
+  return [timed(state, { type: 'rescue', rescue, audited: 0 }), open(0x100 + round, '', rescue.code)];
+}
+
+/** Once the first session has ended, one of an operator stands in for it; and the latest one for the second. */
+function standIn(state: ChatState, who: SessionId): SessionId {
+  const all = state.sessions.has(who) ? [] : [...state.sessions.values()];
+  if (who === id(1)) return all.find(({ person }) => state.isOperator(person))?.id ?? who;
+  return (who === id(2) && all.at(-1)?.id) || who;
+}
+
+function nextOf(state: ChatState, { session: first, back, unknown, commands }: Extract<Made, { type: 'does' }>): Entry {
+  const who = standIn(state, first);
   const next = (state.sessions.get(who)?.lastSeq ?? 0) + 1;
   const firstSeq = Math.max(1, next - back);
   return groupOf(who, firstSeq, unknown, commands);

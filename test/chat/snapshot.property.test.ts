@@ -134,7 +134,11 @@ test('the readable ranges after a position are those where the person was a memb
             (place) => place.room === room && position > after && position >= place.from && position <= place.to,
           ),
         );
-        const missed = events.filter(({ room, position }) => position > after && state.wasMember(who, room, position));
+        // A room without people and lines has ended with all its events.
+        const missed = events.filter(
+          ({ room, position }) =>
+            position > after && state.roomsByKey.has(room) && state.wasMember(who, room, position),
+        );
         expect(read).toEqual(missed);
         for (const place of places) {
           const last = events.findLast(({ room }) => room === place.room)?.position;

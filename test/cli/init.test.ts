@@ -64,6 +64,15 @@ test('the cluster gets the requested name and storage', async () => {
   expect(loadConfig(path.join(out, 'cluster.json'))).toMatchObject({ cluster: 'ours', storage: 'memory' });
 });
 
+test.each([
+  [{}, 'closed', 'Only people who are invited get in'],
+  [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
+])('with %j a cluster is %s, and says so', async (flags, mode, words) => {
+  const [out, firstOperator] = [next(), 'A'.repeat(43)];
+  expect(await init({ servers: 1, basePort: 40_000, out, operator: firstOperator, ...flags })).toContain(words);
+  expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstOperator, guests: false });
+});
+
 test('an existing configuration is not overwritten', async () => {
   const out = next();
   mkdirSync(out);
@@ -175,12 +184,11 @@ describe('on several hosts', () => {
     expect((await failure(init(flags))).message).toBe('--servers or --hosts: one of them is required');
   });
 
-  test.each([{ for: 'client-bob' }, { for: 'balancer' }, { for: 'server-1' }, { remove: 'client-ann' }])(
+  test.each([{ for: 'client' }, { for: 'balancer' }, { for: 'server-1' }])(
     'after keygen %j, a host that is set up again gets the new keys, and only its own',
     async (flags) => {
       const out = next();
       await init({ hosts: 'a,b,c', basePort: 7400, out });
-      for (const name of ['client-ann', 'client-eve']) await keygen({ config: out, for: name });
       expect(await keygen({ config: out, ...flags })).toContain('Copy public.json to the other hosts');
       const names = readdirSync(path.join(out, 'a/keys')).sort();
       expect(names).toEqual(['balancer.key', 'client.key', 'public.json', 'server-1.key']);

@@ -64,7 +64,7 @@ const IS_FOLDER = /is a folder; name a file/;
 test.each([
   ['a closed folder of keys', mode('keys', 0), useKeys, 78, NO_PERMISSION('keys')],
   ['… for keygen', mode('keys', 0), newKey(), 71, NO_PERMISSION('keys')],
-  ['a read-only folder of keys', mode('keys', 0o500), newKey('client-bob'), 71, NO_PERMISSION('keys')],
+  ['a read-only folder of keys', mode('keys', 0o500), newKey('client'), 71, NO_PERMISSION('keys')],
   ['a closed key', mode('keys/server-1.key', 0), useKeys, 78, NO_PERMISSION('server-1.key')],
   ['a closed configuration', mode('cluster.json', 0), useKeys, 78, NO_PERMISSION('cluster.json')],
   ['a closed data folder', mode('server-1', 0), readLog(), 71, NO_PERMISSION('server-1')],
@@ -76,7 +76,7 @@ test.each([
   ['a folder for the own key', folder('me.pem'), () => signerFor({ identity: at('me.pem') }), 78, IS_FOLDER],
   ['a folder for the secret of a door', nothing, door('keys'), 78, IS_FOLDER],
   ['an empty secret of a door', file('secret'), door('secret'), 78, /copy it from another door/],
-  ['the list of keys for a key', nothing, chatWith('keys/public.json'), 78, /not a key file.*--for client-NAME$/],
+  ['the list of keys for a key', nothing, chatWith('keys/public.json'), 78, /not a key file.*--for client$/],
   ["a server's key for a client's", nothing, chatWith('keys/server-1.key'), 78, /such as client\.key$/],
   ['a cut list of keys, for keygen', file('keys/public.json', '{'), newKey(), 78, /copy it from another host/],
   ['no folder for temporary files', nothing, () => makeDemoFolder(at('no')), 71, /TMPDIR$/],

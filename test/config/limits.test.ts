@@ -19,7 +19,7 @@ const BOUNDS = {
   rooms: [1000, 10_000_000],
   roomsPerPerson: [1, 4096],
   sessionsPerPerson: [1, 200_000],
-  nicksPerPerson: [1, 200_000],
+  invitedPerPerson: [0, 200_000],
   nameChars: [16, 128],
   postsPerSecond: [1, 1_000_000],
   postBurst: [1, 1_000_000],
@@ -35,7 +35,10 @@ test('every valid configuration gives consistent limits above 0', () => {
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
       if (brokenRelations({ servers: [], balancers, limits }).length > 0) return;
       for (const part of Object.values(limitsOf(timeouts, limits))) {
-        for (const [name, value] of Object.entries<number>(part)) expect([name, value > 0]).toEqual([name, true]);
+        for (const [name, value] of Object.entries<number>(part)) {
+          // With 0, only operators invite.
+          expect([name, name === 'invitedPerPerson' ? value >= 0 : value > 0]).toEqual([name, true]);
+        }
       }
     }),
   );

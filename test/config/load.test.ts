@@ -72,6 +72,14 @@ describe('a configuration is accepted', () => {
     expect(config.limits.paxos).toMatchObject({ heartbeatMs: 50, windowRounds: 8, batchBytes: 262_144 });
   });
 
+  test('and is closed unless it says otherwise', () => {
+    const without = (config: Written) => Object.assign(config, { access: undefined, people: undefined });
+    expect(load(written(without)).access).toEqual({ mode: 'closed', unlimited: [], guests: false });
+    const [firstOperator, url] = ['A'.repeat(43), 'https://chat.example.org'];
+    const open = load(written((config) => Object.assign(config, { access: 'open', url, people: { firstOperator } })));
+    expect(open).toMatchObject({ url, access: { mode: 'open', firstOperator } });
+  });
+
   test('and each setting has its effect', () => {
     const config = load(
       written((config) => {
@@ -81,7 +89,7 @@ describe('a configuration is accepted', () => {
           clients: 11,
           roomsPerPerson: 12,
           sessionsPerPerson: 13,
-          nicksPerPerson: 14,
+          invitedPerPerson: 14,
           nameChars: 16,
           postsPerSecond: 17,
           postBurst: 18,
@@ -92,7 +100,7 @@ describe('a configuration is accepted', () => {
     expect(config.limits.balancer.deadAfterMs).toBe(2000);
     const { chat, client, server, balancer } = config.limits;
     expect([chat.textBytes, client.textBytes]).toEqual([100, 100]);
-    expect(chat).toMatchObject({ roomsPerPerson: 12, sessionsPerPerson: 13, nicksPerPerson: 14, nameChars: 16 });
+    expect(chat).toMatchObject({ roomsPerPerson: 12, sessionsPerPerson: 13, invitedPerPerson: 14, nameChars: 16 });
     expect(server).toMatchObject({ postsPerSecond: 17, postBurst: 18 });
     expect(balancer).toMatchObject({ clients: 11 });
   });
@@ -217,7 +225,21 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, people, timeouts, limits',
+      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, url, people, timeouts, limits',
+    ],
+    [
+      'operators, who are in the log',
+      (config) => {
+        config.people = { operators: [] };
+      },
+      'people.operators: unknown key, allowed: firstOperator, unlimited, guests; did you mean firstOperator?',
+    ],
+    [
+      'a page on another host without TLS',
+      (config) => {
+        config.url = 'http://chat.example.org';
+      },
+      'url: found "http://chat.example.org", allowed: an address like https://chat.example.org, or http://localhost:6680',
     ],
     [
       'a timeout that nobody knows',

@@ -120,50 +120,46 @@ describe('synod keygen', () => {
     expect(readKeyFile(file)).toEqual({ ...before, balancer: { ...before.balancer, others: [added.clients] } });
   });
 
-  it("writes a new balancer's key into the clients' key files on this host", async () => {
-    await makeKeyFor(config, 'client-alice');
+  it("writes a new balancer's key into the clients' key file on this host", async () => {
     await makeKeyFor(config, BALANCER);
-    const key = readPublicKeys(config).get(BALANCER);
-    for (const client of [CLIENT, 'client-alice']) {
-      expect(readKeyFile(keyFileOf(config, client)).balancer?.publicKey).toBe(key);
-    }
+    expect(readKeyFile(keyFileOf(config, CLIENT)).balancer?.publicKey).toBe(readPublicKeys(config).get(BALANCER));
   });
 
-  it('removes the key of a client', async () => {
-    await makeKeyFor(config, 'client-alice');
-    const { publicKey } = readKeyFile(keyFileOf(config, 'client-alice'));
+  it('shuts out the old key of the clients with a new one', async () => {
+    const { publicKey } = readKeyFile(keyFileOf(config, CLIENT));
     const own = pairOf(readKeyFile(keyFileOf(config, BALANCER)));
     expect(new Keyring(config, readPublicKeys(config), { clients: own }).admits('clients', publicKey)).toBe(true);
-    await removeKeyOf(config, 'client-alice');
+    await makeKeyFor(config, CLIENT);
     expect(new Keyring(config, readPublicKeys(config), { clients: own }).admits('clients', publicKey)).toBe(false);
-    expect(existsSync(keyFileOf(config, 'client-alice'))).toBe(false);
   });
 
   it.each([
     ['somebody of no role', 'friend'],
     ['a server that there is not', 'server-4'],
     ['a name with a way out of the folder', 'client-../../evil'],
-    ['a client without a name', 'client-'],
+    ['one client alone', 'client-alice'],
   ])('creates no key for %s', async (_, holder) => {
-    await expect(makeKeyFor(config, holder)).rejects.toThrow(/allowed: balancer, server-N, client or client-NAME/);
+    await expect(makeKeyFor(config, holder)).rejects.toThrow(/allowed: balancer, server-N or client/);
   });
 
   it('loses no key if several are created at the same time', async () => {
-    const names = ['a', 'b', 'c', 'd', 'e'].map((name) => `client-${name}`);
-    const made = await Promise.allSettled(names.map((name) => makeKeyFor(config, name)));
-    const done = names.filter((_, index) => made[index]?.status === 'fulfilled');
+    const before = readPublicKeys(config);
+    const made = await Promise.allSettled(HOLDERS.map((name) => makeKeyFor(config, name)));
+    const done = HOLDERS.filter((_, index) => made[index]?.status === 'fulfilled');
     expect(done.length).toBeGreaterThan(0);
-    expect([...readPublicKeys(config).keys()]).toEqual([...HOLDERS, ...done]);
-    for (const [index, one] of made.entries()) {
+    const now = readPublicKeys(config);
+    expect(HOLDERS.filter((holder) => now.get(holder) !== before.get(holder))).toEqual(done);
+    for (const holder of HOLDERS) expect(readKeyFile(keyFileOf(config, holder)).publicKey).toBe(now.get(holder));
+    for (const one of made) {
       if (one.status === 'rejected') expect(String(one.reason)).toMatch(/changing: somebody else is changing the keys/);
-      else expect(existsSync(keyFileOf(config, names[index] ?? ''))).toBe(true);
     }
-    await makeKeyFor(config, 'client-f');
+    await makeKeyFor(config, CLIENT);
   });
 
   it('does not remove keys that the cluster needs', async () => {
-    await expect(removeKeyOf(config, 'server-1')).rejects.toThrow('cannot remove server-1, only client');
-    await expect(removeKeyOf(config, 'client-bob')).rejects.toThrow('cannot remove client-bob, only client');
+    for (const holder of ['server-1', BALANCER, CLIENT, 'server-9']) {
+      await expect(removeKeyOf(config, holder)).rejects.toThrow(`cannot remove ${holder}, only servers that have left`);
+    }
   });
 });
 
@@ -330,13 +326,13 @@ describe('a keyring', () => {
       while (revoked.length < count) await new Promise((resolve) => setTimeout(resolve, 10));
     };
     try {
-      await makeKeyFor(config, 'client-alice');
+      await makeKeyFor(config, BALANCER);
       await changes(1);
       const list = readFileSync(publicKeysFile(config), 'utf8');
       rmSync(publicKeysFile(config));
       writeFileSync(publicKeysFile(config), `${list}\n`);
       await new Promise((resolve) => setTimeout(resolve, 1200));
-      await removeKeyOf(config, 'client-alice');
+      await makeKeyFor(config, CLIENT);
       await changes(2);
       await makeKeyFor(config, BALANCER);
       await changes(3);
@@ -379,7 +375,7 @@ test.each([
   ['balancer', 'balancer'],
   ['server-12', 'server'],
   ['client', 'client'],
-  ['client-alice.b_c', 'client'],
+  ['client-alice', undefined],
   ['server-0', undefined],
   ['server-', undefined],
   ['server-123456', undefined],
@@ -401,7 +397,9 @@ test('a server that is not in the configuration may connect to nobody, and can b
     `"server-5": "${newKeyPair().publicKey.replaceAll('$', '$$$$')}", "client"`,
   );
   expect(['servers', 'clients'].filter((domain) => isAdmitted(config, 'server-5', domain))).toEqual([]);
+  writeFileSync(keyFileOf(config, 'server-5'), '');
   await removeKeyOf(config, 'server-5');
+  expect(existsSync(keyFileOf(config, 'server-5'))).toBe(false);
   expect([...readPublicKeys(config).keys()]).not.toContain('server-5');
 });
 
@@ -412,8 +410,9 @@ test('the balancer may connect to nobody', () => {
 (process.getuid?.() === 0 ? test : test.skip)('the user of the servers can read what root writes', async () => {
   chownSync(config.keys, 1234, 1234);
   chownSync(publicKeysFile(config), 0, 4321);
-  await makeKeyFor(config, 'client-new');
-  expect(statSync(keyFileOf(config, 'client-new'))).toMatchObject({ uid: 1234, gid: 1234 });
+  rmSync(keyFileOf(config, CLIENT));
+  await makeKeyFor(config, CLIENT);
+  expect(statSync(keyFileOf(config, CLIENT))).toMatchObject({ uid: 1234, gid: 1234 });
   expect(statSync(publicKeysFile(config))).toMatchObject({ uid: 0, gid: 4321 });
 });
 

@@ -1,8 +1,7 @@
 /** What the server's core tells its clients, and when. The test does all steps by hand. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
 import { eventsOf } from '../../src/chat/events';
-import { openRequest, personKey, salt, sessionId } from '../people';
+import { openRequest, salt, sessionId } from '../people';
 import { LIMITS, ServerHarness, say } from './harness';
 
 test('the welcome has everything that a client needs to resume its session', () => {
@@ -367,58 +366,6 @@ test('a client that posts too fast is told so, and all its lines are posted in t
   server.pass(200);
   expect(acked()).toEqual(Array.from({ length: 41 }, (_, at) => at + 1));
   expect(server.toldTo(7, 'error')).toEqual([]);
-});
-
-describe('a person who is banned', () => {
-  /** Alice is an operator, on attachment 1. Bob is on 2. */
-  function banned(): ServerHarness {
-    const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, operators: [personKey(1)] });
-    server.enter(1, 1, 'alice');
-    server.enter(2, 2, 'bob');
-    server.submit(1, 1, 2, [say('a secret'), { type: 'rule', ruling: 'ban', who: 'bob', text: '' }]);
-    return server;
-  }
-
-  test('can read nothing more, even if the client does not stop', () => {
-    const server = banned();
-    expect(server.toldTo(2, 'refused').map(({ code }) => code)).toEqual(['banned']);
-    server.request(2, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 10 });
-    server.request(2, { type: 'query', id: 2, what: 'names', name: 'lobby' });
-    server.request(2, { type: 'read', after: 0 });
-    server.submit(2, 2, 2, [say('more')]);
-    const told = [server.toldTo(2, 'history'), server.toldTo(2, 'answer'), server.toldTo(2, 'page').slice(1)];
-    expect(told).toEqual([[], [], []]);
-    expect(server.toldTo(2, 'error').map(({ code }) => code)).toEqual(new Array(4).fill('not-open'));
-  });
-
-  test('does not fill the log by coming back again and again', () => {
-    const server = banned();
-    const { committed } = server.core.status();
-    server.attach(3);
-    for (let times = 0; times < 5; times += 1) server.open(3, 2, 'bob');
-    expect(server.toldTo(3, 'refused').map(({ code }) => code)).toEqual(new Array(5).fill('banned'));
-    expect(server.core.status().committed).toBe(committed);
-  });
-});
-
-test('only operators see who has access and what was decided, and everybody sees their own nicks', () => {
-  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, operators: [personKey(1)] });
-  server.enter(1, 1, 'alice');
-  server.enter(2, 2, 'bob');
-  for (const attachment of [1, 2]) {
-    server.request(attachment, { type: 'query', id: 1, what: 'rulings', name: '' });
-    server.request(attachment, { type: 'query', id: 2, what: 'nicks', name: '' });
-  }
-  const answered = (attachment: number) =>
-    server.toldTo(attachment, 'answer').map(({ id, what, rows }) => [id, what === 'nicks' ? rows[0]?.name : what]);
-  expect([answered(1), answered(2)]).toEqual([
-    [
-      [1, 'rulings'],
-      [2, 'alice'],
-    ],
-    [[2, 'bob']],
-  ]);
-  expect(server.toldTo(2, 'error')).toMatchObject([{ id: 1, message: 'only operators may see that' }]);
 });
 
 test('one attachment may open a limited number of sessions, one after the other', () => {

@@ -1,7 +1,7 @@
 /** The core of a single server in a cluster of one. The test controls its clock and its disk. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import { type Command, toGroupCommands } from '../../src/chat/commands';
+import { type Command, type Rescue, toGroupCommands } from '../../src/chat/commands';
 import { acksIn } from '../../src/client/session/posts';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { NOTHING_STORED } from '../../src/data-folder/stored';
@@ -83,10 +83,24 @@ export class ServerHarness {
     this.perform(this.core.onClient(attachment, request));
   }
 
-  open(attachment: number, client: number, nick: string, more: { position?: number; resume?: boolean } = {}): void {
-    const { position = 0, resume = false } = more;
-    const birth = resume ? this.core.birth : '';
-    this.request(attachment, openRequest(client, this.nonce(attachment), { nick, position, birth, resume }));
+  open(attachment: number, client: number, nick: string, more: Partial<Parameters<typeof openRequest>[2]> = {}): void {
+    const birth = more.resume ? this.core.birth : '';
+    this.request(attachment, openRequest(client, this.nonce(attachment), { nick, birth, ...more }));
+  }
+
+  /** Commands that arrive while two rounds are under way are collected into one. @param begin starts two rounds */
+  inOneRound(begin: () => void, send: () => void): void {
+    this.diskWorks = false;
+    begin();
+    send();
+    this.diskWorks = true;
+    this.sync();
+    this.pass(10);
+  }
+
+  /** As `synod people recover --server-key` asks for. */
+  rescue(rescue: Rescue): void {
+    this.perform(this.core.proposeRescue(rescue));
   }
 
   /** The nonce that has to be signed on this attachment. */

@@ -11,7 +11,7 @@ import { importFiles } from '../../src/transfer/import';
 import { NewChat } from '../../src/transfer/new-chat';
 import { backupOf, exported, newFolder } from '../backup/folders';
 import { listInvited } from '../chat/queries';
-import { ALICE, BOB, id, verdicts, World } from '../chat/world';
+import { ALICE, BOB, code, id, say, verdicts, World } from '../chat/world';
 import { keyFor } from '../people';
 import { imported, jsonl, me, OPTIONS } from './imported';
 
@@ -30,8 +30,8 @@ describe('JSON Lines', () => {
       { type: 'ask-in', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
       { type: 'retain', room: 'secret', ageMs: 0, count: 1, bytes: 0, confirmed: true },
-      { type: 'rule', ruling: 'ban', who: 'mallory', text: 'spam' },
-      { type: 'invite-person', nick: 'carol', code: 'code', forDay: false },
+      { type: 'remove-person', who: 'mallory', text: 'spam' },
+      { type: 'invite-person', nick: 'carol', code: code('x') },
     );
     for (const text of ['deleted', 'kept']) world.say(ALICE, 'secret', text);
     for (const index of [1, 2])
@@ -39,7 +39,11 @@ describe('JSON Lines', () => {
     world.sweep(5);
     world.say(BOB, 'lobby', ' two\nlines ✓');
     world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'direct', nick: 'alice', text: 'waves', kind: 'action' });
-    world.does(ALICE, { type: 'silence', room: 'lobby', who: 'bob', on: true }, { type: 'access', mode: 'listed' });
+    world.does(
+      ALICE,
+      { type: 'silence', room: 'lobby', who: 'robert', on: true },
+      { type: 'mute', who: 'robert', on: true, text: 'loud' },
+    );
     const records = await exported(await backupOf(world));
     const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
     expect(await exported(folder)).toEqual(records);
@@ -47,14 +51,48 @@ describe('JSON Lines', () => {
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',
       'Secret message alice: kept',
-      'lobby message bob:  two\nlines ✓',
+      'lobby message robert:  two\nlines ✓',
       'alice,robert action robert: waves',
     ]);
     expect(told).toEqual([]);
     expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
     expect(chat.canRead(keyFor(id(4)), 'secret')).toBe(false);
-    expect(chat.permissions.image()).toMatchObject({ mode: 'listed', rulings: [{ kind: 'ban', key: keyFor(id(3)) }] });
+    expect([...chat.people.values()].map(({ nick, role, state, muted }) => [nick, role, state, muted])).toEqual([
+      ['alice', 'operator', 'active', ''],
+      ['robert', 'member', 'active', 'alice: loud'],
+      ['mallory', 'member', 'removed', ''],
+    ]);
+    const later = Object.assign(new World(), { state: chat, timeMs: chat.steady });
+    expect([later.knock(id(3), 'mallory'), later.knock(id(4), 'mallory')]).toEqual(['removed', 'nick-in-use']);
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
+  });
+
+  test('a renamed room is exported with all its lines under its new name, and a deleted one not at all', async () => {
+    const world = World.withTwo({ roomsPerPerson: 9 }).governedBy(ALICE);
+    const lived = (room: string, text: string) => [{ type: 'join', room, create: true } as const, say(room, text)];
+    world.does(
+      ALICE,
+      say('lobby', 'before'),
+      { type: 'rename-room', room: 'lobby', name: 'Hall' },
+      say('hall', 'after'),
+    );
+    world.does(ALICE, ...lived('lobby', 'another'), ...lived('gone', 'secret'));
+    world.does(ALICE, { type: 'delete-room', room: 'gone', confirmed: true }, ...lived('gone', 'anew'));
+    world.does(
+      ALICE,
+      { type: 'set-rule', room: 'hall', rule: 'auto-join', on: true },
+      { type: 'set-rule', room: 'lobby', rule: 'archived', on: true },
+    );
+    const records = await exported(await backupOf(world));
+    const { folder, said, chat } = await imported({ all: jsonl(...records) });
+    expect(await exported(folder)).toEqual(records);
+    expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
+      'Hall message alice: before',
+      'Hall message alice: after',
+      'lobby message alice: another',
+      'gone message alice: anew',
+    ]);
+    expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.rules]).toEqual([['hall'], ['archived']]);
   });
 
   test('an export of a build with data format 14 imports with all people, devices, rooms and lines', async () => {
@@ -65,7 +103,13 @@ describe('JSON Lines', () => {
       .split('\n')
       .map((one) => JSON.parse(one));
     const { folder, told, chat } = await imported({ all });
-    expect(await exported(folder)).toMatchObject(records);
+    // Whoever was banned is removed now, and no room was closed.
+    const { key } = records.find(({ type }) => type === 'ruling');
+    const removed = { removed: true, devices: [], removedDevices: [key] };
+    const expected = records
+      .filter(({ type }) => type !== 'ruling')
+      .map(({ closed: _, ...one }) => (one.key === key ? { ...one, ...removed } : one));
+    expect(await exported(folder)).toMatchObject(expected);
     expect(told).toEqual([]);
     const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;
     expect(chat.nickOf(chat.personOf(phone.key))).toBe('bob');
@@ -95,14 +139,14 @@ describe('JSON Lines', () => {
     const room = { type: 'room', name: 'staff', rules: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, line({ room: ['ann', 'bob'] })) }, 'ann');
     const world = Object.assign(new World(), { state: chat, timeMs: chat.steady });
-    const invite = { type: 'invite-person', nick: 'bob', code: 'code', forDay: false } as const;
+    const invite = { type: 'invite-person', nick: 'bob', code: code('x') } as const;
     world.sweep(300 * DAY_MS);
     expect(world.open(BOB, 'bob').opened[0]?.refusal?.code).toBe('nick-in-use');
     world.open(id(3), 'mallory');
     expect(verdicts(world.does(id(3), invite))).toEqual(['nick-in-use']);
     world.open(ALICE, 'ann', { named: true });
     expect(verdicts(world.does(ALICE, invite))).toEqual(['ok']);
-    world.open(BOB, 'anything', { code: 'code' });
+    world.open(BOB, 'anything', { code: code('x') });
     expect(world.say(BOB, 'staff', 'back').events).toMatchObject([{ nick: 'bob' }]);
     expect(chat.resolveRoom(chat.personOf(keyFor(BOB)), '@ann')).toBeDefined();
   });

@@ -7,6 +7,7 @@ import type { Refusal } from '../events';
 import { type Asking, feature, internal, listed, query } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
+import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
 import { type EditablePerson, newPerson, type Person, PersonState, Role } from '../people';
@@ -16,9 +17,6 @@ import { excerpt, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, useWords } from './devices';
 import { LINK_MS } from './invitations';
 import { type Done, operatorCommand, reason } from './moderation';
-
-/** How many people one answer lists. */
-export const PEOPLE_ROWS = 1000;
 
 const setRole = operatorCommand(
   'role',

@@ -30,6 +30,8 @@ export interface AttachedClient {
   session: SessionId;
   /** Whose session it is; '' until it is open. */
   person: PersonKey;
+  /** The key of the device that has last opened a session here. */
+  device: PersonKey;
   /** Identifies this attachment of the session in the log. */
   openId: string;
   /** The encoded `open` command that is not committed yet, and when it was last proposed. */
@@ -63,6 +65,7 @@ export class AttachedClients {
       opens: undefined,
       session: '',
       person: '',
+      device: '',
       openId: '',
       opening: undefined,
       live: false,
