@@ -497,8 +497,9 @@ export class ChatState {
     return this.operatorTable.has(key);
   }
 
-  get operators(): number {
-    return this.operatorTable.size;
+  /** In any order. */
+  get operators(): ReadonlySet<PersonKey> {
+    return this.operatorTable;
   }
 
   /** Whether this device would make its person the first operator. */

@@ -189,7 +189,7 @@ function invitationIn({ link, join }: ChatFlags): Invitation | undefined {
   if (given === undefined) return undefined;
   const invitation = parseInvitation(given);
   if (invitation) return invitation;
-  throw new ExitError(EXIT.usage, 'the link is not a whole invitation; copy all of it, and put it in quotes');
+  throw new ExitError(EXIT.usage, 'the link is not a whole invitation; copy all of it');
 }
 
 function withInvitation(flags: ChatFlags, { code, nick, room }: Invitation): ChatFlags {

@@ -74,7 +74,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     async (flags) => onEnd(await (await import('./demo')).demo(flags)),
   );
   chatOptions(program.command('chat').description('chat in a window, or line by line'))
-    .argument('[link]', 'an invitation, in quotes; or a synod:// link to the message at which the window opens')
+    .argument('[link]', 'an invitation, or a synod:// link to the message at which the window opens')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
@@ -166,7 +166,8 @@ function runCommands(program: Command, onEnd: OnEnd): void {
 
 function peopleCommands(people: Command): void {
   const load = () => import('./people');
-  const add = (usage: string, description: string) => ownOptions(people.command(usage).description(description));
+  const add = (usage: string, description: string) =>
+    ownOptions(people.command(usage, { isDefault: usage === 'list' }).description(description));
   add('list', 'list everybody, with role and last visit').action(async (flags) => (await load()).list(flags));
   add('show <nick>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
     (await load()).show(nick, flags),

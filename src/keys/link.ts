@@ -1,14 +1,16 @@
 /**
  * The link of an invitation. It leads a browser to the page, and has all that a terminal needs to reach the cluster:
  *
- *   https://chat.example.org/#join=CODE&nick=bob&cluster=team&at=node1:7400,node2:7408&key=KEYS
+ *   https://chat.example.org/#join=CODE/nick=bob/cluster=team/at=node1:7400,node2:7408/key=KEYS
  *
  * KEYS are the balancers' public key and the clients' secret key, in base64url. A browser sends nothing after the `#` to anybody.
  */
+
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import path from 'node:path';
 import { isAddress, isPageUrl, MAX_BALANCERS } from '../config/schema';
 import { xdgFolder } from '../lib/files';
+import { linkParts } from '../lib/format';
 import { z85, z85Decoded } from '../lib/z85';
 import { CLIENT } from './holders';
 import type { KeyFile } from './key-file';
@@ -32,13 +34,13 @@ export function wayInOf(url: string, endpoints: readonly string[], key: KeyFile 
   if (!key?.balancer) return `${new URL(url)}#`;
   const keys = Buffer.concat([key.balancer.publicKey, key.secretKey].map((one) => z85Decoded(one) as Uint8Array));
   const at = endpoints.map((address) => address.slice('tcp://'.length).replace('[', '%5B').replace(']', '%5D'));
-  return `${new URL(url)}#cluster=${key.cluster}&at=${at.join(',')}&key=${keys.toString('base64url')}`;
+  return `${new URL(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
 }
 
 /** @returns undefined: it is no such link, or a part of it is missing */
 export function parseInvitation(link: string): Invitation | undefined {
-  const [url = '', fragment] = link.trim().split('#');
-  const parts = new URLSearchParams(fragment);
+  const [url = '', fragment = ''] = link.trim().split('#');
+  const parts = linkParts(fragment);
   const [code, nick, room, cluster, at, key] = ['join', 'nick', 'room', 'cluster', 'at', 'key'].map(
     (name) => parts.get(name) ?? undefined,
   );

@@ -34,3 +34,8 @@ export function balancerName(id: number, balancers: number): string {
 export function toDate(time: number | string): Date {
   return new Date(time);
 }
+
+/** The parts of an invitation, from what follows its `#`. Slashes are between them, as a shell would act on `&`. */
+export function linkParts(fragment: string): URLSearchParams {
+  return new URLSearchParams(fragment.replaceAll('/', '&'));
+}

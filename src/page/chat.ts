@@ -1,4 +1,5 @@
 /** The loop of the page: events go through the client's model, whose effects are carried out here. `view/` draws the result. */
+
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
 import { helpLines } from '../client/commands/input';
 import { draftsOf } from '../client/model/drafts';
@@ -20,6 +21,7 @@ import type { Outbox } from '../client/session/saved-session';
 import { concerns, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../doors/web/page-link';
+import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
 import { DoorSocket } from './socket';
 import { load, save } from './storage';
@@ -67,7 +69,7 @@ export class Chat {
   private savedDrafts = '';
 
   constructor(private readonly parts: ChatParts) {
-    const link = new URLSearchParams(location.hash.slice(1));
+    const link = linkParts(location.hash.slice(1));
     const [code, room] = [link.get('join') ?? '', link.get('room')];
     const how = {
       nick: '',

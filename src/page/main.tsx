@@ -1,6 +1,8 @@
 /** The page: the chat in a browser. It has the same session and model as the terminal's window, and draws with Preact. */
+
 import { render } from 'preact';
 import type { Greeting } from '../doors/web/page-link';
+import { linkParts } from '../lib/format';
 import { Chat } from './chat';
 import { DoorSocket } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
@@ -54,7 +56,7 @@ addEventListener('hashchange', () => location.hash.startsWith('#join=') && locat
 // Chromium may note the stack when a WebSocket opens. With the top level on it, that parses the whole script twice more.
 queueMicrotask(() => {
   if (!location.hash.startsWith('#join=')) return start();
-  const nick = new URLSearchParams(location.hash.slice(1)).get('nick') ?? '';
+  const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
   const onJoin = () => {
     render(null, document.body);
     void start();

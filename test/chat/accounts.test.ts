@@ -152,7 +152,12 @@ describe('the last operator', () => {
     };
     expect(done.outcomes.map((one) => one.refusal)).toEqual([refusal, refusal]);
     expect(verdicts(world.does(ALICE, role('bob', 'operator'), remove('alice')))).toEqual(['ok', 'ok']);
-    expect([world.knock(ALICE, ''), world.state.operators]).toEqual(['removed', 1]);
+    expect([world.knock(ALICE, ''), world.state.operators.size]).toEqual(['removed', 1]);
+  });
+
+  test('cannot leave the cluster to one who has no device', () => {
+    const done = team().does(ALICE, role('bob', 'operator'), recover('bob'), remove('alice'));
+    expect(verdicts(done)).toEqual(['ok', 'ok', 'last-operator']);
   });
 
   test.each([

@@ -83,9 +83,9 @@ test('nobody becomes an operator while a member has their link', () => {
     'ok',
     'ok',
   ]);
-  expect(world.state.operators).toBe(1);
+  expect(world.state.operators.size).toBe(1);
   visit(world, PHONE, 'of alice');
-  expect(world.state.operators).toBe(2);
+  expect(world.state.operators.size).toBe(2);
 });
 
 test('guests and muted people cannot invite', () => {

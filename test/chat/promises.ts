@@ -14,7 +14,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
   };
   const people = [...state.people.values()];
   const operators = people.filter((one) => one.role === 'operator' && one.state === 'active');
-  promise(operators.length > 0 && operators.length === state.operators, 'there is an operator');
+  promise(operators.length > 0 && operators.length === state.operators.size, 'there is an operator');
   for (const { key, nick, state: now, devices, revoked, rooms, code } of people) {
     for (const skeleton of new Set(skeletonsOf(nick))) once(`a nick like ${skeleton}`);
     promise(state.nicks.holderOf(nick) === key, `the nick ${nick} leads to its person`);

@@ -241,7 +241,7 @@ export function lookedUp(state: ChatState) {
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),
-    counts: [state.nicks.size, state.operators],
+    counts: [state.nicks.size, state.operators.size],
     autoJoinRooms: state.autoJoinRooms,
   };
 }

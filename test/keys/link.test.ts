@@ -27,7 +27,7 @@ test.each([
 
 test('a link to a cluster without keys has only the code and the nick', () => {
   const link = linkOf(wayInOf(DEFAULT_URL, ['tcp://node1:7400'], undefined), { join: 'ABCD', nick: 'bob' });
-  expect([link, parseInvitation(link)]).toEqual([`${DEFAULT_URL}/#join=ABCD&nick=bob`, { code: 'ABCD', nick: 'bob' }]);
+  expect([link, parseInvitation(link)]).toEqual([`${DEFAULT_URL}/#join=ABCD/nick=bob`, { code: 'ABCD', nick: 'bob' }]);
 });
 
 describe('no key comes of a link', () => {
@@ -37,7 +37,7 @@ describe('no key comes of a link', () => {
   test('that is cut off anywhere', () => {
     const cuts = Array.from(link, (_, length) => link.slice(0, length));
     expect(cuts.filter((cut) => parseInvitation(cut)?.key)).toEqual([]);
-    expect(cuts.filter((cut) => cut.includes('&cluster') && parseInvitation(cut))).toEqual([]);
+    expect(cuts.filter((cut) => cut.includes('/cluster') && parseInvitation(cut))).toEqual([]);
   });
 
   test.each([

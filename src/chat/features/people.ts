@@ -159,7 +159,9 @@ function refuseGuest({ nick, role }: Person): Refusal | undefined {
 }
 
 function refuseLast(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  if (!state.isOperator(key) || state.operators > 1) return undefined;
+  // One without a device may be waiting for a link of this one, which would end now.
+  const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
+  if (!state.isOperator(key) || [...state.operators].some(canTakeOver)) return undefined;
   return { code: 'last-operator', message: `${nick} is the last operator; give somebody else that role first` };
 }
 

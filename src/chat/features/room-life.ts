@@ -13,7 +13,7 @@ import { type EditableRoom, namesOf } from '../rooms';
 
 const MAX_SUGGESTED = 3;
 
-/** The old name leads to the room until another one takes it. So scripts and links go on working. */
+/** The old name leads to the room until another one takes it. So links, and posts that are on their way, still arrive. */
 const rename = command('rename-room', { room: text, name: text }, (request, { room: named, name: asked }): Result => {
   const { application, state, author } = request;
   const room = ownRoom(request, named, 'rename it');

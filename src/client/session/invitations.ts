@@ -32,5 +32,5 @@ export function linkOf(
 ): string {
   const [page, rest] = wayIn.split('#');
   const own = new URLSearchParams({ join: join.replaceAll('-', ''), nick, ...(room !== undefined && { room }) });
-  return `${page}#${own}${rest ? `&${rest}` : ''}`;
+  return `${page}#${String(own).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
 }

@@ -99,5 +99,10 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     const shown = onCluster(state, event);
     return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
   }
+  if (event.type === 'invited' && event.link !== undefined) {
+    return andThen(withChat(state, onEvent(state.chat, event)), (told) =>
+      withNotice(told, 'F3 lets you copy the link'),
+    );
+  }
   return withChat(event.type === 'error' ? onClusterError(state, event.id) : state, onEvent(state.chat, event));
 }

@@ -63,7 +63,7 @@ export function eventText(event: RoomEvent): string {
 
 /** What the link of an invitation does. */
 export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
-  const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat 'LINK'`;
+  const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
   return inertLine(`${ended}whoever uses this link is ${what === 'invite' ? 'you' : nick}; ${works}`);
 }

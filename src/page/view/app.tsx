@@ -285,7 +285,7 @@ export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) 
         Join
       </button>
       <p>
-        For a terminal, run <code>synod chat 'LINK'</code> with this link instead.
+        For a terminal, run <code>synod chat LINK</code> with this link instead.
       </p>
     </main>
   );

@@ -44,7 +44,7 @@ function attached() {
     cluster: 'test',
     limits: defaultLimits().client,
     frameBytes: 200,
-    wayIn: () => 'https://chat.example.org/#cluster=test&key=KEY',
+    wayIn: () => 'https://chat.example.org/#cluster=test/key=KEY',
     machine: { ...thisMachine, clock },
     throttle: new LoginThrottle(),
   };
@@ -119,5 +119,5 @@ test("the clients' key goes only to a page that was welcomed", () => {
   const log = { position: 0, birth: '', time: 0, lastSeq: 0, rooms: [] };
   expect(linesAfter({ type: 'alive' })).toEqual([]);
   expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
-  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, person: 1 })).toEqual(['#cluster=test&key=KEY']);
+  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, person: 1 })).toEqual(['#cluster=test/key=KEY']);
 });
