@@ -4,7 +4,7 @@ import type { Application } from './apply';
 import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
 import type { Refusal } from './events';
-import { madeUpKey, type PersonKey, withoutCommand } from './ids';
+import { isReader, madeUpKey, type PersonKey, withoutCommand } from './ids';
 import { fold, nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Person } from './people';
@@ -209,6 +209,10 @@ function makeFirstOperator(application: Application): void {
   if (person?.role !== 'member' || !hasDevice(person, device)) return;
   state.setRights(state.editPerson(person.key), 'operator');
   application.audit(withoutCommand(person.nick, person.number), 'is the first operator');
+  // Until now this device could read without a person. Such a session would outlive its removal.
+  for (const { id, person: key, device: used } of [...state.sessions.values()]) {
+    if (used === device && isReader(key)) application.end(state.edit(id));
+  }
 }
 
 function addPerson({ state, round }: Application, open: Open): EditablePerson {

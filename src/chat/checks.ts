@@ -61,7 +61,7 @@ export function nameTaken(name: string): Refusal {
 
 /** Scripts may still post to an earlier name of a room. So only those who run that room can give the name to another one. */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
-  return requireOwner(state, holder, key, '') && nameTaken(name);
+  return requireKeeper(state, holder, key, '') && nameTaken(name);
 }
 
 /** The key for a new room with this name. One that was renamed or deleted may have the plain one. */
@@ -114,9 +114,16 @@ function operatorsOf({ people }: ChatState, { operators }: Room): readonly Perso
 /** Like `requireOperator`, for what is too grave to leave to everybody in a room without operators. */
 export function requireOwner(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   const isOrphan = operatorsOf(state, room).length === 0;
-  return isOrphan || room.rules.includes('auto-join')
-    ? requireClusterOperator(state, key, what)
+  return isOrphan
+    ? requireClusterOperator(state, key, `${what}, as #${room.name} has none`)
     : requireOperator(state, room, key, what);
+}
+
+/** Who may rename, archive or delete a room. One that new people start in belongs to the cluster. */
+export function requireKeeper(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+  return room.rules.includes('auto-join')
+    ? requireClusterOperator(state, key, what)
+    : requireOwner(state, room, key, what);
 }
 
 /** In a room without operators everybody may. @param what completes `only operators of #lobby may …` */

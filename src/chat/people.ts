@@ -4,7 +4,7 @@
  * names them, and lets nobody in.
  */
 
-import { converted, count, listOf, type Of, oneOf, record, text } from '../lib/schema';
+import { converted, count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import type { Refusal } from './events';
 import { PersonKey } from './ids';
 import type { Editable } from './state';
@@ -71,7 +71,7 @@ export const Person = record({
   // These lists are replaced, never changed in place.
   /** In the order in which they were added. */
   devices: listOf(Device),
-  /** The keys of devices that were removed, the latest last. None is ever dropped: it could come back as somebody new. */
+  /** The keys of devices that were removed, the latest last. Only a recovery drops any: they could come back as somebody new. */
   revoked: listOf(PersonKey),
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */
   rooms: converted(
@@ -83,8 +83,8 @@ export const Person = record({
   past: listOf(Membership),
   /** Their last few nicks. Anybody may take these. */
   formerNicks: listOf(text),
-  /** The keys of the rooms that they were in when they were removed. */
-  formerRooms: listOf(text),
+  /** The rooms that they were in when they were removed, by key. */
+  formerRooms: listOf(record({ room: text, wasPrivate: flag })),
 });
 export type Person = Of<typeof Person>;
 

@@ -172,8 +172,9 @@ export function isAbandoned({ lines, members, rules, lastTime }: Room, steady: n
 
 /** The folded names that lead to a room. */
 export function namesOf({ key, name, formerNames, isDeleted }: Of<typeof StoredRoom>): readonly string[] {
-  if (isDeleted || isConversation(key) || key === AUDIT_ROOM) return [];
-  return [name, ...formerNames.filter(({ isHeld }) => isHeld).map((former) => former.name)].map(fold);
+  if (isConversation(key) || key === AUDIT_ROOM) return [];
+  const held = formerNames.filter(({ isHeld }) => isHeld).map((former) => fold(former.name));
+  return isDeleted ? held : [fold(name), ...held];
 }
 
 /** What a room was called at a position. So a client that catches up sees the same events as one that was there. */

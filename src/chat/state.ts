@@ -327,6 +327,13 @@ export class ChatState {
     this.edited.notes.push(...keys);
   }
 
+  /** Forgets the oldest removed devices but so many. They count as unknown from now on. */
+  trimRevoked(person: EditablePerson, kept: number): void {
+    for (const key of person.revoked.slice(0, -kept)) this.deviceTable.delete(key);
+    person.revoked = person.revoked.slice(-kept);
+    this.unlimited = undefined;
+  }
+
   /** Lets one more device join a person. @param code the hash of its code @param until on the steady clock */
   setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
     this.endCode(person);
@@ -424,8 +431,8 @@ export class ChatState {
 
   /** If this is an earlier name of a room, it no longer leads there. */
   releaseName(name: string): void {
-    const holder = this.roomNamed(name);
-    if (!holder || fold(holder.name) === fold(name)) return;
+    const holder = this.holderOfName(name);
+    if (!holder || (fold(holder.name) === fold(name) && !holder.isDeleted)) return;
     const release = (one: Room['formerNames'][number]) => ({
       ...one,
       isHeld: one.isHeld && fold(one.name) !== fold(name),
@@ -440,10 +447,15 @@ export class ChatState {
     this.indexRoom(room);
   }
 
-  /** Its names are free from now on. The room stays in the state, as the history knows its key. */
+  /** The room stays in the state, as the history knows its key. A private one keeps its names until they are taken on purpose. */
   markDeleted(room: EditableRoom): void {
     this.unindexRoom(room);
+    const names = [...room.formerNames, { name: room.name, until: this.position, isHeld: true }].slice(
+      -MAX_FORMER_NAMES,
+    );
+    room.formerNames = room.rules.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
     room.isDeleted = true;
+    this.indexRoom(room);
   }
 
   private indexRoom(room: Room): void {
@@ -616,6 +628,12 @@ export class ChatState {
 
   /** The room that has this name, or had it until it was renamed. */
   roomNamed(name: string): Room | undefined {
+    const room = this.holderOfName(name);
+    return room?.isDeleted ? undefined : room;
+  }
+
+  /** The same, or a private room that was deleted. */
+  holderOfName(name: string): Room | undefined {
     // Most clients send a name that needs no normalization.
     const key = this.nameTable.get(name) ?? this.nameTable.get(fold(roomName(name, this.limits) ?? ''));
     return key === undefined ? undefined : this.roomTable.get(key);

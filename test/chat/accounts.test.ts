@@ -1,7 +1,9 @@
 /** Removing somebody, recovering an account, roles, and the way back with the key of a server. */
+
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { auditedLines } from '../../src/chat/features/people';
+import { MAX_DEVICES_EVER, newPerson } from '../../src/chat/people';
 import { keyFor } from '../people';
 import { ask, listMembers } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
@@ -208,4 +210,39 @@ describe('the key of a server', () => {
     const world = team();
     expect([world.apply(rescue(world, nick)).events, world.state.people.size]).toEqual([[], 2]);
   });
+});
+
+test('undoing a removal lets nobody into a room that was made private meanwhile', () => {
+  const world = team();
+  world.does(ALICE, remove('bob'), { type: 'set-rule', room: 'lobby', rule: 'invite-only', on: true }, recover('bob'));
+  expect(roomsOfBob(world)).toEqual(['staff']);
+});
+
+test('after a recovery one can add devices, however many the finder has added and removed', () => {
+  const world = team();
+  for (let number = 0; number < MAX_DEVICES_EVER; number += 1) {
+    const device = id(0x100 + number);
+    world.does(BOB, { type: 'invite', code: code(`${number}`) });
+    world.open(device, '', { code: code(`${number}`), device: 'one more' });
+    world.does(BOB, { type: 'remove', device: 'one more' });
+  }
+  expect(verdicts(world.does(BOB, { type: 'invite', code: code('more') }))).toEqual(['too-many-devices']);
+  world.does(ALICE, recover('bob'));
+  world.open(NEW, '', LINK);
+  expect(verdicts(world.does(NEW, { type: 'invite', code: code('more') }))).toEqual(['ok']);
+  expect(world.knock(BOB, '')).toBe('device-removed');
+});
+
+test('who was an operator gets no link to an imported person whom they invited then', () => {
+  const world = team();
+  world.state.addPerson(newPerson(keyFor(NEW), 'boss'));
+  const invite: Command = { type: 'invite-person', nick: 'boss', ...LINK };
+  world.does(ALICE, role('bob', 'operator'));
+  expect(verdicts(world.does(BOB, invite, role('bob', 'member'), invite))).toEqual(['ok', 'ok', 'nick-in-use']);
+});
+
+test('in a closed cluster, nobody reads without a person once it has an operator', () => {
+  const world = new World().governedBy(ALICE, { mode: 'closed' });
+  world.open(PHONE, '', { key: keyFor(ALICE), visit: 'reading' });
+  expect(world.open(ALICE, 'alice').closed.map(({ session }) => session)).toEqual([PHONE]);
 });

@@ -140,7 +140,7 @@ test.each<[string, Command]>([
 });
 
 test('an imported person stays when a link for them is taken back or too old', () => {
-  const world = World.withTwo();
+  const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, invite());
   world.state.editPerson(world.state.nicks.holderOf('eve') ?? '').until = 0;
   expect(verdicts(world.does(ALICE, uninvite, uninvite, invite()))).toEqual(['ok', 'bad-code', 'ok']);

@@ -108,7 +108,22 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   expect([lists(), verdicts(world.say(BOB, 'lobby', 'x'))]).toEqual([[['lobby'], []], ['ok']]);
 });
 
+test('in a room without operators, nobody makes themselves one, or deletes its lines', () => {
+  const world = World.withTwo();
+  world.does(ALICE, say('lobby', 'hi'), { type: 'appoint', room: 'lobby', who: 'alice', on: false });
+  const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, count: 0, bytes: 0, confirmed: true };
+  const done = world.does(BOB, { type: 'appoint', room: 'lobby', who: 'bob', on: true }, erase('lobby'), retain);
+  expect(verdicts(done)).toEqual(['not-operator', 'not-operator', 'not-operator']);
+});
+
 describe('a deleted room', () => {
+  test('that was private is made again only on purpose, as a script would make it public', () => {
+    const world = World.withTwo();
+    world.does(BOB, join('keys'), rule('keys', 'invite-only'), say('keys', 'x'), rename('keys', 'safe'), erase('safe'));
+    const done = world.does(BOB, join('keys'), join('safe'), join('safe', true), join('safe'));
+    expect(verdicts(done)).toEqual(['no-such-room', 'no-such-room', 'ok', 'ok']);
+  });
+
   test('needs a confirmation if it has lines, and then leaves only the news of it', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'topic', room: 'lobby', text: 'secret' }, say('lobby', 'secret'));

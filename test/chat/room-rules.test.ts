@@ -86,10 +86,11 @@ test('operators of the cluster are operators everywhere', () => {
   expect(verdicts(world.does(CAROL, topic, op('bob'), quiet('alice')))).toEqual(['ok', 'ok', 'ok']);
 });
 
-test('if all operators of a room are gone, everybody in it may do what they did', () => {
-  const world = three();
+test('if all operators of a room are gone, everybody in it may do what can be undone, until the cluster names one', () => {
+  const world = three().governedBy(ALICE);
   world.does(ALICE, op('alice', false));
-  expect(verdicts(world.does(BOB, topic, op('bob')))).toEqual(['ok', 'ok']);
+  expect(verdicts(world.does(BOB, topic, op('bob')))).toEqual(['ok', 'not-operator']);
+  world.does(ALICE, op('bob'));
   expect(verdicts(world.does(CAROL, topic))).toEqual(['not-operator']);
 });
 

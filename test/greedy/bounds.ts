@@ -33,7 +33,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.formerNicks': 4,
     'people.formerNicks[]': name,
     'people.formerRooms': limits.roomsPerPerson,
-    'people.formerRooms[]': roomKey,
+    'people.formerRooms.room': roomKey,
     'people.rooms': limits.roomsPerPerson,
     'people.rooms.room': roomKey,
     'people.past': 256,

@@ -41,7 +41,7 @@ describe('no key comes of a link', () => {
   });
 
   test.each([
-    ['without a code', link.replace('join=ABCDEFGH&', '')],
+    ['without a code', link.replace('join=ABCDEFGH/', '')],
     ['to a page on another host without TLS', link.replace('https:', 'http:')],
     ['with an address that is none', link.replace(':7408', '')],
     ['with too long a key', `${link}AAAA`],

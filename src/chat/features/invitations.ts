@@ -60,14 +60,15 @@ function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undef
   return role === 'guest' ? { code: 'not-operator', message: 'a guest cannot invite people' } : refuseMuted(state, key);
 }
 
-/** Whoever makes a link can use it. So a member gets a new one only for somebody whom they invited, and who is a plain member. */
+/** Whoever makes a link can use it. So a member gets a new one only for a plain member whom their own link has made. */
 function refuseAgain(
   state: ChatState,
   inviter: Person,
   { nick, role, state: now, ...known }: Person,
 ): Refusal | undefined {
   const isOperator = state.isOperator(inviter.key);
-  if (now === 'invited' && (isOperator || (known.inviter === inviter.key && role === 'member'))) return undefined;
+  if (now === 'invited' && (isOperator || (known.inviter === inviter.key && known.until > 0 && role === 'member')))
+    return undefined;
   const advice =
     isOperator && role !== 'guest' ? `; for a new link to the same person: synod people recover ${nick}` : '';
   return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };

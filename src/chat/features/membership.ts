@@ -28,7 +28,8 @@ import { refuseNote, withReason } from '../text';
 const MAX_MEMBER_ROWS = 7000;
 
 /**
- * `create`: whether to make the room if there is none. Without it the room is made, unless that is an earlier name of another one.
+ * `create`: whether to make the room if there is none. Without it the room is made, unless that is an earlier name of another one,
+ * or that of a private one that was deleted.
  */
 const join = command('join', { room: text, create: optional(flag) }, (request, { room: asked, create }): Result => {
   const { application, state, person, author } = request;
@@ -42,7 +43,7 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
     return { code: 'invite-only', message: `#${known?.name ?? name} is only for people who were invited` };
   }
   if (holder && !known && !create) return { code: 'room-renamed', message: `#${name} is now called #${holder.name}` };
-  if (!known && create === false)
+  if (!known && !create && (create === false || state.holderOfName(name)))
     return { code: 'no-such-room', message: `there is no #${name}; /create ${name} makes it` };
   if (person.rooms.size >= state.limits.roomsPerPerson) {
     return {

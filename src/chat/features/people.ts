@@ -10,7 +10,7 @@ import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
-import { type EditablePerson, newPerson, type Person, PersonState, Role } from '../people';
+import { type EditablePerson, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, withReason } from '../text';
@@ -64,7 +64,7 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
   if (person.until > 0) forget(application, person, why, told);
   else {
     lockOut(application, person, told);
-    person.formerRooms = [...person.rooms.keys()];
+    person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
     person.away = '';
     application.removeEverywhere(person, why, 'quit');
     state.setRights(person, 'member', 'removed');
@@ -112,6 +112,8 @@ function recoverPerson(
   const { key, nick, state: before } = person;
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
   lockOut(application, person, { code: 'device-removed', message });
+  // A finder may have used up the number.
+  state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.setCode(person, code, steady + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
@@ -121,7 +123,8 @@ function recoverPerson(
   }
   state.setRights(person, person.role, 'active');
   const leftAt = person.past.at(-1)?.to ?? 0;
-  for (const room of person.formerRooms) {
+  for (const { room, wasPrivate } of person.formerRooms) {
+    if (isPrivate(state, room) && !wasPrivate) continue;
     const found = state.roomsByKey.get(room);
     // A room without lines may have ended since, and another one may have its key.
     if (found && !found.isDeleted && found.since < leftAt) application.enter(person, state.editRoom(room));
@@ -143,6 +146,10 @@ function lockOut(application: Application, person: EditablePerson, refusal: Refu
     person.devices.map(({ key }) => key),
   );
   endLinksOf(application, person.key);
+}
+
+function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
+  return roomsByKey.get(room)?.rules.includes('invite-only') ?? false;
 }
 
 function unknown(who: string): Refusal {

@@ -2,7 +2,7 @@
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
-import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireOwner, roomOf } from '../checks';
+import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
 import type { Refusal } from '../events';
 import { command, event, feature, query, type Result } from '../feature';
 import { MAX_NAME_UNITS } from '../limits';
@@ -60,7 +60,7 @@ const deleteRoom = command(
 function ownRoom({ state, person }: Request, name: string, what: string): EditableRoom | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  return refuseMuted(state, person.key) ?? requireOwner(state, room, person.key, what) ?? room;
+  return refuseMuted(state, person.key) ?? requireKeeper(state, room, person.key, what) ?? room;
 }
 
 /** People (`@carol`) and rooms whose names are like this one, for somebody who has asked for a room that does not exist. */

@@ -1,6 +1,7 @@
 /**
  * Who may do what in a room. Whoever creates a room is its operator, and can name others. They set the topic and how much is
- * kept, remove people, and mute them there. A room whose operators are all gone has none: then everybody in it may do so. They
+ * kept, remove people, and mute them there. A room whose operators are all gone has none: then everybody in it may do what
+ * can be undone. Its operators
  * can also make the room invite-only. Then only its members read it. An invitation lets somebody join once, and read nothing before.
  */
 
@@ -14,6 +15,7 @@ import {
   refuseMuted,
   refuseRoom,
   requireClusterOperator,
+  requireKeeper,
   requireOperator,
   requireOwner,
   roomOf,
@@ -55,6 +57,8 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const found = findIn(request, change, what);
     if ('code' in found) return found;
     const { room, key } = found;
+    const refusal = type === 'appoint' ? requireOwner(state, room, request.person.key, what) : undefined;
+    if (refusal) return refusal;
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
     if (change.on === others.length < room[list].length) return undefined;
@@ -85,7 +89,7 @@ const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request
 
 function refuseRule(state: ChatState, room: Room, key: PersonKey, rule: RoomRule): Result {
   if (rule === 'auto-join') return requireClusterOperator(state, key, 'choose the rooms of new people');
-  return (rule === 'archived' ? requireOwner : requireOperator)(state, room, key, 'do that');
+  return (rule === 'archived' ? requireKeeper : requireOperator)(state, room, key, 'do that');
 }
 
 /** Any member can invite somebody. So new people start only in rooms that everybody could join. */

@@ -53,8 +53,9 @@ export function andThen<Model, First, Second>(
   return { model, effects: effects.length === 0 ? updated.effects : [...updated.effects, ...effects] };
 }
 
-export function joinRoom(room: string): Effect {
-  return { type: 'post', command: { type: 'join', room }, id: joinId(room) };
+/** @param create false: not if there is no such room */
+export function joinRoom(room: string, create?: false): Effect {
+  return { type: 'post', command: { type: 'join', room, create }, id: joinId(room) };
 }
 
 /** The id of a join that the model makes by itself. */

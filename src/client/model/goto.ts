@@ -64,7 +64,7 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [question] };
   // Only members can ask about a room: join it first.
   const joining = { ...going, joinedFrom: model.current.key };
-  return { model: joining, effects: [joinRoom(room), question] };
+  return { model: joining, effects: [joinRoom(room, false), question] };
 }
 
 /** A link names its room. A position may be of a line that `/search -all` found in another room. */

@@ -58,7 +58,7 @@ export function opening(how: Opening, time: number): Updated {
   const opened = showRoom(names.reduce(openRoom, emptyModel(how, time)), room);
   const joining: Updated = {
     model: notice(opened, ...greeting),
-    effects: isDefaultRoom ? [] : [room, ...otherRooms].map(joinRoom),
+    effects: isDefaultRoom ? [] : [room, ...otherRooms].map((name) => joinRoom(name)),
   };
   return link === undefined ? joining : andThen(joining, (model) => goToPlace(model, link));
 }
