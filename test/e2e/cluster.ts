@@ -1,14 +1,21 @@
 /** A real cluster for the end-to-end tests: processes on free ports, data in a temporary folder, all gone at the end. */
+
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
 import { type Launch, RealCluster } from '../../bench/lib/real-cluster';
+import { statusKeys } from '../../src/cli/security';
+import { look } from '../../src/cli/status';
+import { loadConfig } from '../../src/config/load';
+import { Keyring } from '../../src/keys/keyring';
+import { freshRandom } from '../../src/lib/machine';
+import { createZeroMqTransport } from '../../src/transport/zeromq';
 import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
 
-/** Between two looks at the status: each takes a process of its own. */
+/** Between two looks at the status or at a log. */
 const LOOK_MS = 100;
 
 const FAULTY_DISK = path.resolve(__dirname, 'faulty-disk.js');
@@ -175,11 +182,21 @@ export class Cluster extends RealCluster {
     return JSON.parse(stdout) as StatusReport;
   }
 
+  /** The same without a process of its own, which would cost more than all that is waited for. */
+  private async look(): Promise<StatusReport> {
+    const config = loadConfig(this.config);
+    const keys = statusKeys(config, { insecure: this.settings.insecure === true }, () => {});
+    const { security } = keys;
+    if (security instanceof Keyring) security.unfollow();
+    const transport = createZeroMqTransport({ limits: config.limits.transport, random: freshRandom(), security });
+    return (await look(config, transport, keys).finally(() => transport.close())) as unknown as StatusReport;
+  }
+
   /** Asks for the status until it is as wanted. */
   async until(wanted: (status: StatusReport) => boolean, what: string): Promise<StatusReport> {
     const deadline = Date.now() + PATIENCE_MS;
     for (;;) {
-      const status = await this.status();
+      const status = await this.look();
       if (wanted(status)) return status;
       if (Date.now() > deadline) {
         throw new Error(`never came to be: ${what}\n${JSON.stringify(status)}\n${this.showLogs()}`);

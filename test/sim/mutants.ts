@@ -357,8 +357,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-lost-device-hears-the-rest-of-the-round', {
     path: 'src/server/applier.ts',
-    from: 'if (client) client.live = false;',
-    to: '',
+    from: 'client.live = false;',
+    to: 'void client;',
   }),
   mutant('recovering-leaves-sessions-open', {
     path: 'src/chat/features/people.ts',
