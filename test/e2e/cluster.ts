@@ -1,5 +1,4 @@
 /** A real cluster for the end-to-end tests: processes on free ports, data in a temporary folder, all gone at the end. */
-
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +7,7 @@ import { freePorts } from '../../bench/lib/ports';
 import { type Launch, RealCluster } from '../../bench/lib/real-cluster';
 import { statusKeys } from '../../src/cli/security';
 import { look } from '../../src/cli/status';
+import { votes } from '../../src/client/text/cluster';
 import { loadConfig } from '../../src/config/load';
 import { Keyring } from '../../src/keys/keyring';
 import { freshRandom } from '../../src/lib/machine';
@@ -215,12 +215,11 @@ export class Cluster extends RealCluster {
     await this.until(({ balancers }) => balancers[id - 1]?.phase === 'serving', `balancer ${id}`);
   }
 
-  /** Until every server holds and has applied the same. */
+  /** Until every server votes, and holds and has applied the same. */
   untilEqual(): Promise<StatusReport> {
     return this.until(
       ({ servers }) =>
-        servers.every((server) => server.digest !== undefined) &&
-        new Set(servers.map((server) => `${server.position} ${server.digest}`)).size === 1,
+        servers.every(votes) && new Set(servers.map((server) => `${server.position} ${server.digest}`)).size === 1,
       'equal servers',
     );
   }

@@ -225,7 +225,9 @@ test.each(DAMAGES)(
     expect(cluster.logs.get(`server ${id}`)).toContain(`moved it to ${folder}/damaged`);
     expect(existsSync(`${folder}/damaged/owner.json`)).toBe(true);
     // Alone there is nobody to get it from: the folder stays as it is.
-    await Promise.all(cluster.serverIds.map((each) => cluster?.signal(`server ${each}`, 'SIGKILL')));
+    await cluster.signal(`server ${id}`, 'SIGTERM');
+    const others = cluster.serverIds.filter((each) => each !== id);
+    await Promise.all(others.map((each) => cluster?.signal(`server ${each}`, 'SIGKILL')));
     rmSync(newestJournal(folder));
     cluster.startServer(id);
     expect(await cluster.ended(`server ${id}`)).toBe(DAMAGED);
