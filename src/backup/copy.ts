@@ -4,7 +4,7 @@
  *   1. gets its latest snapshot
  *   2. puts a mark into the log, and gets all rounds from the snapshot to the mark at least
  *   3. applies them, and compares the result with the server's digest
- *   4. gets the volumes that the backup lacks
+ *   4. gets the volumes that the backup lacks, and erases from them what was deleted
  *
  * A post is acknowledged only when its round and all before are chosen, so the mark gets a later round. That is why the backup
  * has all that was acknowledged before it began, even if the server that it asks is behind or a deposed leader.
@@ -12,9 +12,8 @@
 import { isBorn } from '../chat/birth';
 import { NO_SESSION } from '../chat/ids';
 import { ChatState } from '../chat/state';
-import type { Snapshot } from '../data-folder/snapshot-file';
+import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
 import { openStored } from '../data-folder/stored';
-import { History } from '../history/history';
 import { EXIT, ExitError } from '../lib/exit';
 import { hexOf } from '../lib/format';
 import { freshRandom, type Machine } from '../lib/machine';
@@ -113,7 +112,8 @@ class Copy {
     const { withoutMajority } = this.options;
     if (!isBorn(birth)) throw new SourceError('has no log yet');
     if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
-    const { chat, volumes, round: first } = await this.latestSnapshot(source);
+    const start = await this.latestSnapshot(source);
+    const { chat = new ChatState(), volumes = [], round: first = 0 } = start ?? {};
     // Rounds come before volumes, because a busy server soon cuts them off.
     const values = withoutMajority ? [] : await this.valuesToMark(source, first);
     const { applied, digest } = await source.status();
@@ -123,11 +123,11 @@ class Copy {
       if (page.length === 0) throw new SourceError('was restarted');
       values.push(...page);
     }
-    const history = new History(volumes, chat.position);
+    const history = historyOf(start);
     for (const [at, value] of values.slice(0, applied - first).entries()) {
       const batch = decodeBatch(value);
       // Servers skip these as well: a round without a value, above all.
-      if (!('bad' in batch)) history.append(chat.apply(first + at, batch).runs);
+      if (!('bad' in batch)) history.onApplied(chat.apply(first + at, batch));
     }
     if (chat.digest() !== digest) throw new SourceError('has another state than its log gives in this version');
     await this.backup.protect(chat, applied);
@@ -136,9 +136,9 @@ class Copy {
     return { snapshot, server: source.id, fetchedBytes: this.fetchedBytes };
   }
 
-  private async latestSnapshot(source: Source): Promise<Pick<Snapshot, 'chat' | 'volumes' | 'round'>> {
+  private async latestSnapshot(source: Source): Promise<Snapshot | undefined> {
     const { file } = await source.ask({ type: 'FindSnapshot' }, 'LatestSnapshot');
-    if (!file) return { chat: new ChatState(), volumes: [], round: 0 };
+    if (!file) return undefined;
     await this.fetch(source, file);
     const snapshot = await openStored(this.backup.files, file);
     if ('bad' in snapshot) throw new SourceError(`has a snapshot that this version cannot read (${snapshot.bad})`);

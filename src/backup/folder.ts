@@ -12,11 +12,13 @@ import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from
 import path from 'node:path';
 import { z } from 'zod';
 import { areOfOneLog } from '../chat/birth';
+import { NEVER_ERASED } from '../chat/erasure';
 import type { ChatState } from '../chat/state';
 import { parseJson } from '../config/json';
 import { checkVolumes } from '../data-folder/examine';
 import { type Snapshot, snapshotChunks } from '../data-folder/snapshot-file';
 import { openStored } from '../data-folder/stored';
+import { rewrite } from '../history/erasing';
 import type { History } from '../history/history';
 import { type VolumeInfo, writeVolume } from '../history/volume';
 import { syncDirectory } from '../lib/directories';
@@ -119,10 +121,11 @@ export class Backup {
     if (events) history.onKept(await finish(writeVolume(events), this.files));
   }
 
-  /** Makes this the backup, in place of the earlier one. @param round the chat has all rounds below */
+  /** Makes this the backup, in place of the earlier one, and without all that was deleted. @param round the chat has all rounds below */
   async commit(chat: ChatState, history: History, round: number): Promise<Snapshot> {
     const { folder, files } = this;
     await this.flush(history);
+    await eraseAll(files, chat, history);
     const snapshot = await this.check(await keepSnapshot(files, chat, history.volumes, round));
     const label: Label = { format: FORMAT, birth: chat.birth, round, snapshot: snapshot.file };
     try {
@@ -151,6 +154,14 @@ export class Backup {
     if (problem) throw damage(problem);
     return snapshot;
   }
+}
+
+/** Writes volumes again without all that was deleted. All events have to be in volumes. */
+export async function eraseAll(files: Storage, chat: ChatState, history: History): Promise<void> {
+  history.onApplied({ runs: [], erasure: chat.takeErasure(0) });
+  history.onRewritten(await finish(rewrite(history, history.owed, chat.position, chat.position), files));
+  // No server that begins with this has anything to erase.
+  chat.lastErasure = NEVER_ERASED;
 }
 
 /** Writes a snapshot from which a new log counts its size. */

@@ -9,9 +9,8 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from
 import path from 'node:path';
 import { isBorn } from '../chat/birth';
 import { ChatState } from '../chat/state';
-import type { Snapshot } from '../data-folder/snapshot-file';
+import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
 import { openStored } from '../data-folder/stored';
-import { History } from '../history/history';
 import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';
 import { RoundError } from '../server/round-error';
@@ -34,8 +33,9 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   const { id, dataDir, log } = server;
   const noLog = new ExitError(EXIT.data, `${dataDir}: has no log yet; ${OTHER_SERVER}, or the last backup`);
   if (!log) throw noLog;
-  const { chat, volumes, round: first } = await startOf(server, log, before);
-  const history = new History(volumes, chat.position);
+  const start = await startOf(server, log, before);
+  const { chat = new ChatState(), volumes = [], round: first = 0 } = start ?? {};
+  const history = historyOf(start);
   const values = new Map(log.accepted.map(({ round, value }) => [round, value]));
   let round = first;
   withNote(backup, before, (note) => {
@@ -43,7 +43,7 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
       note(round);
       const batch = decodeBatch(value);
       try {
-        if (!('bad' in batch)) history.append(chat.apply(round, batch).runs);
+        if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));
       } catch (cause) {
         throw new RoundError(id, round, cause);
       }
@@ -56,19 +56,19 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   return backup.commit(chat, history, round);
 }
 
-/** The latest snapshot from which the log goes on. */
+/** The latest snapshot from which the log goes on; undefined: the log is whole. */
 async function startOf(
   { dataDir, storage }: StoppedServer,
   log: StoredState,
   before: number,
-): Promise<Pick<Snapshot, 'chat' | 'volumes' | 'round'>> {
+): Promise<Snapshot | undefined> {
   const whole = new Set((await storage.list('history')).map(({ name }) => name));
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file);
     if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
     if (snapshot.volumes.every(({ name }) => whole.has(name))) return snapshot;
   }
-  if (log.first === 0) return { chat: new ChatState(), volumes: [], round: 0 };
+  if (log.first === 0) return undefined;
   if (before < log.first) {
     const what = `its log begins at round ${log.first}`;
     throw new ExitError(EXIT.data, `${dataDir}: ${what}; name a later round, or use an earlier backup`);

@@ -8,6 +8,7 @@ import { roomOfKey } from './checks';
 import { withChange, withVersion } from './cluster';
 import {
   type Batch,
+  type CheckedLine,
   countOf,
   countOfAll,
   type Detach,
@@ -16,6 +17,7 @@ import {
   GroupCommand,
   type Touch,
 } from './commands';
+import type { Erasure } from './erasure';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome, Refusal } from './events';
 import type { CommandDescription, Result } from './feature';
 import { applyLines } from './features/lines';
@@ -39,6 +41,7 @@ const LEADERS_DIFFER_MS = 1000;
 const MAX_TOLD_CONVERSATIONS = 256;
 /** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
+const NO_LINES: readonly CheckedLine[] = [];
 
 /** Who caused an event. */
 export interface Author {
@@ -56,6 +59,8 @@ export interface Request {
   readonly state: ChatState;
   readonly person: EditablePerson;
   readonly author: Author;
+  /** The lines that the commands of its group are about (`aboutLine`). */
+  readonly checked: readonly CheckedLine[];
   /** Adds an event by this command to a room. */
   emit(room: Room, happening: Happening): undefined;
 }
@@ -71,6 +76,7 @@ export class Application implements Applied {
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
   readonly work: Work;
+  erasure: Erasure | undefined;
 
   constructor(
     readonly state: ChatState,
@@ -203,6 +209,8 @@ export class Application implements Applied {
   end(session: EditableSession, refusal: Refusal = SESSION_GONE): void {
     this.goOffline(session);
     this.state.removeSession(session.id);
+    if (session.lines > 0 && this.state.people.has(session.person))
+      this.state.editPerson(session.person).lines += session.lines;
     this.closed.push({ session: session.id, refusal });
     // If it was opened in this round, its client gets the refusal instead of a welcome.
     this.opened.forEach((one, at) => {
@@ -231,6 +239,7 @@ export function applyBatch(state: ChatState, round: number, batch: Batch): Appli
   state.steady = Math.max(state.steady, batch.steady);
   const application = new Application(state, round, state.time, state.steady);
   for (const entry of batch.entries) applyEntry(application, entry);
+  if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
   return application;
 }
 
@@ -247,7 +256,11 @@ function applyEntry(application: Application, entry: Entry): void {
   if (!isBorn(state.birth) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
-      return applyGroup(application, entry);
+      return applyGroup(application, entry, NO_LINES);
+    case 'checked':
+      return applyGroup(application, entry.group, entry.lines);
+    case 'erase':
+      return; // It counts for the end of its round.
     case 'limits':
       state.limits = entry.limits;
       return;
@@ -280,10 +293,13 @@ function applyEntry(application: Application, entry: Entry): void {
  * its posts would be lost. Outcomes are dropped once the client has them, or when there are too many; a repeated
  * command then gets none. Commands for which the round has no room are deferred.
  */
-function applyGroup(application: Application, { session: id, firstSeq, settled, commands }: Group): void {
+function applyGroup(application: Application, group: Group, checked: readonly CheckedLine[]): void {
+  const { session: id, firstSeq, settled, commands } = group;
   const { state, outcomes, work, deferred, round, steady } = application;
   const known = state.sessions.get(id);
   const count = countOfAll(commands);
+  if (state.lastErasure.round > 0 && mayBeOlder(known, firstSeq, state.lastErasure.round))
+    state.unerased.hasCopies = true;
   if (!work.admits(known?.person ?? '')) return void deferred.add(id);
   if (!known) {
     work.addOutcomes(count);
@@ -315,7 +331,7 @@ function applyGroup(application: Application, { session: id, firstSeq, settled, 
         deferred.add(id);
         break;
       }
-      applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes);
+      applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes, checked);
     }
     seq = next;
   }
@@ -326,6 +342,12 @@ function applyGroup(application: Application, { session: id, firstSeq, settled, 
   // A client cannot know outcomes that do not exist yet, even if it says so.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
   limitOutcomes(application, session);
+}
+
+/** Whether a command may have been applied before this round already. */
+function mayBeOlder(session: Session | undefined, seq: number, round: number): boolean {
+  if (session && seq > session.lastSeq) return false;
+  return (session?.outcomes.of(seq, 1)[0]?.round ?? 0) < round;
 }
 
 /**
@@ -349,6 +371,7 @@ function applyNewCommand(
   command: GroupCommand,
   repeated: number,
   outcomes: Outcome[],
+  checked: readonly CheckedLine[],
 ): void {
   const { state, runs, work, round } = application;
   const { id } = session;
@@ -368,16 +391,16 @@ function applyNewCommand(
       addOutcome(1, position, isEnd ? undefined : NOBODY);
     if (isEnd) application.end(session);
   } else if (command.type === 'lines') {
-    const { type, room, texts, kind, tags } = command;
+    const { type, room, texts, kind, tags, target } = command;
     // Copying field by field is much faster than spreading.
-    const lines = { type, room, texts: texts.slice(repeated, texts.count), kind, tags };
+    const lines = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target };
     for (const { count, refusal } of applyLines(application, session, lines)) {
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
   } else {
     const first = runs.length;
-    const refusal = applyCommand(application, session, command);
+    const refusal = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
     // The session may have ended by its first command, which is counted only now.
     if (!state.sessions.has(id)) state.rememberEnded(id);
@@ -388,13 +411,18 @@ function applyNewCommand(
 const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one) => [one.type, one]));
 
 /** Has the feature of a command carry it out, as the next one of its session. */
-function applyCommand(application: Application, session: Session, command: GroupCommand): Result {
+function applyCommand(
+  application: Application,
+  session: Session,
+  command: GroupCommand,
+  checked: readonly CheckedLine[],
+): Result {
   const { state } = application;
   const person = state.editPerson(session.person);
   const author = { session: session.id, seq: session.lastSeq + 1, nick: person.nick, number: person.number };
   const emit: Request['emit'] = (room, happening) => application.addEvent(room, author, happening);
   const { apply } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
-  return apply({ application, state, person, author, emit }, command);
+  return apply({ application, state, person, author, checked, emit }, command);
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {
@@ -427,9 +455,6 @@ function applySweep(application: Application): void {
       continue;
     }
     const floor = dueFloor(room, steady);
-    if (!floor) continue;
-    const edited = state.editRoom(room.key);
-    edited.floor = floor;
-    edited.marks = room.marks.filter(({ position }) => position > floor.position);
+    if (floor) state.moveFloor(state.editRoom(room.key), floor);
   }
 }

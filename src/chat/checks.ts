@@ -34,7 +34,7 @@ export function lineIn(room: Room, name: string, index: number): number | Refusa
   return { code: 'no-such-line', message: `line ${found} of ${excerpt(name)} was deleted` };
 }
 
-export function noSuchLine({ lines }: Room, name: string, index: number): Refusal {
+export function noSuchLine({ lines }: Pick<Room, 'lines'>, name: string, index: number): Refusal {
   return { code: 'no-such-line', message: `${excerpt(name)} has ${lines} lines so far; there is no line ${index}` };
 }
 

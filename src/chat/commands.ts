@@ -74,11 +74,12 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
       together.push(command);
       return;
     }
-    const { room, text: line, kind, tags } = command;
+    const { room, text: line, kind, tags, target } = command;
     texts.push(line);
     const next = commands[at + 1];
-    if (next?.type === 'say' && next.room === room && next.kind === kind && (tags ?? next.tags) === undefined) return;
-    together.push({ type: 'lines', room, texts: Texts.of(texts), kind, tags });
+    const isSame = next?.type === 'say' && next.room === room && next.kind === kind;
+    if (isSame && (tags ?? target ?? next.tags ?? next.target) === undefined) return;
+    together.push({ type: 'lines', room, texts: Texts.of(texts), kind, tags, target });
     texts = [];
   });
   return together;
@@ -103,6 +104,17 @@ export const Group = checked(
   `no command, more than ${MAX_GROUP_COMMANDS}, or settled before it was sent`,
 );
 export type Group = Of<typeof Group>;
+
+const ABOUT_LINE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAboutLine' in one ? [one.type] : [])));
+
+/** The lines of which the commands of a group need to know who wrote them. */
+export function linesAskedBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
+  return commands.flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
+}
+
+/** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
+const CheckedLine = record({ room: text, index: count, position: count, author: count, isText: flag, isDeleted: flag });
+export type CheckedLine = Of<typeof CheckedLine>;
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const Birth = typed('birth', {
@@ -208,6 +220,10 @@ export const Entry = union(
   typed('members', { change: MemberChange }),
   /** It counts only while the audit room has so many lines. It adds one there, so a late copy does nothing. */
   typed('rescue', { rescue: Rescue, audited: count }),
+  /** A group, and the lines that its commands are about, as its server has found them. No client can send this. */
+  typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS) }),
+  /** After this round every server erases all that was deleted so far (erasure.ts). */
+  typed('erase', {}),
 );
 export type Entry = Of<typeof Entry>;
 

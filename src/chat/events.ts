@@ -2,6 +2,7 @@
  * The results of a batch: events, which members of a room see, and the outcome of each command. Also runs of events.
  */
 import { count, type Of, oneOf, optional, record, text } from '../lib/schema';
+import type { Erasure } from './erasure';
 import { type PersonKey, SessionId } from './ids';
 import type { EventKind } from './kinds';
 import { Texts } from './text';
@@ -84,6 +85,7 @@ export const RefusalCode = oneOf([
   'no-such-room',
   'room-exists',
   'room-renamed',
+  'not-author',
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
 
@@ -148,6 +150,8 @@ export interface Applied {
   readonly closed: readonly Closed[];
   /** People who came or went, or have another nick or away text; with the nick that they had before the round. */
   readonly changed: ReadonlyMap<PersonKey, string>;
+  /** What has to be erased from the files now. */
+  readonly erasure: Erasure | undefined;
 }
 
 // ---- Runs of events ------------------------------------------------------------------------------------------------
@@ -182,6 +186,28 @@ export function sliceRun<Run extends EventRun>(run: Run, from: number, to: numbe
   const { position, index, seq, texts } = run;
   const moved = { position: position + from, index: index + from, seq: seq + from };
   return { ...run, ...moved, texts: texts.slice(from, to) };
+}
+
+/**
+ * A run of lines, of which some are changed.
+ * @param changeOf what changes in the line with this index; undefined: nothing
+ * @returns the run itself, alone, if nothing changes
+ */
+export function changeLines(
+  run: EventRun,
+  changeOf: (index: number) => Partial<EventRun> | undefined,
+): readonly EventRun[] {
+  const { count } = run.texts;
+  const parts: EventRun[] = [];
+  let from = 0;
+  for (let at = 0; at < count; at += 1) {
+    const change = changeOf(run.index + at);
+    if (!change) continue;
+    if (from < at) parts.push(sliceRun(run, from, at));
+    parts.push({ ...sliceRun(run, at, at + 1), ...change });
+    from = at + 1;
+  }
+  return from < count ? [...parts, sliceRun(run, from, count)] : parts;
 }
 
 /** Copies field by field, which is much faster than spreading. */

@@ -43,6 +43,8 @@ export interface CommandDescription<Type extends string, Described extends Field
   readonly fields: Described;
   /** Whether programs send it as it is, in `--json` and with the library. */
   readonly isPublic: IsPublic;
+  /** Whether the server looks up the line that its `room` and `index` name. */
+  readonly isAboutLine?: true;
   apply(request: Request, command: ValuesOf<Described>): Result;
 }
 
@@ -60,6 +62,13 @@ export function internal<Type extends string, Described extends Fields>(
   described: CommandDescription<Type, Described, true>,
 ): CommandDescription<Type, Described, false> {
   return { ...described, isPublic: false };
+}
+
+/** A command that needs to know who wrote a line. Applying cannot read the history, so `Request.checked` has that. */
+export function aboutLine<Type extends string, Described extends Fields>(
+  described: CommandDescription<Type, Described, true>,
+): CommandDescription<Type, Described, true> {
+  return { ...described, isAboutLine: true };
 }
 
 // ---- Events -------------------------------------------------------------------------------------------------------
@@ -86,6 +95,8 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   words(event: Happened & ValuesOf<Details>): string;
   /** What it changes in the line that is its target. Such an event is shown there, and not by itself. */
   onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
+  /** Whether it stays when its target is erased. Then it must have nothing that somebody wrote. */
+  readonly outlivesTarget?: true;
   /** What windows show below a line that such events have changed. */
   badges?(line: Partial<Marks>, reader: BadgeReader): readonly Badge[];
 }
@@ -103,8 +114,8 @@ export interface Badge {
   readonly title: string;
   /** Whether the reader has a part in it. */
   readonly isOwn: boolean;
-  /** What a click sends, without the `room` and `index` of the line. */
-  readonly command: { readonly type: string; readonly [field: string]: unknown };
+  /** What a click sends, without the `room` and `index` of the line. Without it, a click opens the line's thread. */
+  readonly command?: { readonly type: string; readonly [field: string]: unknown };
 }
 
 /** Something that happens in a room, and is no line. */

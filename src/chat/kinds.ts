@@ -96,8 +96,13 @@ export function changesTarget(kind: string): boolean {
   return KINDS.get(kind as EventKind)?.onTarget !== undefined;
 }
 
+export function outlivesTarget(kind: string): boolean {
+  return KINDS.get(kind as EventKind)?.outlivesTarget === true;
+}
+
 /** A line after an event that has it as its target. @param event with its details */
 export function amended<Line extends Happened & LineMarks>(line: Line, kind: string, event: Happened): Line {
+  if (line.deleted && !outlivesTarget(kind)) return line;
   return { ...line, ...KINDS.get(kind as EventKind)?.onTarget?.(line, event as never) };
 }
 

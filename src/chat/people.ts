@@ -61,6 +61,8 @@ const facts = {
   cameAs: oneOf(['chat', 'command', 'passer-by']),
   /** Names the person in events. Nobody else ever has it. 0 until `ChatState.addPerson` gives one. */
   number: count,
+  /** How many lines they have posted in sessions that have ended. */
+  lines: count,
 };
 
 /** The fields of a person that are not lists. */
@@ -109,7 +111,17 @@ const MAX_DEVICE_UNITS = 64;
 /** A member without a device. */
 export function newPerson(key: PersonKey, nick: string): Person {
   const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [] };
-  const nothing = { until: 0, away: '', muted: '', code: '', codeUntil: 0, codeBy: '', inviter: '', number: 0 };
+  const nothing = {
+    until: 0,
+    away: '',
+    muted: '',
+    code: '',
+    codeUntil: 0,
+    codeBy: '',
+    inviter: '',
+    number: 0,
+    lines: 0,
+  };
   return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists };
 }
 
@@ -120,6 +132,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
   return {
     key,
     number,
+    lines: person.lines,
     nick,
     role,
     state,

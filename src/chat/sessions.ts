@@ -27,6 +27,8 @@ const facts = {
   lastSeq: count,
   /** The time of the last sign of life, on the log's steady clock. */
   lastActive: count,
+  /** How many lines it has posted. Its person gets them when it ends. */
+  lines: count,
 };
 
 /** The fields of a session that are not lists. */
@@ -47,7 +49,7 @@ export interface EditableSession extends Editable<Omit<Session, 'outcomes'>> {
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
-  return { ...opened, server: 0, attachment: '', online: false, lastSeq: 0, outcomes: new OutcomeList() };
+  return { ...opened, server: 0, attachment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList() };
 }
 
 /** A copy that can be changed without changing the original. */
@@ -65,6 +67,7 @@ export function editableSession(session: Session, edition: number): EditableSess
     online,
     lastSeq,
     lastActive,
+    lines: session.lines,
     outcomes: new OutcomeList(outcomes, outcomes.droppedThrough),
     edition,
   };

@@ -8,6 +8,7 @@ import { count, fromRow, listOf, type Of, record, type Schema, SchemaError, text
 import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
 import { Epoch } from './epochs';
+import { LastErasure, StoredErasure } from './erasure';
 import { isReader, PersonKey, SessionId } from './ids';
 import { PresentLimits } from './limits';
 import { fold } from './names';
@@ -41,6 +42,8 @@ export const ChatFacts = record({
   lastNumber: count,
   /** The latest sessions that ended after they had sent commands. */
   ended: listOf(SessionId),
+  unerased: StoredErasure,
+  lastErasure: LastErasure,
 });
 export type ChatFacts = Of<typeof ChatFacts>;
 

@@ -12,6 +12,7 @@ import { ClusterRecord, NEW_CLUSTER } from './cluster';
 import type { Batch } from './commands';
 import { Digest } from './digest';
 import { Epochs } from './epochs';
+import { Erasure, NEVER_ERASED } from './erasure';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { isOverdue } from './forgetting';
 import type { PersonKey, SessionId } from './ids';
@@ -34,7 +35,7 @@ import {
   wasMember,
 } from './people';
 import { type ReadMarker, ReadMarkers } from './read-markers';
-import { dueFloor } from './retention';
+import { dueFloor, type Mark } from './retention';
 import {
   conversationKey,
   conversationOf,
@@ -81,6 +82,9 @@ export class ChatState {
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
+  /** What was deleted since the last erasure. */
+  unerased: Erasure;
+  lastErasure = NEVER_ERASED;
   // Change the next four only through the methods of this class, which note each change for the digest.
   /** Who may come in. */
   access = OPEN_TO_ALL;
@@ -140,7 +144,9 @@ export class ChatState {
   constructor(image?: ChatImage) {
     this.markers = new ReadMarkers(image?.markers.map(({ key, markers }) => [key, markers]));
     this.epochs = new Epochs(image?.epochs);
+    this.unerased = new Erasure(image?.unerased);
     if (!image) return;
+    this.lastErasure = image.lastErasure;
     this.birth = image.birth;
     this.position = image.position;
     this.time = image.time;
@@ -177,6 +183,8 @@ export class ChatState {
       ...{ birth, position, time, steady, lastNumber, chain, limits, cluster, access },
       epochs: [...this.epochs],
       ended: [...this.endedTable],
+      unerased: this.unerased.stored,
+      lastErasure: this.lastErasure,
       people: [...this.personTable.values()],
       sessions: [...this.sessionTable.values()],
       rooms: [...this.roomTable.values()],
@@ -417,6 +425,23 @@ export class ChatState {
       else this.conversationTable.delete(person);
       this.markers.remove(person, key);
     }
+  }
+
+  /** Deletes all events of a room up to a mark. */
+  moveFloor(room: EditableRoom, floor: Mark): void {
+    this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
+    room.floor = floor;
+    room.marks = room.marks.filter(({ position }) => position > floor.position);
+  }
+
+  /** Hands over all that was deleted since the last time; undefined: nothing was. @param round the next one */
+  takeErasure(round: number): Erasure | undefined {
+    const { unerased, position, steady } = this;
+    if (unerased.isEmpty) return undefined;
+    this.unerased = new Erasure();
+    this.lastErasure = { round, position, steady };
+    this.edited.notes.push('erasure');
+    return unerased;
   }
 
   /** The old name goes on leading to the room. The new one may be an earlier name of any room. */

@@ -72,6 +72,8 @@ function entryOf(entry: Entry): string {
   switch (entry.type) {
     case 'group':
       return `group ${entry.session} ${entry.firstSeq}+${entry.commands.length} ${entry.commands[0]?.type ?? ''}`;
+    case 'checked':
+      return entryOf(entry.group);
     case 'open':
       return `open ${entry.session} ${entry.nick} (${entry.key}) at server ${entry.server}`;
     case 'touch':
@@ -85,7 +87,8 @@ function entryOf(entry: Entry): string {
     case 'members':
       return `members ${entry.change.tickets.map(({ id }) => id).join(', ')}`;
     case 'sweep':
-      return 'sweep';
+    case 'erase':
+      return entry.type;
     case 'access': {
       const { mode, unlimited } = entry.rules;
       return `access ${mode}, ${unlimited.length} unlimited`;

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import type { Visit } from '../chat/commands';
 import { ChatSession } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
-import type { ClientEvent, ErrorEvent } from '../client/session/events';
+import type { ClientEvent, ErasedEvent, ErrorEvent } from '../client/session/events';
 import { EXIT, ExitError } from '../lib/exit';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import { keyText } from '../lib/signer';
@@ -19,6 +19,8 @@ const CLOSE_MS = 2000;
 
 export interface OwnSession {
   readonly session: ChatSession;
+  /** Resolves when the servers have erased what the session has deleted. */
+  readonly erased: Promise<ErasedEvent>;
   /** @throws ExitError if the answer takes too long */
   inTime<Answer>(answer: Promise<Answer>): Promise<Answer>;
   /** @throws ExitError for an error, too */
@@ -47,7 +49,12 @@ export async function withOwnSession(
   };
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
   const silence = `${endpoints.join(', ')}: no answer within ${ANSWER_S} s; is the cluster running?`;
-  const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent: () => {} });
+  let onErased = (_: ErasedEvent) => {};
+  const erased = new Promise<ErasedEvent>((resolve) => {
+    onErased = resolve;
+  });
+  const onEvent = (event: ClientEvent) => event.type === 'erased' && onErased(event);
+  const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent });
   const inTime: OwnSession['inTime'] = (answer) =>
     new Promise((resolve, reject) => {
       const giveUp = () => {
@@ -66,7 +73,7 @@ export async function withOwnSession(
   };
   try {
     await done(session.opened);
-    await work({ session, inTime, done });
+    await work({ session, erased, inTime, done });
   } finally {
     await settledWithin(CLOSE_MS, session.close());
     session.drop();

@@ -1,4 +1,5 @@
-/** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves. */
+/** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves or is erased. */
+import { createInterface } from 'node:readline/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PEOPLE_ROWS } from '../chat/limits';
 import type { RowOf } from '../chat/queries';
@@ -6,7 +7,7 @@ import type { AnswerEvent } from '../client/session/events';
 import { linkOf, newCode } from '../client/session/invitations';
 import { table } from '../client/text/cluster';
 import { dateOf } from '../client/text/dates';
-import { answerLines, invitationWords } from '../client/text/events';
+import { answerLines, erasedText, invitationWords } from '../client/text/events';
 import { ConfigError } from '../config/problems';
 import { EXIT, ExitError } from '../lib/exit';
 import { freshRandom, thisMachine } from '../lib/machine';
@@ -26,6 +27,8 @@ export interface PeopleFlags extends TargetFlags, IdentityFlags {
 /** How long the servers may take to agree on a rescue, and how often they are asked. Milliseconds. */
 const RESCUE_MS = 10_000;
 const ASK_AGAIN_MS = 200;
+/** How long to wait for the news that something is erased, milliseconds. */
+const ERASE_MS = 120_000;
 
 export function list(flags: PeopleFlags): Promise<void> {
   return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
@@ -77,6 +80,29 @@ export function remove(nick: string, why: readonly string[], flags: PeopleFlags)
         : []),
     ]);
   });
+}
+
+export function erase(nick: string, flags: PeopleFlags & { readonly yes?: boolean }): Promise<void> {
+  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done, inTime, erased }) => {
+    const command = { type: 'erase-person', who: nick } as const;
+    const told = await inTime(session.post({ ...command, confirmed: false }));
+    if (told.type === 'error' && told.code !== 'deletes-lines') throw new ExitError(EXIT.failure, told.message);
+    if (told.type === 'error' && !flags.yes) await confirm(told.message);
+    await done(session.post({ ...command, confirmed: true }));
+    if (!flags.json) print([`the lines of ${nick} are deleted; waiting until the servers have erased them`]);
+    const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
+    if (!how) throw new ExitError(EXIT.unconfirmed, 'no server says how far it is with erasing; see synod status');
+    print([flags.json ? JSON.stringify({ nick, erased: how.erased, servers: how.servers }) : erasedText(how)]);
+  });
+}
+
+/** @throws ExitError unless the user agrees */
+async function confirm(what: string): Promise<void> {
+  if (!process.stdin.isTTY) throw new ExitError(EXIT.usage, `${what}; add --yes to do that`);
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  const answer = await lines.question(`${what}. It cannot be undone. Type yes to do that: `).catch(() => '');
+  lines.close();
+  if (answer.trim().toLowerCase() !== 'yes') throw new ExitError(EXIT.failure, 'nothing was changed');
 }
 
 export function recover(nick: string, flags: PeopleFlags & { readonly serverKey?: boolean }): Promise<void> {

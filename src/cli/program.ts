@@ -185,11 +185,14 @@ function peopleCommands(people: Command): void {
   add('remove <nick> [why...]', 'put somebody out at once; their lines and their nick stay').action(
     async (nick, why, flags) => (await load()).remove(nick, why, flags),
   );
+  add('erase <nick>', 'remove somebody, and erase all that they wrote from all servers; asks first')
+    .option('--yes', 'do not ask')
+    .action(async (nick, flags) => (await load()).erase(nick, flags));
 }
 
 function lookAfterCommands(program: Command, onEnd: OnEnd): void {
   peopleCommands(
-    program.command('people').description('list people, give roles, recover an account, or remove somebody'),
+    program.command('people').description('list people, give roles, recover an account, or remove or erase somebody'),
   );
   program
     .command('status')

@@ -159,6 +159,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       detachGraceMs: 2000,
       noMajorityAfterMs: Math.max(1000, 2 * electionTimeoutMs),
       servingLagRounds: 16 * DEFAULT_PAXOS_LIMITS.windowRounds,
+      erasePauseMs: 20_000,
       snapshotBytes: settings.snapshotBytes,
       snapshotRounds: 16_384,
     },

@@ -119,8 +119,8 @@ async function replace(
     holes = rest.holes;
     if (rest.volume) volumes.push(rest.volume.info);
   }
-  const { round, position, size, chat } = snapshot;
-  const chunks = snapshotChunks({ round, position, size, volumes }, chat.beginSnapshot());
+  const { round, chat } = snapshot;
+  const chunks = snapshotChunks({ ...snapshot, volumes }, chat.beginSnapshot());
   const file = await storage.keep('snapshots', round, chunks);
   return [file, ...volumes].map(({ name }) => name);
 }

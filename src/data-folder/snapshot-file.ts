@@ -4,8 +4,10 @@
  *
  *   chunks of the chat (chat/snapshot.ts) · the head
  */
+import { StoredErasure } from '../chat/erasure';
 import { type ChatFacts, emptyLists, SnapshotReader, type SnapshotWalk } from '../chat/snapshot';
 import { ChatState } from '../chat/state';
+import { History } from '../history/history';
 import { VolumeInfo } from '../history/volume';
 import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../storage/storage';
@@ -28,6 +30,10 @@ const Head = record({
   size: count,
   /** All volumes, in the order of their events. Together they have every event that is kept. */
   volumes: listOf(VolumeInfo, ANY_SIZE),
+  /** The volume after this position is not full: the next checkpoint adds to it. */
+  since: count,
+  /** Erasures that need a damaged volume. Mostly none. */
+  owed: listOf(StoredErasure, ANY_SIZE),
   /** The bytes of each chunk of the chat. */
   chunks: listOf(count, ANY_SIZE),
 });
@@ -38,15 +44,23 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
   readonly chat: ChatState;
 }
 
+/** By default the last volume is full, and all erasures are done. */
+type NewHead = Omit<Head, 'chunks' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
+
+/** The history that a snapshot names; without one, an empty one. */
+export function historyOf(snapshot: Pick<Head, 'volumes' | 'position' | 'owed'> | undefined): History {
+  return new History(snapshot?.volumes ?? [], snapshot?.position ?? 0, snapshot?.owed);
+}
+
 /** The content of the file, made while it is written. */
-export function* snapshotChunks(head: Omit<Head, 'chunks'>, walk: SnapshotWalk): Generator<Uint8Array, void> {
+export function* snapshotChunks(head: NewHead, walk: SnapshotWalk): Generator<Uint8Array, void> {
   const chunks: number[] = [];
   for (let chunk = walk.next(CHUNK_ITEMS); chunk !== undefined; chunk = walk.next(CHUNK_ITEMS)) {
     const bytes = pack(chunk);
     chunks.push(bytes.length);
     yield bytes;
   }
-  yield pack([VERSION, ...toRow(Head, { ...head, chunks })]);
+  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks })]);
 }
 
 /** Restores the chat from a snapshot. */

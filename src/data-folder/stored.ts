@@ -12,6 +12,8 @@ export interface StoredServer {
   readonly snapshot: Snapshot | undefined;
   /** The volumes in its list that are not there. */
   readonly missing: readonly KeptFile[];
+  /** The mark of the last erasure that the store has finished (`Storage.erase`). */
+  readonly erased?: string;
 }
 
 /** The store of a server that starts for the first time, or that lost its memory. */
@@ -21,6 +23,7 @@ export const NOTHING_STORED: StoredServer = { log: undefined, snapshot: undefine
 export async function loadStored(storage: Storage): Promise<StoredServer> {
   const log = await storage.load();
   if (!log) return NOTHING_STORED;
+  const erased = await storage.erased();
   const files = new Set((await storage.list('history')).map(({ name }) => name));
   let damage = 'there is none';
   let best: StoredServer | undefined;
@@ -32,10 +35,10 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     }
     if (snapshot.round < log.first) break;
     const missing = snapshot.volumes.filter(({ name }) => !files.has(name));
-    if (missing.length === 0) return { log, snapshot, missing };
+    if (missing.length === 0) return { log, snapshot, missing, erased };
     // It may have come from a peer, without all its volumes yet. Then an older one lacks fewer, and the log has the rest.
     const isBetter = snapshot.round <= log.state.committed && missing.length < (best?.missing.length ?? Infinity);
-    if (isBetter) best = { log, snapshot, missing };
+    if (isBetter) best = { log, snapshot, missing, erased };
   }
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
   if (best) return best;

@@ -2,10 +2,10 @@
  * Whether a history is whole: each volume has the hash in its name, and each room's lines have no gap. All of it is read, in the
  * order in which it lies there.
  */
+import type { Floor } from '../chat/erasure';
 import { call, unlessDamaged, type Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
-import type { Floor } from './pruning';
 import type { VolumeInfo } from './volume';
 
 const NO_FLOOR = { position: 0, index: 0, time: 0 };

@@ -8,11 +8,11 @@ import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, unlessDamaged, type Work } from '../storage/work';
 import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
-import { CHUNK_BYTES, Events, hashOf, keepVolume, openVolume, type Volume, type VolumeInfo } from './volume';
+import { CHUNK_BYTES, Events, inOrder, keepVolume, openVolume, type Volume, type VolumeInfo } from './volume';
 
 /** No chunk has more. */
 const MOST_CHUNK_BYTES = 1024 * 1024;
-/** Each read waits for the event loop. With fewer chunks in it, a busy server would prune more slowly than its log grows. */
+/** Each read waits for the event loop. With fewer chunks in it, a busy server would erase more slowly than its log grows. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const TEXT = 'this line is lost, because a disk was damaged';
@@ -112,16 +112,11 @@ export function* withoutDamage(
     blocks.push(...lost.blocks());
     return hole.from + lines > hole.to ? [] : [{ ...hole, from: hole.from + lines }];
   });
-  blocks.sort((a, b) => hashOf(a.room) - hashOf(b.room) || compare(a.room, b.room) || a.position - b.position);
-  return { volume: blocks.length === 0 ? undefined : yield* keepVolume(info, blocks), holes: others };
+  return { volume: blocks.length === 0 ? undefined : yield* keepVolume(info, inOrder(blocks)), holes: others };
 }
 
 function lostLines({ room, from, after }: Hole, position: number, lines: number): EventRun {
   const texts = Texts.of(new Array<string>(lines).fill(TEXT));
   const { time } = after;
   return { kind: 'lost', position, round: 0, time, room, index: from, ...NOBODY, seq: 0, texts };
-}
-
-function compare(one: string, other: string): number {
-  return one === other ? 0 : one < other ? -1 : 1;
 }

@@ -2,9 +2,11 @@
  * The record of everything that happened, by position and by room: volumes up to a boundary, and what is in none yet in memory. All
  * of it is read in the same way (reading.ts).
  */
-import type { EventRun } from '../chat/events';
+import { Erasure, type StoredErasure } from '../chat/erasure';
+import type { Applied, EventRun } from '../chat/events';
 import { invariant } from '../lib/assert';
 import type { Work } from '../storage/work';
+import type { Rewritten } from './erasing';
 import { Events, openVolume, type Volume, type VolumeInfo } from './volume';
 
 export class History {
@@ -12,16 +14,23 @@ export class History {
   private readonly opened = new Map<string, Volume>();
   /** Taken and not kept yet, and at the end what comes in now. */
   private unwritten: readonly Events[];
+  /** Erasures of which volumes may still have something, the oldest first. Replaced, never changed in place. */
+  owed: readonly Erasure[];
+  /** How often erasures were done. A reading that began before may have found what they erased. */
+  edition = 0;
 
   /**
    * @param list of the volumes, by position. Like `unwritten` it is replaced, never changed in place: a reading goes on with
    * what it began with
    * @param position of the snapshot that the state starts from: what comes next is the event after it
+   * @param owed as that snapshot has them
    */
   constructor(
     private list: readonly VolumeInfo[],
     position: number,
+    owed: readonly StoredErasure[] = [],
   ) {
+    this.owed = owed.map((stored) => new Erasure(stored));
     this.unwritten = [new Events(position)];
   }
 
@@ -40,6 +49,11 @@ export class History {
   }
 
   /** What a round brought about. */
+  onApplied({ runs, erasure }: Pick<Applied, 'runs' | 'erasure'>): void {
+    this.append(runs);
+    if (erasure) this.owed = [...this.owed, erasure];
+  }
+
   append(runs: readonly EventRun[]): void {
     const { current } = this;
     for (const run of runs) {
@@ -68,17 +82,27 @@ export class History {
     this.unwritten = others;
   }
 
-  /** @param by what has the rest of the same events; undefined: nothing is left */
-  replace(old: VolumeInfo, by: Volume | undefined): void {
-    this.list = this.list.flatMap((info) => (info.name === old.name ? (by ? [by.info] : []) : [info]));
-    this.opened.delete(old.name);
-    if (by) this.opened.set(by.info.name, by);
+  /** Volumes were written again, and are durable. */
+  onRewritten({ replacements, done }: Rewritten): void {
+    const gone = new Set(replacements.flatMap(({ old }) => old.map(({ after }) => after)));
+    const added = replacements.flatMap(({ by }) => by ?? []);
+    for (const { name, after } of this.list) if (gone.has(after)) this.opened.delete(name);
+    for (const volume of added) this.opened.set(volume.info.name, volume);
+    const left = this.list.filter(({ after }) => !gone.has(after));
+    this.list = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
+    this.owed = this.owed.filter((erasure) => !done.includes(erasure));
+    this.edition += done.length;
   }
 
-  /** These volumes have all events up to a boundary: another server wrote them. */
-  adopt(volumes: readonly VolumeInfo[], position: number): void {
+  /**
+   * These volumes have all events up to a boundary: another server wrote them.
+   * @param owed all erasures that they, or later volumes, still need
+   */
+  adopt(volumes: readonly VolumeInfo[], position: number, owed: readonly Erasure[]): void {
     this.list = [...volumes, ...this.list.filter(({ after }) => after >= position)];
     this.unwritten = this.unwritten.filter(({ after }) => after >= position);
+    this.owed = owed;
+    this.edition += 1;
   }
 
   *open(source: VolumeInfo | Events): Work<Volume | Events> {

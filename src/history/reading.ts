@@ -6,7 +6,7 @@ import { isDamagedFile } from '../storage/storage';
 import { unlessDamaged, type Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
-import { INDEXED_LINES, indexKey, MAX_INDEXED, TargetIndex } from './targets';
+import { INDEXED_LINES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
 import { hashOf, lowest, type RoomPart } from './volume';
 
 /** Comings and goings in a page for each line asked for, at most: there may be many of them between two lines. */
@@ -91,6 +91,13 @@ export function* blocksTo(history: History, room: string, line: number): Work<re
   return undefined;
 }
 
+/** One line of a room as it was posted, as a run of one; undefined: the room does not keep it, or has no such line. */
+export function* lineAt(history: History, room: string, line: number): Work<EventRun | undefined> {
+  const block = (yield* blocksTo(history, room, line))?.at(-1);
+  const run = block && runsOf(block).findLast((one) => isLine(one) && one.index <= line);
+  return run && sliceRun(run, line - run.index, line - run.index + 1);
+}
+
 function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] {
   const runs = runsOf(block).filter((run) => lastPositionOf(run) >= from && run.position <= to);
   return eventsOf(runs).filter(({ position }) => position >= from && position <= to);
@@ -170,7 +177,7 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
 
 // ---- Later events about the lines of a page ------------------------------------------------------------------------
 
-/** A page, and the events that have one of its lines as their target. */
+/** A page whose lines have their latest texts, and the other events that have one of them as their target. */
 export interface PageWithLater extends Page {
   /** By position, up to the end of the history. */
   readonly later: readonly EventRun[];
@@ -184,13 +191,15 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   if (!first || !last) return { ...page, later: [] };
   const to = last.index + last.texts.count - 1;
   let from = first.index;
-  let later: EventRun[] = [];
+  let [later, edits]: [EventRun[], EventRun[]] = [[], []];
   // More may happen while this reads. The last turn finds all in memory, so nothing comes between it and the answer.
   for (let after = first.position; after < history.position; ) {
     const through = history.position;
     for (let line = to; line >= from; line -= 1 + (line % INDEXED_LINES)) {
       const found = yield* readIndex(history, indexKey(query.room, line), after, through);
-      later = later.concat(found.filter(({ target = 0 }) => target >= from && target <= to));
+      const own = found.filter(({ target = 0 }) => target >= from && target <= to);
+      later = later.concat(own.filter(({ kind }) => kind !== 'edit'));
+      edits = edits.concat(own.filter(({ kind }) => kind === 'edit'));
       if (later.length > MAX_LATER) from = Math.max(from, line - (line % INDEXED_LINES));
     }
     after = through;
@@ -201,9 +210,19 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   const kept = later.slice(0, MAX_LATER).filter(({ target = 0 }) => target >= from);
   const shorter = from > first.index && { ...lastLines(page.runs, { ...query, limit: to - from + 1 }), more: true };
   return {
-    ...(shorter || page),
+    more: (shorter || page).more,
+    runs: withEdits((shorter || page).runs, edits),
     later: kept.map((run) => ({ ...run, room: query.room })).sort((a, b) => a.position - b.position),
   };
+}
+
+/** The runs of a block, with the latest texts of its lines. */
+export function* editedRuns(history: History, block: Block): Work<readonly EventRun[]> {
+  let later: readonly EventRun[] = [];
+  for (let line = block.lines; line > block.linesBefore; line -= 1 + (line % INDEXED_LINES)) {
+    later = later.concat(yield* readIndex(history, indexKey(block.room, line), block.position, history.position));
+  }
+  return withEdits(runsOf(block), later);
 }
 
 /** The events of an index between two positions; if they are very many, the latest. What is damaged is left out. */

@@ -15,7 +15,6 @@
 
 import { Digest } from '../chat/digest';
 import { type EventRun, lastPositionOf, sliceRun } from '../chat/events';
-import { LINES } from '../chat/kinds';
 import { count, type Of, record, text } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, type Work } from '../storage/work';
@@ -119,25 +118,9 @@ export class Volume {
     return (yield* call('read', this.info.name, this.field(first, 3), lengths)).flatMap(blocksIn);
   }
 
-  /** About how much of it is dead. @param floorOf the last line that a room with that hash deleted; -1: none */
-  deadShare(floorOf: (hash: number) => number): number {
-    let [dead, all] = [0, 0];
-    for (let chunk = 0; chunk < this.chunks; chunk += 1) {
-      const next = this.startOf(chunk + 1);
-      const [first, last] = [this.startOf(chunk) >>> 1, (next - 1) >>> 1];
-      let [gone, neither] = [0, 0];
-      for (let room = first; room <= last; room += 1) {
-        // The last room may go on in the next chunk.
-        const isCut = room === last && next % 2 === 1;
-        const lines = isCut ? linesAt(this.table, CHUNK_WORDS * (chunk + 1)) : linesAt(this.rooms, ROOM_WORDS * room);
-        if (lines <= floorOf((this.rooms[ROOM_WORDS * room] as number) >>> 8)) gone += 1;
-        // An index has no lines and no floor. It goes with its room, so it must not keep that alive.
-        else if (linesAt(this.rooms, ROOM_WORDS * room) === 0) neither += 1;
-      }
-      dead += (this.lengthOf(chunk) * gone) / (last - first + 1);
-      all += this.lengthOf(chunk) * (1 - neither / (last - first + 1));
-    }
-    return dead / all;
+  /** Whether it has a room with one of these hashes. */
+  hasAnyOf(hashes: ReadonlySet<number>): boolean {
+    return this.rooms.some((word, at) => at % ROOM_WORDS === 0 && hashes.has(word >>> 8));
   }
 
   private partOf(room: string, number: number): RoomPart {
@@ -222,7 +205,7 @@ export class Events {
   add(run: EventRun): void {
     const { room, target } = run;
     this.last = lastPositionOf(run);
-    if (target && !LINES.has(run.kind)) this.eventsOf(indexKey(room, target)).index?.add(run);
+    if (target) this.eventsOf(indexKey(room, target)).index?.add(run);
     const events = this.eventsOf(room);
     for (const part of cut(run)) {
       const block = events.writer.add(part);
@@ -278,6 +261,15 @@ function cut(run: EventRun): readonly EventRun[] {
 /** Makes a volume of what `History.takeVolume` gave. */
 export function* writeVolume(events: Events): Work<Volume> {
   return yield* keepVolume(events, events.blocks());
+}
+
+/** Blocks in the order that a volume has. */
+export function inOrder(blocks: readonly Block[]): readonly Block[] {
+  const hashed = blocks.map((block) => ({ block, room: block.room, hash: hashOf(block.room) }));
+  hashed.sort(
+    (a, b) => a.hash - b.hash || (a.room === b.room ? a.block.position - b.block.position : a.room < b.room ? -1 : 1),
+  );
+  return hashed.map(({ block }) => block);
 }
 
 /** Makes a volume of blocks in their order. */

@@ -28,6 +28,8 @@ export interface Message extends LineMarks {
   readonly index: number;
   /** The message's place in the log, which orders everything that happens in the cluster. */
   readonly position: number;
+  /** The index of the line that it answers. */
+  readonly target?: number;
   /** Milliseconds since 1970, by the servers' clocks. */
   readonly time: number;
 }
@@ -50,10 +52,11 @@ export interface Chat extends AsyncIterable<Message> {
    * once. Without a majority, the post waits until there is one again.
    *
    * @param text at most 4096 bytes of UTF-8, unless the cluster allows more
+   * @param options `target`: the index of the line that it answers
    * @throws SynodError `unconfirmed` if the chat ended before the outcome was known, `closed`, or the servers' reason for
    *   refusing the message: `text-too-long`, `muted`, …
    */
-  post(text: string): Promise<{ readonly position: number }>;
+  post(text: string, options?: { readonly target?: number }): Promise<{ readonly position: number }>;
 
   /**
    * Does something in the room. Resolves once that is in the log, exactly once.

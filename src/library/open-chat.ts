@@ -101,9 +101,9 @@ class OpenChat implements Chat {
     return this.session.nick;
   }
 
-  async post(text: string): Promise<{ readonly position: number }> {
+  async post(text: string, { target }: { readonly target?: number } = {}): Promise<{ readonly position: number }> {
     if (typeof text !== 'string') throw new SynodError('bad-text', 'what is posted has to be a text');
-    return this.submit({ type: 'say', room: this.room, text, kind: 'message' });
+    return this.submit({ type: 'say', room: this.room, text, kind: 'message', target });
   }
 
   async send(command: RoomCommand): Promise<void> {

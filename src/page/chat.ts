@@ -233,7 +233,8 @@ export class Chat {
       return onEvent(model, event);
     }, event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
-    if (event.type === 'message' && !event.earlier && isOfOthers(viewerOf(before), event)) {
+    if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies();
+    if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const said = `${event.nick}: ${event.text}`;
       if (event.room === before.current.name) this.speak(said);
       else if (concerns(event, viewerOf(before))) this.speak(`in ${roomLabel(event.room)}, ${said}`);
@@ -243,6 +244,14 @@ export class Chat {
     if (event.type !== 'ended') return;
     this.ending = event.status === 0 ? 'You have closed the chat. You stay in your rooms.' : this.lastError;
     this.client.dispose();
+  }
+
+  /** A line was deleted. What was read aloud may have it, and so may a notification. */
+  private forgetCopies(): void {
+    this.spoken = this.spoken.map(([number]) => [number, '']);
+    void navigator.serviceWorker?.getRegistration().then(async (worker) => {
+      for (const shown of (await worker?.getNotifications?.()) ?? []) shown.close();
+    });
   }
 
   private onFirstOnline(): void {

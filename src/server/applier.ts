@@ -45,8 +45,8 @@ export class Applier {
     const batch = value.length === 0 ? undefined : decodeBatch(value);
     this.stopIfTooOld(batch && 'entries' in batch ? batch.entries : []);
     if (this.isTooOld) return;
-    const work = this.apply(round, batch);
-    this.checkpoints.onApplied(round, value.length, work);
+    const result = this.apply(round, batch);
+    this.checkpoints.onApplied(round, value.length, result?.work.total ?? 0, result?.erasure);
   }
 
   /** An upgrade may be taken back just when the log switches the new version on. This program would apply it wrongly. */
@@ -61,11 +61,11 @@ export class Applier {
     send({ type: 'stop', status: EXIT.config, reason });
   }
 
-  /** @param batch undefined: a no-op @returns the round's work */
-  private apply(round: number, batch: Batch | Bad | undefined): number {
+  /** @param batch undefined: a no-op */
+  private apply(round: number, batch: Batch | Bad | undefined): Applied | undefined {
     invariant(round === this.applied, `round ${round} committed, ${this.applied} is the next to apply`);
     this.applied = round + 1;
-    if (!batch) return 0;
+    if (!batch) return undefined;
     if ('bad' in batch) {
       // All servers have the same bytes, so all of them skip this round.
       this.parts.send({
@@ -73,11 +73,11 @@ export class Applier {
         level: 'warn',
         text: `skipped round ${round}, which cannot be decoded: ${batch.bad}`,
       });
-      return 0;
+      return undefined;
     }
     const result = this.parts.chat.apply(round, batch);
     this.parts.logClock.onApplied(this.parts.chat);
-    this.parts.history.append(result.runs);
+    this.parts.history.onApplied(result);
     for (const run of result.runs) if (isPostedLine(run)) this.parts.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
     for (const closed of result.closed) this.cutOff(closed);
@@ -91,7 +91,7 @@ export class Applier {
     this.pay(result);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
-    return result.work.total;
+    return result;
   }
 
   /** People pay for the fan-out of their commands. What was deferred is proposed again once they have. */
@@ -169,7 +169,8 @@ export class Applier {
   private settle(entries: readonly Entry[]): void {
     const now = this.parts.options.clock.monotonicMs();
     for (const entry of entries) {
-      const session = entry.type === 'group' ? this.parts.chat.sessions.get(entry.session) : undefined;
+      const group = entry.type === 'checked' ? entry.group : entry;
+      const session = group.type === 'group' ? this.parts.chat.sessions.get(group.session) : undefined;
       if (session) this.parts.pending.settle(session.id, session.outcomes.droppedThrough, now);
     }
   }

@@ -12,9 +12,8 @@ import type { Rescue } from '../chat/commands';
 import type { Tip } from '../chat/epochs';
 import { auditedLines, refuseRescue } from '../chat/features/people';
 import { ChatState } from '../chat/state';
-import type { Snapshot } from '../data-folder/snapshot-file';
+import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
 import type { StoredServer } from '../data-folder/stored';
-import { History } from '../history/history';
 import { unreachable } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { showBallot } from '../paxos/ballot';
@@ -35,6 +34,7 @@ import { PresenceNews } from './clients/presence-news';
 import { QuestionQueue } from './clients/question-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { Checkpoints } from './disk/checkpoints';
+import { Eraser } from './disk/eraser';
 import { FileWork } from './disk/file-work';
 import { Housekeeping } from './housekeeping';
 import { LogClock } from './log-clock';
@@ -64,6 +64,7 @@ export class ServerCore {
   private readonly pending: Pending;
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
+  private readonly eraser: Eraser;
   private readonly fileSender: FileSender;
   private readonly restoring: Restoring;
   private readonly presence: PresenceNews;
@@ -111,7 +112,7 @@ export class ServerCore {
     this.parts = {
       options,
       chat,
-      history: new History(stored.snapshot?.volumes ?? [], chat.position),
+      history: historyOf(stored.snapshot),
       files: this.files,
       questions: new QuestionQueue(limits.server),
       clients: this.clients,
@@ -129,9 +130,11 @@ export class ServerCore {
       isOverloaded: () => this.checkpoints.isOverloaded,
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
       differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
+      erasedOn: (server) => this.eraser.positionOn(server),
       ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,
     };
     this.checkpoints = new Checkpoints(this.parts, stored.snapshot);
+    this.eraser = new Eraser(this.parts, this.checkpoints, stored);
     this.presence = new PresenceNews(this.parts);
     this.applier = new Applier(this.parts, this.checkpoints, this.presence, stored.snapshot?.round ?? 0);
     this.requests = new ClientRequests(this.parts);
@@ -305,6 +308,7 @@ export class ServerCore {
     this.presence.tick(this.nowMs());
     this.parts.questions.tick(this.nowMs());
     this.restoring.tick();
+    this.eraser.tick(this.nowMs());
     if (this.nowMs() >= this.retryDueMs) this.retry();
     return this.take();
   }
@@ -402,7 +406,10 @@ export class ServerCore {
   }
 
   private onAdmitted(from: number, message: MessageOfServer, question?: QuestionId): void {
-    if (message.type === 'StateDigest') return this.divergence.onDigest(from, message);
+    if (message.type === 'StateDigest') {
+      this.eraser.onTold(from, message.erased);
+      return this.divergence.onDigest(from, message);
+    }
     if (message.type === 'Unborn' || message.type === 'Declined') return;
     this.parts.trace.onHeard(from, message, this.nowMs());
     switch (message.type) {
@@ -520,7 +527,7 @@ export class ServerCore {
       this.out.push({ type: 'toBalancer', frame: { type: 'detach', attachment } });
     }
     this.parts.chat = chat;
-    this.parts.history = new History(snapshot.volumes, chat.position);
+    this.parts.history = historyOf(snapshot);
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
     this.out.push({ type: 'log', level: 'info', text: `continues from the snapshot at round ${round}` });

@@ -53,6 +53,8 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly noMajorityAfterMs: number;
   /** A server that is more rounds than this behind the cluster takes no clients. */
   readonly servingLagRounds: number;
+  /** The least time between two erasures, milliseconds. Each takes a snapshot, and writes volumes again. */
+  readonly erasePauseMs: number;
   /** A snapshot is taken, and a volume of history written, each time that this many bytes of values were applied … */
   readonly snapshotBytes: number;
   /** … where this many rounds count as much as those bytes. All servers need the same numbers, to write the same files. */

@@ -82,6 +82,8 @@ export interface ServerParts {
   readonly state: () => ServerStatus['state'];
   /** The servers whose chat state differed at the last comparison. */
   readonly differing: () => readonly number[];
+  /** A server has erased all that was deleted up to this position, as far as is known here. */
+  readonly erasedOn: (server: number) => number;
   /** The ballot of a committed round; undefined if its value was cut off. */
   readonly ballotOf: (round: Round) => Ballot | undefined;
 }

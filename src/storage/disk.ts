@@ -14,7 +14,7 @@ export interface Disk {
   open(path: string, create: boolean): Promise<DiskFile>;
   /** Replaces what is at `to`. Durable after `syncFolder`. */
   rename(from: string, to: string): Promise<void>;
-  /** A file that does not exist will do. */
+  /** A file, or a folder with all that is in it. One that does not exist will do. */
   remove(path: string): Promise<void>;
   /** What was made, renamed or removed in the folder is durable from here on. '': the data folder itself */
   syncFolder(folder: string): Promise<void>;

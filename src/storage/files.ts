@@ -14,6 +14,7 @@ import { CHUNK_EXTRA_BYTES, type FileKind, type KeptFile } from './storage';
 export const KINDS: readonly FileKind[] = ['history', 'snapshots'];
 
 const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
+const UNNAMED = /\/new-\d+$/;
 const HASH_DIGITS = 32;
 const PART = '.part';
 /** A write is small, so that posts do not wait for it. It is larger only while the log grows fast. */
@@ -31,6 +32,8 @@ export class KeptFiles {
   /** The size of all values that were written to the log. */
   protected logBytes = 0;
   private made = 0;
+  /** The paths of files that are being made. */
+  private readonly making = new Set<string>();
   /** What came so far of files that peers send, if their pieces came in order. So they need not be read again for their hash. */
   private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
   /** The last call of `complete` for each file, while it is under way. */
@@ -56,6 +59,7 @@ export class KeptFiles {
     this.made += 1;
     const path = `${kind}/new-${this.made}`;
     const begin = `${kind}/${String(start).padStart(15, '0')}`;
+    this.making.add(path);
     return this.writing(async () => {
       // A killed process may have left one.
       await this.disk.remove(path);
@@ -66,7 +70,7 @@ export class KeptFiles {
       await this.disk.rename(path, name);
       await this.disk.syncFolder(kind);
       return { name, bytes };
-    });
+    }).finally(() => this.making.delete(path));
   }
 
   read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]> {
@@ -143,8 +147,8 @@ export class KeptFiles {
     return this.writing(async () => {
       for (const path of (await this.disk.list(kind)).map((name) => `${kind}/${name}`)) {
         const name = path.endsWith(PART) ? path.slice(0, -PART.length) : path;
-        // Those without a name yet are being written.
-        if (!NAME.test(name) || names.has(name)) continue;
+        const isLeftOver = UNNAMED.test(path) && !this.making.has(path);
+        if (!isLeftOver && (!NAME.test(name) || names.has(name))) continue;
         this.received.delete(name);
         await this.disk.remove(path);
       }

@@ -43,7 +43,7 @@ export class FolderDisk implements Disk {
   }
 
   remove(name: string): Promise<void> {
-    return fs.promises.rm(this.at(name), { force: true });
+    return fs.promises.rm(this.at(name), { force: true, recursive: true });
   }
 
   syncFolder(folder: string): Promise<void> {

@@ -6,6 +6,7 @@
  *   lock         locked by the process that has the folder open
  *   journal/, last-write   what Paxos must not forget (journal.ts)
  *   history/, snapshots/   files that never change (files.ts)
+ *   erased       names the last erasure that was finished (ADR 37)
  *   damaged/     data that were put aside (set-aside.ts)
  *
  * A crash at any point of the creation leaves a folder that is new, or "creating", and nothing was promised yet.
@@ -24,7 +25,9 @@ export const OWNER = 'owner.json';
 export const LOCK = 'lock';
 /** The folder for data that were put aside; later ones have a number. */
 export const ASIDE = 'damaged';
+export const ERASED = 'erased';
 const UNFINISHED = 'owner.json.new';
+const MAX_MARK_BYTES = 256;
 
 type OwnerState = 'creating' | 'restoring' | 'ready';
 
@@ -60,7 +63,26 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
 
 /** Whether an entry belongs to the server's data: not what was put aside, nor the `lost+found` of a fresh volume. */
 export function isOfServer(entry: string): boolean {
-  return !['lost+found', LOCK, UNFINISHED].includes(entry) && entry.replace(/-\d+$/, '') !== ASIDE;
+  return !['lost+found', LOCK, UNFINISHED].includes(entry) && !isAside(entry);
+}
+
+export function isAside(entry: string): boolean {
+  return entry.replace(/-\d+$/, '') === ASIDE;
+}
+
+/** The mark of the last erasure; '' for none. @param folder below the data folder, with a `/` at its end @throws never */
+export async function erasedIn(disk: Disk, folder = ''): Promise<string> {
+  try {
+    return String(await using(await disk.open(folder + ERASED, false), (file) => file.read(0, MAX_MARK_BYTES)));
+  } catch {
+    return '';
+  }
+}
+
+/** If the mark gets lost, the erasure is done again. So it need not be durable. @throws the system's errors */
+export async function noteErased(disk: Disk, mark: string): Promise<void> {
+  await disk.remove(ERASED);
+  await using(await disk.open(ERASED, true), (file) => file.write(0, [Buffer.from(mark)]));
 }
 
 /** Whose data a folder holds. Undefined when it does not say. @throws never */

@@ -9,7 +9,8 @@
  *
  * A file whose rounds were all cut off is used again under a new name, because a sync takes half as long where a file was
  * written before. The checksum covers the file's name and whose journal it is, so what is left of an earlier use does not
- * count. Nobody can guess the seed of a file, so no posted text can look like a frame.
+ * count. Nobody can guess the seed of a file, so no posted text can look like a frame. After an erasure no old file is left
+ * (`rewrite`).
  *
  * A frame at the end that cannot be read was not finished, and nobody was told of it: unless a later one can be read, or
  * the witness (witness.ts) knows of it. Then the journal is damaged.
@@ -90,6 +91,8 @@ export class Journal {
   private free: Part[] = [];
   private highestName = 0;
   private witness: Witness | undefined;
+  /** Rounds that were not committed at the last `rewrite`. Their values may be old ones, with a text that was erased. */
+  private doubtful = new Set<number>();
 
   constructor(
     private readonly disk: Disk,
@@ -102,6 +105,11 @@ export class Journal {
     await (await Witness.create(disk)).close();
     // Otherwise the folder could be called ready, and have lost the witness.
     await disk.syncFolder('');
+  }
+
+  /** The lowest round that was not cut off. */
+  get first(): number {
+    return this.facts.first;
   }
 
   /** @throws StorageError `corrupt`, and the system's errors */
@@ -173,6 +181,30 @@ export class Journal {
     this.witness.note(number);
     // From here on it is known that there is such a file, also after a loss of power.
     if (isFull) await this.witness.sync();
+    if (this.doubtful.size > 0 && accepted.some(({ round }) => this.doubtful.has(round))) await this.rewrite();
+  }
+
+  /**
+   * Begins a new file with the values that count, and deletes all other files. So nothing is left of values that were cut off or
+   * replaced. @throws StorageError `corrupt`, and the system's errors
+   */
+  async rewrite(): Promise<void> {
+    const { state, ...facts } = this.facts;
+    invariant(state, 'a journal without a state has nothing to erase');
+    const found: FoundPart[] = [];
+    for (const part of this.parts) {
+      const read = await this.read(part.name);
+      if (read.isTorn || read.part.first !== part.first || read.part.end !== part.end)
+        throw this.damage(`write ${part.first} or a later one is damaged`);
+      found.push(read);
+    }
+    const { accepted } = storedIn(found, { ...facts, state });
+    const old = [...this.free, ...this.parts];
+    [this.parts, this.free, this.doubtful] = [[], [], new Set()];
+    await this.write([{ accepted }]);
+    for (const { name } of old) await this.disk.remove(`${JOURNAL}/${name}`);
+    await this.disk.syncFolder(JOURNAL);
+    this.doubtful = new Set(accepted.map(({ round }) => round).filter((round) => round >= state.committed));
   }
 
   async close(): Promise<void> {

@@ -28,7 +28,7 @@ export class MemoryDisk implements Disk {
   }
 
   async remove(path: string): Promise<void> {
-    this.files.delete(path);
+    for (const one of this.files.keys()) if (one === path || one.startsWith(`${path}/`)) this.files.delete(one);
   }
 
   async syncFolder(): Promise<void> {}

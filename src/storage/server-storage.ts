@@ -5,14 +5,16 @@ import { tryLock } from 'fs-native-extensions';
 import { invariant } from '../lib/assert';
 import { BY_UMASK, makeFolder } from '../lib/directories';
 import { thisMachine } from '../lib/machine';
+import type { Round } from '../paxos/ballot';
 import type { DurableWrite, StoredState } from '../paxos/effects';
 import type { Disk } from './disk';
 import { failure, systemFailure } from './failures';
 import { KeptFiles, KINDS } from './files';
-import { examineFolder, isOfServer, LOCK, ownerOf, raiseFormat, writeOwner } from './folder';
+import { erasedIn, examineFolder, isOfServer, LOCK, noteErased, ownerOf, raiseFormat, writeOwner } from './folder';
 import { FolderDisk } from './folder-disk';
 import { JOURNAL, Journal, type StorageOptions } from './journal';
 import { MemoryDisk } from './memory-disk';
+import { eraseAside } from './set-aside';
 import { type Storage, type StorageIdentity, valueBytesOf } from './storage';
 
 const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
@@ -134,6 +136,8 @@ export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: (
 
 class ServerStorage extends KeptFiles implements Storage {
   private phase: 'unread' | 'idle' | 'writing' | 'failed' | 'closed' = 'unread';
+  /** The last call of the journal. Each waits for the one before, and none follows one that failed. */
+  private turn: Promise<unknown> = Promise.resolve();
 
   constructor(
     disk: Disk,
@@ -157,12 +161,29 @@ class ServerStorage extends KeptFiles implements Storage {
     this.phase = 'writing';
     for (const write of writes) this.logBytes += valueBytesOf(write);
     try {
-      await this.journal?.write(writes);
+      await this.inTurn((journal) => journal.write(writes));
     } catch (cause) {
       this.phase = 'failed';
       throw systemFailure(this.place, 'a write failed', cause, 'failed');
     }
     if (this.phase === 'writing') this.phase = 'idle';
+  }
+
+  erase(below: Round, mark: string): Promise<boolean> {
+    const { disk, journal } = this;
+    return this.writing(async () => {
+      if (!journal) return true;
+      if (journal.first < below) return false;
+      await this.inTurn(() => journal.rewrite());
+      await eraseAside(disk, mark);
+      for (const folder of ['', ...KINDS]) await disk.syncFolder(folder);
+      await noteErased(disk, mark);
+      return true;
+    });
+  }
+
+  erased(): Promise<string> {
+    return erasedIn(this.disk);
   }
 
   async raiseFormat(): Promise<void> {
@@ -181,6 +202,12 @@ class ServerStorage extends KeptFiles implements Storage {
     } finally {
       this.onClosed();
     }
+  }
+
+  private inTurn(call: (journal: Journal) => Promise<void>): Promise<unknown> {
+    const { journal } = this;
+    if (journal) this.turn = this.turn.then(() => call(journal));
+    return this.turn;
   }
 
   private async loading(stored?: Promise<StoredState | undefined>): Promise<StoredState | undefined> {

@@ -1,9 +1,9 @@
 /**
- * Damaged data are never thrown away: they are moved to a folder of their own, in which people can look for what is missing.
+ * Damaged data are moved to a folder of their own, in which people can look for what is missing. It stays until the next erasure.
  */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
-import { ASIDE, ownerOf, writeOwner } from './folder';
+import { ASIDE, ERASED, erasedIn, isAside, ownerOf, writeOwner } from './folder';
 import { JOURNAL } from './journal';
 import { StorageError } from './storage';
 import { WITNESS } from './witness';
@@ -23,7 +23,8 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
     const owner = await ownerOf(disk);
     const folders = [JOURNAL, 'snapshots', ...(history ? ['history'] : [])];
     // The witness first: without it, whatever is left after a crash on the way is still a damaged journal.
-    const paths: string[] = (await disk.list('')).filter((name) => name === WITNESS);
+    const entries = await disk.list('');
+    const paths: string[] = [WITNESS, ERASED].filter((name) => entries.includes(name));
     for (const folder of folders) paths.push(...(await disk.list(folder)).map((name) => `${folder}/${name}`));
     const aside = await moveAside(disk, place, paths, folders);
     if (owner) await writeOwner(disk, place, owner, 'ready', `${aside}/`);
@@ -52,6 +53,13 @@ export async function moveAside(
   await disk.syncFolder(aside);
   await disk.syncFolder('');
   return aside;
+}
+
+/** Deletes all that was put aside, unless this erasure was finished in it. @throws the system's errors */
+export async function eraseAside(disk: Disk, mark: string): Promise<void> {
+  for (const name of (await disk.list('')).filter(isAside)) {
+    if ((await erasedIn(disk, `${name}/`)) !== mark) await disk.remove(name);
+  }
 }
 
 async function freeName(disk: Disk, place: string): Promise<string> {

@@ -2,6 +2,7 @@
  * What a server remembers: what Paxos must not forget, in a journal, and files that never change. One implementation
  * (server-storage.ts) for disks, memory and the simulator.
  */
+import type { Round } from '../paxos/ballot';
 import type { DurableWrite, StoredState } from '../paxos/effects';
 
 /** Whose data it is. A folder of anybody else is refused. */
@@ -45,6 +46,17 @@ export interface Storage {
    * @throws StorageError `failed`: nothing may be said any more, the server stops
    */
   write(writes: readonly DurableWrite[]): Promise<void>;
+  /**
+   * Finishes an erasure (ADR 37): no file of the journal keeps a value that was cut off, and data that were put aside are deleted.
+   * Writes wait meanwhile.
+   * @param below the rounds below must be cut off
+   * @param mark names the erasure
+   * @returns false if the cut is not durable yet: then nothing was done
+   * @throws StorageError `failed`
+   */
+  erase(below: Round, mark: string): Promise<boolean>;
+  /** The mark of the last erasure that was finished; '' for none. */
+  erased(): Promise<string>;
   /** The log has switched on a new version, so the version before must not open this folder again. @throws StorageError */
   raiseFormat(): Promise<void>;
 
@@ -74,7 +86,7 @@ export interface Storage {
    * @returns false if it is not what its name says; then it is gone
    */
   complete(file: KeptFile): Promise<boolean>;
-  /** Removes all files of a kind but these, and pieces of others. */
+  /** Removes all files of a kind but these, pieces of others, and what a killed process has left. */
   removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void>;
   close(): Promise<void>;
 }

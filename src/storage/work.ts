@@ -6,7 +6,16 @@
  */
 import { isDamagedFile, type Storage } from './storage';
 
-type FileCall = 'read' | 'readLast' | 'readPiece' | 'hasItsHash' | 'keep' | 'receive' | 'complete' | 'removeOthers';
+type FileCall =
+  | 'read'
+  | 'readLast'
+  | 'readPiece'
+  | 'hasItsHash'
+  | 'keep'
+  | 'receive'
+  | 'complete'
+  | 'removeOthers'
+  | 'erase';
 
 /** A call of a function of the storage. */
 export type FileTask = {

@@ -3,7 +3,7 @@
 import type { Backup } from '../backup/folder';
 import { eventsOf } from '../chat/events';
 import type { PersonKey } from '../chat/ids';
-import { changesTarget, decodeDetails } from '../chat/kinds';
+import { decodeDetails } from '../chat/kinds';
 import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
 import type { ChatState } from '../chat/state';
@@ -11,7 +11,7 @@ import { runsOf } from '../history/block';
 import { isIndex } from '../history/targets';
 import { readVolume } from '../history/volume';
 import { finish } from '../storage/work';
-import { LINE_KINDS, VERSION, type WrittenRecord } from './records';
+import { isExported, LINE_KINDS, VERSION, type WrittenRecord } from './records';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
@@ -23,15 +23,23 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
     const runs = (await finish(readVolume(info), backup.files)).filter(({ room }) => !isIndex(room)).flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = LINE_KINDS.find((one) => one === run.kind);
-      if (!kind && !changesTarget(run.kind)) continue;
+      if (!kind && !isExported(run.kind)) continue;
       const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
       for (const event of eventsOf([run])) {
-        const { index, text, target = index } = event;
-        // Lines that a room has deleted stay in their volume for a while.
-        if (!chat.keeps(event) || !chat.keeps({ ...event, kind: 'message', index: target })) continue;
+        const { index, text, target = 0 } = event;
+        // Conversations that have ended stay in their volumes.
+        if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
-        if (kind) yield { type: 'line', ...happened, id: index - deleted, kind, text };
+        if (kind)
+          yield {
+            type: 'line',
+            ...happened,
+            id: index - deleted,
+            ...(target > deleted && { target: target - deleted }),
+            kind,
+            text,
+          };
         else
           yield {
             type: 'event',

@@ -47,9 +47,10 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
       item: [source, line],
     } of lines.sorted()) {
       const origin = origins[source] as Origin;
-      const name = nameOfLine(source, line);
+      const name = nameOfLine(source, line, line.type === 'line' ? line.id : undefined);
+      const target = line.target === undefined ? undefined : targets.get(nameOfLine(source, line, line.target));
       const runs =
-        line.type === 'line' ? chat.addLine(line, origin, key) : chat.addEvent(line, origin, key, targets.get(name));
+        line.type === 'line' ? chat.addLine(line, origin, key, target) : chat.addEvent(line, origin, key, target);
       if (line.type === 'line' && targets.has(name)) targets.set(name, runs[0]?.index);
       else if (line.type === 'event' && runs.length === 0) strays += 1;
       history.append(runs);
@@ -68,12 +69,12 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
 
 /** A line or an event, after the number of its source. */
 type Line = readonly [number, RecordOf<'line' | 'event'>];
-/** The new indexes of the lines that are the target of an event, by `nameOfLine`; undefined until the line is in its room. */
+/** The new indexes of the lines that are the target of an event or a reply, by `nameOfLine`; undefined until the line is in its room. */
 type Targets = Map<string, number | undefined>;
 
-/** Names a line, or the target of an event. */
-function nameOfLine(source: number, record: RecordOf<'line' | 'event'>): string {
-  return `${source} ${record.type === 'line' ? record.id : record.target} ${roomOf(record)}`;
+/** Names a line of the room of a record. */
+function nameOfLine(source: number, record: RecordOf<'line' | 'event'>, id: number | undefined): string {
+  return `${source} ${id} ${roomOf(record)}`;
 }
 
 function roomOf({ room }: RecordOf<'line' | 'event'>): string {
@@ -108,7 +109,7 @@ function collect(
     for (const record of records) {
       catalogue.add(record, origin, place);
       if (record.type !== 'line' && record.type !== 'event') continue;
-      if (record.type === 'event') targets.set(nameOfLine(source, record), undefined);
+      if (record.target !== undefined) targets.set(nameOfLine(source, record, record.target), undefined);
       const room = roomOf(record);
       const time = Math.max(record.time, latest.get(room) ?? 0);
       latest.set(room, time);

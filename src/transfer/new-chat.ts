@@ -86,22 +86,30 @@ export class NewChat {
   /**
    * A text that is too long becomes several lines, an empty one none.
    * @param steady the time from which its age counts; never below that of the line before
+   * @param target the index that the line has got which it answers
    */
-  addLine({ room, time, nick, kind, text }: RecordOf<'line'>, origin: Origin, steady: number): readonly EventRun[] {
+  addLine(
+    { room, time, nick, kind, text }: RecordOf<'line'>,
+    origin: Origin,
+    steady: number,
+    target?: number,
+  ): readonly EventRun[] {
     const { state } = this;
     const { textBytes } = state.limits;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
     const whole = clean(text);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
-      if (part.trim() !== '') application.addEvent(this.roomOf(origin, room), author, { kind, text: part });
+      if (part.trim() !== '') application.addEvent(this.roomOf(origin, room), author, { kind, text: part, target });
     }
+    const person = this.people.get(this.catalogue.person(origin, nick) as PersonEntry);
+    if (person !== undefined) state.editPerson(person).lines += application.runs.length;
     return application.runs;
   }
 
   /** @param target the index that its line has got; undefined: there is none, and the event is left out */
   addEvent(record: RecordOf<'event'>, origin: Origin, steady: number, target: number | undefined): readonly EventRun[] {
-    if (target === undefined) return [];
+    if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
     const { room, time, nick, kind, text = '', details } = record;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));

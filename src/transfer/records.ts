@@ -1,7 +1,7 @@
 /** What an export has, one record on each line (docs/EXPORT.md). The files of other chats are turned into the same records. */
 
 import { z } from 'zod';
-import { changesTarget, decodeDetails, KINDS } from '../chat/kinds';
+import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
 import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
 import { ROOM_RULES } from '../chat/rooms';
@@ -13,6 +13,11 @@ import { PERSON_KEY } from '../lib/signer';
 
 export const VERSION = 1;
 export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
+
+/** Of the events that are no lines: those that add something to one. A deleted line is left out, so nothing has to delete it. */
+export function isExported(kind: string): boolean {
+  return changesTarget(kind) && !outlivesTarget(kind);
+}
 
 const name = z.string().min(1).max(MAX_NAME_UNITS);
 const key = z.string().regex(PERSON_KEY, 'expected a key as synod identity prints it');
@@ -83,6 +88,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     type: z.literal('line'),
     ...happened,
     id: count.optional(),
+    target: count.optional(),
     kind: z.enum(LINE_KINDS).default('message'),
     text: z.string(),
   }),
@@ -91,7 +97,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
       type: z.literal('event'),
       ...happened,
       target: count,
-      kind: z.enum([...KINDS.keys()].filter(changesTarget)),
+      kind: z.enum([...KINDS.keys()].filter(isExported)),
       text: z.string().optional(),
       details: z.record(z.string(), z.unknown()).optional(),
     })

@@ -23,7 +23,7 @@ const KNOWN_FILES = [...LISTS, 'users', 'integration_logs'].map((name) => `${nam
 const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
 /** Subtypes of the records of edits and deletions. */
 const CHANGE = /^(?:message_(?:changed|deleted|replied)|tombstone)$/;
-/** Marks a reply in a thread, which stands among the other lines of its room. */
+/** Marks a reply in a thread whose first message is not in the export. */
 const REPLY = '↳ ';
 
 const flag = z.boolean().nullish();
@@ -66,6 +66,8 @@ export function isSlackExport(folder: string): boolean {
 export class SlackExport {
   /** How many lines were read so far. */
   private lines = 0;
+  /** The ids of the present channel's lines that may begin a thread, by their `ts`. */
+  private readonly threads = new Map<string | undefined, number>();
   readonly origin: Origin;
   private readonly users: readonly User[];
   /** The ids of the users who are not deactivated. */
@@ -101,6 +103,7 @@ export class SlackExport {
       const [one, other = one, third] = channel.isDirect ? (channel.members ?? []) : [];
       const isConversation = one !== undefined && other !== undefined && third === undefined;
       if (!isConversation) yield this.roomOf(channel);
+      this.threads.clear();
       for (const file of days.get(channel) ?? [])
         yield* this.linesIn(file, channel, isConversation ? [one, other] : channel.id);
     }
@@ -163,10 +166,22 @@ export class SlackExport {
         this.leaveOut(why ?? 'a message without words', file);
         continue;
       }
-      const text = thread_ts && thread_ts !== ts ? REPLY + said : said;
+      const isReply = Boolean(thread_ts) && thread_ts !== ts;
+      const target = isReply ? this.threads.get(thread_ts) : undefined;
+      const text = isReply && !target ? REPLY + said : said;
       const time = Math.floor(Number(`${ts}e3`));
       this.lines += 1;
-      yield { type: 'line', room, time, nick: this.authors.of(message), id: this.lines, kind: kindOf(subtype), text };
+      if (!isReply) this.threads.set(ts, this.lines);
+      yield {
+        type: 'line',
+        room,
+        time,
+        nick: this.authors.of(message),
+        id: this.lines,
+        ...(target && { target }),
+        kind: kindOf(subtype),
+        text,
+      };
       for (const { nick, emoji } of this.reactionsTo(message, file)) {
         yield { type: 'event', room, time, nick, target: this.lines, kind: 'reaction', details: { emoji } };
       }

@@ -177,6 +177,8 @@ const ServerGlance = record({
   clients: count,
   /** Milliseconds since it was last heard; 0 for the answering server. */
   silentMs: count,
+  /** It has erased all that was deleted up to this position. */
+  erased: count,
 });
 export type ServerGlance = Of<typeof ServerGlance>;
 export type GlanceState = ServerGlance['state'];

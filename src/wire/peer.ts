@@ -79,6 +79,8 @@ const StateDigest = typed('StateDigest', {
   since: count,
   /** For each other server: the latest round at which its state was the same as the sender's. */
   equal: listOf(record({ server: ServerId, round: count }), MAX_SERVERS),
+  /** The sender has erased all that was deleted up to this position. */
+  erased: count,
 });
 export type StateDigest = Of<typeof StateDigest>;
 

@@ -26,6 +26,10 @@ const COMMANDS = `
   lines              R..     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
   tags               R.C     RPC    RPC      R.C      R.C    ...      ...      ...    ...     ...
   react              R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  edit               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  edit:other         ...     ...    ...      ...      ...    ...      ...      ...    ...     ...
+  delete             R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  delete:other       R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
   read               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   join               RP.     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
@@ -55,6 +59,7 @@ const COMMANDS = `
   role               yes      .      .        .        .      .        .        .      .       .
   recover            yes      .      .        .        .      .        .        .      .       .
   remove-person      yes      .      .        .        .      .        .        .      .       .
+  erase-person       yes      .      .        .        .      .        .        .      .       .
   mute               yes      .      .        .        .      .        .        .      .       .
 `;
 
@@ -202,6 +207,9 @@ function commandsFor(room: string): Readonly<Record<string, Command>> {
     ...(['appoint', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
     ...(['depart', 'away'] as const).map((type) => ({ type, text })),
     { type: 'react', room, index: 1, emoji: 'x', on },
+    { type: 'edit', room, index: 1, text },
+    { type: 'delete', room, index: 1 },
+    { type: 'erase-person', who, confirmed: true },
     { type: 'read', room, index: 1 },
     { type: 'join', room },
     { type: 'ask-in', room, nick: 'erin' },
@@ -257,9 +265,16 @@ describe('the command', () => {
       // Whichever session the device has got.
       const own = [...state.sessions.values()].find(({ device }) => device === keyFor(id(numberOf(who))));
       const group = groupOf(own?.id ?? id(numberOf(who)), (own?.lastSeq ?? 0) + 1, 0, [
-        commandsFor(place)[name] as Command,
+        commandsFor(place)[name.replace(':other', '')] as Command,
       ]);
-      const applied = state.apply(world.round, { time: 0, steady: 0, entries: [group] });
+      // As a server would find the first line, if it were the person's own, or Dora's.
+      const writer = name.endsWith(':other') ? state.nicks.holderOf('dora') : own?.person;
+      const [room = '', author = 0] = [
+        state.resolveRoom(own?.person ?? '', place),
+        state.people.get(writer ?? '')?.number,
+      ];
+      const lines = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
+      const applied = state.apply(world.round, { time: 0, steady: 0, entries: [{ type: 'checked', group, lines }] });
       const isDone = verdicts(applied)[0] === 'ok';
       if (!isDone) expect(applied.runs).toHaveLength(0);
       return isDone;

@@ -33,7 +33,7 @@ test('a person counts once for each emoji, whatever they are called, and takes b
   world.does(ALICE, react('❤'), react('👍', { on: false }));
   expect(titles(world)).toEqual(['❤️ bob, alice', '👍 bob']);
   expect(titles(world, 'bob')).toEqual(['❤️ alice']);
-  expect(badgesFor(lineOf(world), [], 1).map(({ label, command }) => [label, command.on])).toEqual([
+  expect(badgesFor(lineOf(world), [], 1).map(({ label, command }) => [label, command?.on])).toEqual([
     ['❤️ 2', false],
     ['👍 1', true],
   ]);

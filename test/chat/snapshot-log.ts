@@ -200,8 +200,8 @@ function nextOf(state: ChatState, { session: first, back, unknown, commands }: E
 
 /** The results of a round as plain data. */
 export function told(applied: Applied): Applied {
-  const { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed } = applied;
-  return { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed };
+  const { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed, erasure } = applied;
+  return { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed, erasure };
 }
 
 /** The whole state as plain data, without what differs between servers: editions. */

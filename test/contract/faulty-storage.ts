@@ -47,6 +47,14 @@ export class FaultyStorage implements Storage {
     return this.inner.loadRest();
   }
 
+  erase(below: number, mark: string) {
+    return this.inner.erase(below, mark);
+  }
+
+  erased() {
+    return this.inner.erased();
+  }
+
   raiseFormat() {
     return this.inner.raiseFormat();
   }

@@ -2,6 +2,7 @@
  * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
  * fails here until it has a bound. docs/SECURITY.md says whose share each is, and what frees it.
  */
+import { MAX_UNERASED } from '../../src/chat/erasure';
 import { type ChatLimits, MAX_KEYS } from '../../src/chat/limits';
 import { ChatFacts, LISTS } from '../../src/chat/snapshot';
 import type { ChatState } from '../../src/chat/state';
@@ -18,6 +19,11 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'head.birth': 16,
     'head.chain': 16,
     'head.ended': 8192,
+    'head.unerased.lines': MAX_UNERASED,
+    'head.unerased.lines.room': roomKey,
+    'head.unerased.floors': limits.rooms,
+    'head.unerased.floors.room': roomKey,
+    'head.unerased.authors': limits.people,
     'head.epochs': 256,
     'head.epochs.id': 8,
     'head.cluster.used': 65_535,

@@ -15,7 +15,7 @@ const room: RoomLines = { room: 'lobby', lines: LINES, lastPosition: LINES, last
 /** What is wrong with what is left, once retention let go of what is up to the floor. */
 function check(floor: number, { missing = -1, lines = room } = {}) {
   const { history, store } = filled(events, { every: 50, late: 0 });
-  forget(history, history.volumes, store, () => floor);
+  forget(history, store, 'lobby', { position: floor, index: floor });
   const volumes = history.volumes.filter((_, at) => at !== missing);
   return store.run(checkHistory(volumes, [{ ...lines, floor: { position: floor, index: floor, time: 0 } }]));
 }

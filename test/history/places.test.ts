@@ -26,7 +26,7 @@ test('the first line after a time or a position, and the position of each, are t
       const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
       const span = spanOf(events, floorAt);
       const { store, history } = filled(events, filling);
-      forget(history, history.volumes, store, (room) => (room === ROOM ? span.floor.position : 0));
+      forget(history, store, ROOM, span.floor);
       const lines = events.filter(({ room, kind }) => room === ROOM && LINES.has(kind));
       const kept = lines.filter(({ index }) => index > span.floor.index);
       const first = (isReached: (line: Pick<ChatEvent, 'position' | 'time'>) => boolean) =>
@@ -47,7 +47,7 @@ test('of a room that has let go of everything the state says it', () => {
   const events = eventsFrom(Array.from({ length: 50 }, () => ({ room: 0, kind: 0, text: 'x' })));
   const span = spanOf(events, 50);
   const { store, history } = filled(events, { every: 10, late: 0 });
-  forget(history, history.volumes, store, () => 50);
+  forget(history, store, ROOM, span.floor);
   expect(history.volumes).toEqual([]);
   expect(store.run(positionOf(span, history, 50))).toBe(50);
   expect(store.run(positionOf(span, history, 49))).toBeUndefined();

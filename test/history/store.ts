@@ -1,9 +1,10 @@
 /** Files that never change, in memory, and work on them that is done at once. */
 import { createHash } from 'node:crypto';
+import { Erasure, type Floor, type StoredErasure } from '../../src/chat/erasure';
 import type { ChatEvent } from '../../src/chat/events';
+import { rewrite } from '../../src/history/erasing';
 import { History } from '../../src/history/history';
-import { withoutDead } from '../../src/history/pruning';
-import { type VolumeInfo, writeVolume } from '../../src/history/volume';
+import { writeVolume } from '../../src/history/volume';
 import { CHUNK_EXTRA_BYTES } from '../../src/storage/storage';
 import type { FileTask, Work } from '../../src/storage/work';
 import { isTurn, runsFrom } from './events';
@@ -84,15 +85,17 @@ export function filled(events: readonly ChatEvent[], { every, late }: Filling, s
   return { history, store };
 }
 
-/** Retention: those that are mostly dead are written again, or go. */
-export function forget(
-  history: History,
-  volumes: readonly VolumeInfo[],
-  store: Store,
-  floorOf: (room: string) => number,
-): void {
-  for (const info of volumes) {
-    const left = store.run(withoutDead(info, floorOf));
-    if (left !== 'as it is') history.replace(info, left);
-  }
+/** As a server does at an entry `erase`. */
+export function erase(history: History, store: Store, what: Partial<StoredErasure>, since = history.position): void {
+  history.onApplied({
+    runs: [],
+    erasure: new Erasure({ lines: [], floors: [], authors: [], hasCopies: false, ...what }),
+  });
+  const through = history.volumes.at(-1)?.through ?? 0;
+  history.onRewritten(store.run(rewrite(history, history.owed, since, through)));
+}
+
+/** Retention: a room deletes all up to a floor. */
+export function forget(history: History, store: Store, room: string, to: Floor): void {
+  erase(history, store, { floors: [{ room, from: { position: 0, index: 0 }, to }] });
 }

@@ -2,11 +2,11 @@
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../src/chat/events';
-import { mostlyDead } from '../../src/history/pruning';
 import { MAX_LATER, readPageWithLater } from '../../src/history/reading';
+import { searchRoom } from '../../src/history/search';
 import { MAX_OF_AUTHOR } from '../../src/history/targets';
-import { readVolume } from '../../src/history/volume';
-import { filled, forget } from './store';
+import { readVolume, writeVolume } from '../../src/history/volume';
+import { erase, filled, forget } from './store';
 
 class Room {
   readonly events: ChatEvent[] = [];
@@ -106,7 +106,7 @@ test('an index goes with the events that its room has deleted', () => {
   for (let left = 95; left > 0; left -= 1) room.mark(2);
   const { history, store } = filled(room.events, { every: 100, late: 0 });
   expect(history.volumes.flatMap((info) => store.run(readVolume(info)))).toHaveLength(2);
-  forget(history, history.volumes, store, (key) => (key === 'lobby' ? 100 : 0));
+  forget(history, store, 'lobby', { position: 100, index: 5 });
   expect(history.volumes).toEqual([]);
 });
 
@@ -114,8 +114,8 @@ test('indexes do not keep a volume whose room has deleted all of it', () => {
   const room = new Room().say(640);
   for (let line = 1; line < 640; line += 64) room.mark(line);
   const { history, store } = filled(room.events, { every: 650, late: 0 });
-  const floors = new Map([['lobby', { position: 650, index: 640 }]]);
-  expect(store.run(mostlyDead(history, floors, new Map()))).toHaveLength(1);
+  forget(history, store, 'lobby', { position: 650, index: 640 });
+  expect(history.volumes).toEqual([]);
 });
 
 test('many of them do not push other events out of a page', () => {
@@ -124,4 +124,67 @@ test('many of them do not push other events out of a page', () => {
   const { history, store } = filled(room.events, { every: 1000, late: 0 });
   const { runs } = store.run(readPageWithLater(history, pageOf(2, 1)));
   expect(runs.map(({ kind }) => kind)).toEqual(['message', 'topic', 'tags', 'tags', 'tags']);
+});
+
+test('a page and a search have the latest text of a line, which no reactions crowd out', () => {
+  const room = new Room().say(100);
+  for (const text of ['second', 'third']) room.add({ kind: 'edit', target: 7, text }).say(50);
+  for (let left = 2 * MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(7);
+  const { history, store } = filled(room.events, { every: 120, late: 0 });
+  const { runs, later } = store.run(readPageWithLater(history, pageOf(9, 3)));
+  expect(eventsOf(runs).map(({ text, details }) => [text, details])).toEqual([
+    ['line 6', undefined],
+    ['third', '{"edited":true}'],
+    ['line 8', undefined],
+  ]);
+  expect(later.map(({ kind }) => kind)).not.toContain('edit');
+  const found = (text: string) =>
+    store.run(searchRoom(history, { ...pageOf(10, 10), text })).events.map(({ index }) => index);
+  expect(['line 7', 'second', 'third'].map(found)).toEqual([[], [], [7]]);
+});
+
+test('a line comes with the indexes of its replies', () => {
+  const room = new Room().say(300);
+  room.lines += 1;
+  room.add({ kind: 'message', text: 'an answer', target: 2 }).say(100);
+  const { history, store } = filled(room.events, { every: 100, late: 0 });
+  const { later } = store.run(readPageWithLater(history, pageOf(3, 1)));
+  expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"line":301}' }]);
+});
+
+test('erasing leaves no byte of a line or its edits, and changes nothing else, however the volumes lie', () => {
+  const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
+  const gone = fc.record({ lines: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
+  fc.assert(
+    fc.property(steps, fc.integer({ min: 10, max: 150 }), gone, (all, every, how) => {
+      const room = new Room();
+      for (const [lines, at] of all) {
+        const target = 1 + (at % room.say(lines).lines);
+        room.add({ kind: 'edit', target, text: `line ${target} again` });
+      }
+      const { history, store } = filled(room.events, { every, late: 0 });
+      const rest = history.takeVolume();
+      if (rest) history.onKept(store.run(writeVolume(rest)));
+      const lines = room.events.filter(({ kind }) => kind === 'message');
+      const floor = how.floor % Math.ceil(lines.length / 2);
+      const deleted = how.lines.map((at) => lines[at % lines.length] as ChatEvent);
+      const read = () =>
+        eventsOf(store.run(readPageWithLater(history, pageOf(1000, 1000))).runs).filter(({ kind }) => kind !== 'edit');
+      const isDeleted = ({ index }: ChatEvent) => deleted.some((one) => one.index === index);
+      const expected = read()
+        .slice(floor)
+        .map((line) => (isDeleted(line) ? { ...line, kind: 'deleted', text: '', details: undefined } : line));
+      // A floor by the number of lines has only the least position that is possible.
+      const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
+      erase(history, store, { floors, lines: deleted.map((line) => ({ ...line, by: 1 })) }, how.since * every);
+      expect(read()).toEqual(expected);
+      expect(history.volumes.filter(({ after }) => after >= how.since * every).length).toBeLessThan(2);
+      const bytes = Buffer.concat(history.volumes.flatMap(({ name }) => store.files.get(name) ?? [])).toString(
+        'latin1',
+      );
+      const left = new Set(Array.from(bytes.matchAll(/line (\d+) again/g), ([, index]) => Number(index)));
+      expect(lines.filter((line) => left.has(line.index) && (isDeleted(line) || line.index <= floor))).toEqual([]);
+    }),
+    { numRuns: 60 },
+  );
 });

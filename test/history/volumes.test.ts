@@ -1,15 +1,15 @@
 /** Volumes are the same on every server, whatever it went through, and retention takes nothing that is kept. */
 import fc from 'fast-check';
+import type { Floor } from '../../src/chat/erasure';
 import { type ChatEvent, runOf } from '../../src/chat/events';
 import { blocksIn, runsOf } from '../../src/history/block';
 import { HistoryError } from '../../src/history/bytes';
 import { checkHistory } from '../../src/history/check';
 import { History } from '../../src/history/history';
-import { type Floor, mostlyDead } from '../../src/history/pruning';
 import { lastLines, readMissed, readPage } from '../../src/history/reading';
 import { hashOf, openVolume, Volume, writeVolume } from '../../src/history/volume';
 import { eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
-import { filled, forget, Store } from './store';
+import { erase, filled, Store } from './store';
 
 type Floors = ReadonlyMap<string, Floor>;
 
@@ -24,8 +24,8 @@ function floorsAt(events: readonly ChatEvent[], positions: readonly number[]): F
 
 /** What a server does at a boundary, after it kept the volume. */
 function prune(history: History, store: Store, floors: Floors, before: Floors): void {
-  const volumes = store.run(mostlyDead(history, floors, before));
-  forget(history, volumes, store, (room) => floors.get(room)?.position ?? 0);
+  const moved = Array.from(floors, ([room, to]) => ({ room, from: before.get(room) ?? { position: 0, index: 0 }, to }));
+  erase(history, store, { floors: moved });
 }
 
 const plan = fc.record({
@@ -79,7 +79,7 @@ test('a server that starts again in between has the same volumes, and all that i
   );
 });
 
-test('a volume is written again once half of it is dead, and goes when all is', () => {
+test('a volume is written again without what is below a floor, and goes when all is', () => {
   const events = eventsFrom(Array.from({ length: 8000 }, (_, at) => ({ room: at % 2, kind: 0, text: 'x'.repeat(90) })));
   const { history, store } = filled(events, { every: 4000, late: 0 });
   const sizes = () => history.volumes.map(({ bytes }) => Math.round(bytes / 50_000));
@@ -91,20 +91,20 @@ test('a volume is written again once half of it is dead, and goes when all is', 
     before = floors;
     return sizes();
   };
-  expect(upTo(3000, 0)).toEqual([8, 8]);
+  expect(upTo(3000, 0)).toEqual([5, 8]);
   expect(upTo(4000, 1000)).toEqual([3, 8]);
   expect(upTo(4000, 4000)).toEqual([8]);
   expect(upTo(8000, 4000)).toEqual([4]);
   expect(upTo(8000, 8000)).toEqual([]);
 });
 
-test('pruning reads about a megabyte at a time, so that it keeps up with a busy log', () => {
+test('erasing reads about a megabyte at a time, so that it keeps up with a busy log', () => {
   const events = eventsFrom(Array.from({ length: 1000 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(4000) })));
   const { history, store } = filled(events, { every: 1000, late: 0 });
   const readsBefore = store.reads;
   prune(history, store, floorsAt(events, [1000]), new Map());
   expect(history.volumes).toEqual([]);
-  expect(store.reads - readsBefore).toBeLessThan(6);
+  expect(store.reads - readsBefore).toBeLessThan(7);
 });
 
 test('rooms with the same hash do not get in each other’s way', () => {

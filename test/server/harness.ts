@@ -178,7 +178,7 @@ export class ServerHarness {
     this.told.push({ attachments: to.map(({ attachment }) => attachment), message });
   }
 
-  private perform(effects: readonly ServerEffect[]): void {
+  perform(effects: readonly ServerEffect[]): void {
     for (const effect of effects) {
       this.effects.push(effect);
       if (effect.type === 'toClients') this.tell(effect.to, effect.message);

@@ -410,15 +410,20 @@ export class Checks {
     const next = () => {
       const room = rooms.pop();
       if (room === undefined) return onRead();
-      const floor = this.reference.floorOf(room);
-      const kept = this.linesIn(room).filter(({ position }) => position > floor);
+      const floor = {
+        floor: this.reference.floorOf(room),
+        floorLine: this.reference.roomsByKey.get(room)?.floor.index ?? 0,
+      };
+      const kept = this.linesIn(room).filter(
+        ({ position, index }) => position > floor.floor && index > floor.floorLine,
+      );
       const onLines = (lines: readonly KeptLine[] = []) => {
         this.made += 1;
         if (isDeepStrictEqual(lines.toReversed(), kept)) return next();
         const what = `server ${id} has ${lines.length} lines of ${room}, not ${kept.length}, or others`;
         onRead(new Violation('nothing is left out', what));
       };
-      parts.files.run(() => readRoom(parts.history, room, floor), onLines);
+      parts.files.run(() => readRoom(parts, room, floor), onLines);
     };
     next();
   }
@@ -518,11 +523,18 @@ export class Checks {
         throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
       }
       this.made += this.repeats.check(outcomes);
-      for (const { kind, room, position, text, session, seq, author, nick } of eventsOf(runs)) {
+      for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(runs)) {
         const isGreedy = author === this.reference.people.get(GREEDY_KEY)?.number;
         if (kind === 'message') this.posts.push(isGreedy ? `${session} ${seq}` : text);
         if (kind === 'message') this.lines.set(position, text);
-        if (LINES.has(kind)) this.linesIn(room).push({ position, text });
+        if (LINES.has(kind)) this.linesIn(room).push({ position, index, text });
+        if (kind === 'delete') {
+          this.paths.take('a line deleted');
+          this.rooms.set(
+            room,
+            this.linesIn(room).map((line) => (line.index === target ? { ...line, text: '' } : line)),
+          );
+        }
         // Only members count what they did.
         if (kind === 'audit' && /^c\d/.test(nick)) this.ruled += 1;
       }

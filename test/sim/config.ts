@@ -61,6 +61,7 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
       snapshotRounds,
       // What a room deletes is looked at this often.
       touchMs: 800,
+      erasePauseMs: 2500,
       pageEvents: 20,
       pageBytes: 2500,
       pieceBytes: 2000,

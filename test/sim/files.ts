@@ -194,7 +194,8 @@ export class VirtualFiles {
   }
 
   remove(path: string): void {
-    if (this.files.has(path)) this.name([folderOf(path)], [[path, undefined]]);
+    for (const one of this.files.has(path) ? [path] : this.paths(path)) this.name([folderOf(path)], [[one, undefined]]);
+    for (const folder of this.folders) if (isBelow(folder, path)) this.folders.delete(folder);
   }
 
   /** A sync begins: as `sync` of a file, for the names in a folder. */

@@ -3,13 +3,14 @@
  * and every line that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
+import { withoutErased } from '../../src/chat/erasure';
 import { eventsOf } from '../../src/chat/events';
 import { LINES } from '../../src/chat/kinds';
 import type { ChatState } from '../../src/chat/state';
-import type { History } from '../../src/history/history';
-import { readPage } from '../../src/history/reading';
+import { type PageQuery, readPage } from '../../src/history/reading';
 import type { VolumeInfo } from '../../src/history/volume';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
+import type { ServerParts } from '../../src/server/parts';
 import type { Work } from '../../src/storage/work';
 import { beyondBounds } from '../greedy/bounds';
 import type { Opened, Watched } from './checks';
@@ -23,6 +24,7 @@ const KEPT_FILE = /^(history|snapshots)\/\d{15}-([0-9a-f]{32})$/;
 /** A line as a room keeps it. */
 export interface KeptLine {
   readonly position: number;
+  readonly index: number;
   readonly text: string;
 }
 
@@ -56,7 +58,7 @@ export class KeptFiles {
   private countPruned(before: readonly VolumeInfo[], after: readonly VolumeInfo[]): void {
     for (const volume of before) {
       if (after.some(({ name }) => name === volume.name)) continue;
-      const isLeft = after.some(({ through }) => through === volume.through);
+      const isLeft = after.some(({ after }) => after === volume.after);
       this.paths.take(
         isLeft ? 'a volume written again without what was deleted' : 'a volume dropped as all of it was deleted',
       );
@@ -93,12 +95,18 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
 }
 
 /** All lines of a room that are above its floor, the latest first. */
-export function* readRoom(history: History, room: string, floor: number): Work<readonly KeptLine[]> {
+export function* readRoom(
+  parts: ServerParts,
+  room: string,
+  floor: Pick<PageQuery, 'floor' | 'floorLine'>,
+): Work<readonly KeptLine[]> {
   const lines: KeptLine[] = [];
   for (let before = Number.POSITIVE_INFINITY; ; ) {
-    const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_LINES, floor });
-    const found = eventsOf(runs).filter(({ kind }) => LINES.has(kind));
-    lines.push(...found.map(({ position, text }) => ({ position, text })).reverse());
+    const { history, chat } = parts;
+    const erasures = [...history.owed, chat.unerased];
+    const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_LINES, ...floor });
+    const found = eventsOf(withoutErased(runs, erasures)).filter(({ kind }) => LINES.has(kind));
+    lines.push(...found.map(({ position, index, text }) => ({ position, index, text })).reverse());
     if (!more || found.length === 0) return lines;
     before = found[0]?.index ?? 0;
   }

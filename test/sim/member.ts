@@ -328,6 +328,8 @@ export class Member {
       case 'restored':
       case 'cancelled':
       case 'found':
+      case 'thread':
+      case 'erased':
       case 'answer':
       case 'why':
       case 'cluster':

@@ -45,6 +45,8 @@ export const RARE_PATHS = [
   'a damaged file fetched again',
   'a volume written again without what was deleted',
   'a volume dropped as all of it was deleted',
+  'a line deleted',
+  'an author told that all servers have erased',
   'commands out of order refused as a gap',
   'the members changed',
   'a backup restored',

@@ -2,7 +2,7 @@
  * After all else, the cluster is restored from a backup, twice from the same one. Up to f servers are left over each time, or
  * have no data. The checks of single rounds know one log only. So here it is judged by what users and operators see.
  */
-import { keepSnapshot } from '../../src/backup/folder';
+import { eraseAll, keepSnapshot } from '../../src/backup/folder';
 import { restoreInto } from '../../src/backup/restore';
 import { ChatState } from '../../src/chat/state';
 import type { Snapshot } from '../../src/data-folder/snapshot-file';
@@ -52,10 +52,11 @@ export class Restores {
     const [chat, history] = [new ChatState(), new History([], 0)];
     for (const [round, value] of this.cluster.checks.chosen.slice(0, rounds).entries()) {
       const batch = decodeBatch(value);
-      if (!('bad' in batch)) history.append(chat.apply(round, batch).runs);
+      if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));
     }
     const events = history.takeVolume();
     if (events) history.onKept(await finish(writeVolume(events), this.files));
+    await eraseAll(this.files, chat, history);
     return keepSnapshot(this.files, chat, history.volumes, rounds);
   }
 
@@ -125,7 +126,7 @@ export class Restores {
     let found: ReadonlySet<string> | undefined;
     process?.guard(() =>
       parts.files.run(
-        () => readRoom(parts.history, ROOM, 0),
+        () => readRoom(parts, ROOM, { floor: 0 }),
         (lines = []) => {
           found = new Set(lines.map(({ text }) => text));
         },

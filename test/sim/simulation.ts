@@ -1,6 +1,7 @@
 /** One run: a cluster, the faults of a seed, people who talk; then calm, and a look at what came of it. */
 
 import { randomInt } from '../../src/lib/prng';
+import { Author } from './author';
 import { VirtualCluster } from './cluster';
 import { Greedy } from './greedy';
 import { checkHistory, roomFor } from './history';
@@ -85,6 +86,7 @@ class Run {
     this.talk();
     const greedy = plan.hasGreedy ? new Greedy(cluster, plan.seed) : undefined;
     const warden = new Warden(cluster, plan.seed);
+    const author = new Author(cluster, plan.seed);
     const operator = new Operator(cluster, plan, this.trouble);
     if (plan.changesMembers) operator.start();
     const upgrades = new Upgrades(cluster, plan);
@@ -104,6 +106,7 @@ class Run {
       this.trouble.mend();
       if (greedy) await this.goOnDespiteGreed(greedy);
       await this.letVisitorIn(warden);
+      await this.erase(author);
       await this.goOn(() => this.isEqual());
       calmAfterMs = cluster.nowMs - mendedAtMs;
       for (const lasting of plan.lasting) await this.goOnDespite(lasting);
@@ -166,6 +169,21 @@ class Run {
     if (!isDone())
       cluster.violate(new Violation('goes on', "the visitor's new device is not in, or an old one is not out"));
     warden.stop();
+  }
+
+  private async erase(author: Author): Promise<void> {
+    const { cluster } = this;
+    const isErased = author.finish();
+    const isDone = () => isErased() && this.isEqual();
+    await this.until(isDone, cluster.nowMs + CALM_WITHIN_MS);
+    try {
+      if (!cluster.violation && !isDone())
+        throw new Violation('erased', 'what was deleted is not erased on all servers');
+      if (!cluster.violation) author.judge();
+    } catch (error) {
+      cluster.fail('the author', error);
+    }
+    author.stop();
   }
 
   private async goOnWithoutBalancer(): Promise<void> {

@@ -6,6 +6,7 @@
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import type { DurableWrite, StoredState } from '../../src/paxos/effects';
 import { openDisk } from '../../src/storage/server-storage';
+import { setAside } from '../../src/storage/set-aside';
 import type { KeptFile, Storage } from '../../src/storage/storage';
 import { hardState, StorageModel, value } from '../contract/storage';
 import { seeds } from '../seeds';
@@ -61,6 +62,7 @@ class Server {
         this.unfinished = model.stored;
         await storage.write(writes);
         this.stored = this.unfinished;
+        if (this.random.next() < 0.1) await storage.erase(0, String(this.round));
         if (this.random.next() < 0.1) {
           const text = `file ${String(this.round).padStart(15, '0')}`;
           this.kept.push(await storage.keep('history', this.round, [Buffer.from(text.repeat(50)), Buffer.from(text)]));
@@ -142,4 +144,63 @@ test('a loss of power at any call of the first start leaves a folder that can be
       await server.check();
     }
   }
+});
+
+describe('an erasure', () => {
+  const atOnce: CallRunner = async (call) => call.run();
+  const holding = (files: VirtualFiles, text: string) =>
+    files.paths().filter((path) => files.get(path).read(0, Infinity).includes(text));
+
+  /** The secret is in files of the journal that are free, in the one that is written to, and in what was put aside. */
+  async function withSecret(files: VirtualFiles): Promise<Storage> {
+    let storage: Storage | undefined;
+    for (const life of [1, 2]) {
+      if (life > 1) await setAside(diskOf(files), 'disk', false);
+      storage = await openOn(files, atOnce);
+      await storage.load();
+      for (let round = 0; round < 40; round += 1)
+        await storage.write([
+          { state: hardState(round), accepted: [value(round, round < 38 ? 'secret '.repeat(100) : 'kept')] },
+        ]);
+    }
+    return storage as Storage;
+  }
+
+  test('waits for the cut, and then leaves nothing of what was cut off, also after a loss of power', async () => {
+    const files = new VirtualFiles();
+    const storage = await withSecret(files);
+    expect(await storage.erase(38, 'first')).toBe(false);
+    await storage.write([{ cut: 38 }]);
+    expect(holding(files, 'secret').length).toBeGreaterThan(4);
+    expect([await storage.erase(38, 'first'), await storage.erased()]).toEqual([true, 'first']);
+    files.losePower(seededRandom(1), 1);
+    expect(holding(files, 'secret')).toEqual([]);
+    expect((await (await openOn(files, atOnce)).load())?.accepted.map(({ round }) => round)).toEqual([38, 39]);
+  });
+
+  test('is repeated when a value that was not committed is replaced', async () => {
+    const files = new VirtualFiles();
+    const storage = await withSecret(files);
+    await storage.write([{ accepted: [value(1000, 'secret of a deposed leader')], cut: 38 }]);
+    await storage.erase(38, 'first');
+    await storage.write([{ accepted: [value(1000, 'what was chosen')] }]);
+    expect(holding(files, 'secret')).toEqual([]);
+  });
+
+  test('leaves alone what was put aside after it', async () => {
+    const files = new VirtualFiles();
+    const storage = await withSecret(files);
+    await storage.erase(0, 'first');
+    await setAside(diskOf(files), 'disk', false);
+    const next = await openOn(files, atOnce);
+    await next.load();
+    await next.write([{ state: hardState(0) }]);
+    expect([await next.erased(), await next.erase(0, 'first'), files.paths('damaged').length > 0]).toEqual([
+      '',
+      true,
+      true,
+    ]);
+    await next.erase(0, 'second');
+    expect(files.list('')).not.toContain('damaged');
+  });
 });

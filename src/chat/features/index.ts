@@ -1,5 +1,6 @@
 /** All features of the chat. Add new ones at the end: the place gives their commands, events and queries their numbers. */
 import { away } from './away';
+import { changes } from './changes';
 import { devices } from './devices';
 import { invitations } from './invitations';
 import { lines } from './lines';
@@ -29,4 +30,5 @@ export const FEATURES = [
   reactions,
   people,
   roomLife,
+  changes,
 ] as const;

@@ -1,48 +1,56 @@
 /** What people say, in rooms and to each other. */
 
-import { checked, count, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
+import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import type { Application } from '../apply';
-import { notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
+import { noSuchLine, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
 import type { Refusal } from '../events';
 import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS } from '../limits';
 import { isConversation } from '../names';
 import type { Person } from '../people';
-import { conversationKey, type EditableRoom } from '../rooms';
+import { conversationKey, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
 import { excerpt, refuseText, textsTo } from '../text';
 
 /** How a line is meant: `action` is posted with `/me`; nobody, and no bot, answers a `notice` by itself. */
-export const LineKind = oneOf(['message', 'action', 'notice']);
+export const LINE_KINDS = ['message', 'action', 'notice'] as const;
+export const LineKind = oneOf(LINE_KINDS);
 export type LineKind = Of<typeof LineKind>;
 
 /** As many as IRC allows a client. */
 const MAX_TAGS_BYTES = 4094;
 /** The tags of an IRC client, as it writes them. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
+/** The index of the line that it answers. That line may have been deleted. */
+const target = optional(countFrom(1));
+/** `edited`: only from the history, which has the latest text in place of the first one. */
+const DETAILS = { tags, edited: optional(flag) };
 
 /** A line for a room, as clients keep it. They send several in a row as one `Lines`. */
-export const Say = typed('say', { room: text, text, kind: LineKind, tags });
+export const Say = typed('say', { room: text, text, kind: LineKind, tags, target });
 
-const LINES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: LineKind, tags };
+const LINES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: LineKind, tags, target };
 /** Counts as one command for each text. Each has an outcome of its own, so `applyLines` carries it out. */
 const Lines = checked(
   { ...typed('lines', LINES_FIELDS), type: 'lines', isPublic: false } as const,
-  (sent) => sent.tags === undefined || sent.texts.count === 1,
-  'tags on several lines',
+  (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
+  'tags or a target on several lines',
 );
 export type Lines = Of<typeof Lines>;
 
 /** A message to one person, whether they are here or not. */
-const direct = command('direct', { nick: text, text, kind: LineKind, tags }, (request, sent): Result => {
+const direct = command('direct', { nick: text, text, kind: LineKind, tags, target }, (request, sent): Result => {
   const { state, person } = request;
   const refusal =
     refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
   const key = conversationFor(state, person, sent.nick);
   if (typeof key !== 'string') return key;
-  return refuseRoom(state, key, person) ?? request.emit(roomOfKey(state, key, key, person), sent);
+  const other = refuseRoom(state, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent.target);
+  if (other) return other;
+  state.edit(request.author.session).lines += 1;
+  return request.emit(roomOfKey(state, key, key, person), sent);
 });
 
 /** Tags without a line, for a room or for `@nick`. Only IRC clients get them. */
@@ -80,9 +88,9 @@ const conversations = query(
 export const lines = feature({
   commands: [Lines, internal(direct), internal(sendTags)],
   events: [
-    line('message', 'posted', { tags }),
-    line('action', 'posted', { tags }),
-    line('notice', 'posted', { tags }),
+    line('message', 'posted', DETAILS),
+    line('action', 'posted', DETAILS),
+    line('notice', 'posted', DETAILS),
     // Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log.
     line('lost', 'written', {}),
     event('tags', { words: ({ nick, text }) => `${nick} marked a line: ${text}` }),
@@ -94,6 +102,11 @@ export const lines = feature({
 export function refuseTags(written: string | undefined, { textBytes }: Pick<ChatLimits, 'textBytes'>): Result {
   if (written === undefined) return undefined;
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
+}
+
+function refuseTarget(room: Room | undefined, name: string, index = 0): Result {
+  const { lines = 0 } = room ?? {};
+  return index > lines ? noSuchLine({ lines }, name, index) : undefined;
 }
 
 /** The key of the conversation with somebody who would read it: not with somebody who was forgotten or removed. */
@@ -122,12 +135,15 @@ export function applyLines(application: Application, session: EditableSession, l
   const details = lines.tags && JSON.stringify({ tags: lines.tags });
   const post = (from: number, to: number): LinesResult => {
     const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
-    application.addRun(room as EditableRoom, author, kind, texts.slice(from, to), undefined, details);
+    application.addRun(room as EditableRoom, author, kind, texts.slice(from, to), lines.target, details);
+    session.lines += to - from;
     return { count: to - from };
   };
   const refuse = () =>
     refuseTags(lines.tags, state.limits) ??
-    (room ? refuseInRoom(application, person.key, room) : notInRoom(lines.room));
+    (room
+      ? (refuseTarget(room, lines.room, lines.target) ?? refuseInRoom(application, person.key, room))
+      : notInRoom(lines.room));
   // Fast path: most lines are valid, and then need no check one by one. In slow mode each line counts.
   if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
   const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());

@@ -1,10 +1,11 @@
-/** What operators do about people: give a role, recover an account, remove somebody, and see who is who (ADR 36). */
-import { count, flag, listOf, oneOf, record, text, type ValuesOf } from '../../lib/schema';
-import type { Application, Author } from '../apply';
+/** What operators do about people: give a role, recover an account, remove or erase somebody, and see who is who (ADR 36). */
+import { counted } from '../../lib/format';
+import { count, flag, listOf, oneOf, record, text, type ValuesOf, withDefault } from '../../lib/schema';
+import type { Application, Author, Request } from '../apply';
 import { refuseCode, roomOfKey } from '../checks';
 import type { Rescue } from '../commands';
 import type { Refusal } from '../events';
-import { type Asking, feature, internal, listed, query } from '../feature';
+import { type Asking, event, feature, internal, listed, query } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
@@ -17,6 +18,9 @@ import { excerpt, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, useWords } from './devices';
 import { LINK_MS } from './invitations';
 import { type Done, operatorCommand, reason } from './moderation';
+
+/** How many rooms and conversations get an event when somebody is erased. */
+const MAX_TOLD_ROOMS = 768;
 
 const setRole = operatorCommand(
   'role',
@@ -53,12 +57,13 @@ const recover = operatorCommand('recover', { nick: text, code: text }, (request,
 
 /** Their lines and their nick stay. A guest, and somebody who has not used their invitation, is forgotten. */
 const removePerson = operatorCommand('remove-person', { who: text, text: reason }, (request, { who, text }): Done => {
-  const { application, state, author } = request;
+  const { state } = request;
   const found = findPerson(state, who) ? findPresent(state, who) : unknown(who);
   if (!('key' in found)) return found;
-  const refusal = refuseLast(state, found);
-  if (refusal) return refusal;
-  const person = state.editPerson(found.key);
+  return refuseLast(state, found) ?? remove(request, state.editPerson(found.key), text);
+});
+
+function remove({ application, state, author }: Request, person: EditablePerson, text: string): string {
   const told: Refusal = { code: 'removed', message: withReason(`${author.nick} has removed you from this chat`, text) };
   const why = `was removed by ${author.nick}`;
   if (person.until > 0) forget(application, person, why, told);
@@ -70,7 +75,39 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
     state.setRights(person, 'member', 'removed');
   }
   return `removed ${person.nick}`;
-});
+}
+
+/** Removes somebody, and deletes all their lines, edits and reactions. Without `confirmed` it is refused, and says how many lines. */
+const erasePerson = operatorCommand(
+  'erase-person',
+  { who: text, confirmed: withDefault(flag, false) },
+  (request, { who, confirmed }): Done => {
+    const { application, state } = request;
+    const found = findPerson(state, who) ?? unknown(who);
+    if (!('key' in found)) return found;
+    const { key, nick, number } = found;
+    const lines = counted(
+      state.sessionsOf(key).reduce((sum, session) => sum + session.lines, found.lines),
+      'line',
+    );
+    if (key === request.person.key) return { code: 'last-device', message: 'ask another operator to erase you' };
+    if (!confirmed) {
+      const message = `${nick} has written ${lines}; this would remove ${nick}, and erase all of them for everybody`;
+      return { code: 'deletes-lines', message };
+    }
+    // Whoever has their lines on a screen is told.
+    const rooms = new Set(state.memberships(key).map(({ room }) => room));
+    for (const room of [...rooms].slice(0, MAX_TOLD_ROOMS).flatMap((one) => state.roomsByKey.get(one) ?? [])) {
+      if (!room.isDeleted) application.addAbout(room, found, { kind: 'erased', person: number }, request.author.number);
+    }
+    if (found.state !== 'removed') remove(request, state.editPerson(key), '');
+    if (state.people.has(key)) state.editPerson(key).lines = 0;
+    state.unerased.addAuthor(number, state.position);
+    return `erased ${nick} with ${lines}`;
+  },
+);
+
+const erased = event('erased', { details: { person: count }, words: ({ nick }) => `all lines of ${nick} were erased` });
 
 /** Says why the key of a server cannot make this operator; undefined: it can. */
 export function refuseRescue(state: ChatState, { nick, code }: Rescue): Refusal | undefined {
@@ -276,4 +313,8 @@ const account = query(
   },
 );
 
-export const people = feature({ commands: [setRole, internal(recover), removePerson], queries: [accounts, account] });
+export const people = feature({
+  commands: [setRole, internal(recover), removePerson, erasePerson],
+  events: [erased],
+  queries: [accounts, account],
+});

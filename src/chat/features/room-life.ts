@@ -46,7 +46,7 @@ const deleteRoom = command(
     if (kept > 0 && !asked.confirmed)
       return { code: 'deletes-lines', message: `this would delete ${what} for everybody` };
     // Only the news of it can still be read.
-    Object.assign(room, { floor: endOf(room), marks: [] });
+    state.moveFloor(room, endOf(room));
     request.emit(room, { kind: 'room-deleted' });
     for (const key of room.members) endMembership(state.editPerson(key), room.key, state.position);
     const nobody = { members: [], operators: [], invited: [], speakers: [], quiet: [], recentPosts: [] };

@@ -44,10 +44,11 @@ export type WindowCommand =
 
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
-/** Posts a text in a room or, for `@nick`, to one person. */
-export function say(room: string, text: string, kind: LineKind): Action {
-  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), text, kind });
-  return inRoom(room, (name) => post({ type: 'say', room: name, text, kind }));
+/** Posts a text in a room or, for `@nick`, to one person. @param target the line that it answers; 0: the one that is meant */
+export function say(room: string, text: string, kind: LineKind, target?: number): Action {
+  const said = { text, kind, ...(target !== undefined && { target }) };
+  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
+  return inRoom(room, (name) => post({ type: 'say', room: name, ...said }));
 }
 
 export function post(command: Command): Action {

@@ -1,5 +1,6 @@
 /** How a command is described: how it is typed, its object in `--json`, its help, and what it does. */
 import type { Fields, ValuesOf } from '../../lib/schema';
+import type { MessageEvent } from '../session/events';
 import type { Action } from './actions';
 
 export type Mode = 'window' | 'plain' | 'json';
@@ -32,10 +33,12 @@ export interface LineAction {
   readonly title: string;
   /** Alt and this letter begin it. */
   readonly key: string;
-  /** What is typed for the person then. */
-  readonly start: string;
+  /** What is typed for the person then; undefined: nothing has to be, and the command runs at once. */
+  readonly start?: (line: MessageEvent) => string;
+  /** Whose lines it is mostly for. With `own`, the person's last line is meant unless one was picked. */
+  readonly of?: 'own';
   /** Arguments that one click can choose. */
-  readonly choices: readonly string[];
+  readonly choices?: readonly string[];
 }
 
 export interface JsonForm {

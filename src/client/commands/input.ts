@@ -1,7 +1,7 @@
 /** Reads lines of input, typed ones and JSON, and writes the text of `/help`. */
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
-import { count, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
+import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
@@ -34,7 +34,7 @@ export function isCommand(line: string): boolean {
 
 function withArguments(entry: CommandEntry, typed: string, room: string): Action {
   const { name, usage } = entry;
-  if (usage.includes('|')) return entry.action(typed, '', room);
+  if (usage.includes('|') || usage.startsWith('[#INDEX] ')) return entry.action(typed, '', room);
   const wanted = usage.split(' ').filter((word) => word !== '');
   const last = wanted.at(-1)?.replace(/[[\]]/g, '') ?? '';
   const [first, second] = wanted.length < 2 ? [typed, ''] : split(typed);
@@ -67,9 +67,9 @@ const MAX_QUOTED_UNITS = 32;
 const JSON_FORMS: readonly JsonForm[] = [
   jsonForm(
     'post',
-    { text, room: optional(text), action: optional(flag), notice: optional(flag) },
+    { text, room: optional(text), action: optional(flag), notice: optional(flag), target: optional(countFrom(1)) },
     ({ text, ...how }, room) => {
-      return say(room, text, how.action ? 'action' : how.notice ? 'notice' : 'message');
+      return say(room, text, how.action ? 'action' : how.notice ? 'notice' : 'message', how.target);
     },
   ),
   jsonForm('command', { text, room: optional(text) }, ({ text }, room) => parseInput(text, room, 'json')),

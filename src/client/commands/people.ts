@@ -21,6 +21,7 @@ export const PEOPLE_FOR_OPERATORS = [
   ['/people role NICK operator|member', 'give somebody that role'],
   ['/people recover NICK', 'end all their devices and passwords, and get a new link for them; undoes remove'],
   ['/people remove NICK [WHY]', 'put somebody out at once; their lines and their nick stay'],
+  ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
 ] as const;
 
 /** Those that do not follow from a command of the chat. */
@@ -47,10 +48,12 @@ function people(typed: string): Action {
       return withNick(invite({ type: 'recover', nick }));
     case 'remove':
       return nick === '' ? needs('people remove', 'NICK') : post({ type: 'remove-person', who: nick, text: rest });
+    case 'erase':
+      return withNick(post({ type: 'erase-person', who: nick, confirmed: true }));
     case 'role':
       if (rest !== 'operator' && rest !== 'member') return needs('people role', 'NICK, and operator or member');
       return post({ type: 'role', who: nick, role: rest });
     default:
-      return who === '' ? here(verb) : needs('people', 'a MASK; or invite, list, show, role, recover or remove');
+      return who === '' ? here(verb) : needs('people', 'a MASK; or invite, list, show, role, recover, remove or erase');
   }
 }

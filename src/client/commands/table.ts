@@ -37,6 +37,12 @@ export const COMMANDS: readonly CommandEntry[] = [
 
 /** The commands that windows offer for a line. */
 export const LINE_COMMANDS = COMMANDS.flatMap(({ onLine, action }) => (onLine ? [{ ...onLine, action }] : []));
+export type LineCommand = (typeof LINE_COMMANDS)[number];
+
+/** The one that a title names. */
+export function lineCommand(title: string): LineCommand {
+  return LINE_COMMANDS.find((one) => one.title === title) as LineCommand;
+}
 
 /** The topic of `/help` about the commands for operators. No command has this name. */
 export const OPERATORS = 'operators';

@@ -2,10 +2,12 @@
 
 import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
-import { text } from '../../lib/schema';
+import { count, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
 import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say } from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
+
+const LINE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
 
 export const TALK: readonly CommandEntry[] = [
   {
@@ -57,11 +59,45 @@ export const TALK: readonly CommandEntry[] = [
     action: (to, text) => say(isConversation(to) ? to : bareRoom(to), text, 'notice'),
   },
   {
+    name: 'reply',
+    usage: '[#INDEX] TEXT',
+    help: 'answer the line that you picked, or the last one',
+    action: (typed, _, room) => withLine('reply', typed, (index, text) => say(room, text, 'message', index)),
+    onLine: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
+  },
+  {
+    name: 'thread',
+    usage: '[#INDEX]',
+    help: 'show a line with all that it answers, and all answers to it',
+    action: (line, _, room) =>
+      ofLine('thread', line, room, (name, index) => ask({ type: 'thread', room: name, index })),
+    json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
+      ask({ type: 'thread', room, index }),
+    ),
+    onLine: { title: 'Thread', key: 'o' },
+  },
+  {
+    name: 'edit',
+    usage: '[#INDEX] TEXT',
+    help: 'replace the text of your last line, or of one that you picked; s/old/new/ replaces a part',
+    action: (typed, _, room) =>
+      withLine('edit', typed, (index, text) => inRoom(room, (name) => post({ type: 'edit', room: name, index, text }))),
+    onLine: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
+  },
+  {
+    name: 'delete',
+    usage: '[#INDEX]',
+    help: 'delete your last line, or one that you picked, and erase it from all servers',
+    action: (line, _, room) =>
+      ofLine('delete', line, room, (name, index) => post({ type: 'delete', room: name, index })),
+    onLine: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
+  },
+  {
     name: 'react',
     usage: 'EMOJI [#INDEX]',
     help: 'react to the line that you picked, or to the last one: /react tada',
     action: (emoji, line, room) => react('react', emoji, line, room),
-    onLine: { title: 'React', key: 'r', start: '/react :', choices: ['👍', '❤️', '🎉', '😄', '👀'] },
+    onLine: { title: 'React', key: 'r', start: () => '/react :', choices: ['👍', '❤️', '🎉', '😄', '👀'] },
   },
   {
     name: 'unreact',
@@ -116,9 +152,21 @@ export const OWN_POSTS: readonly CommandEntry[] = [
   },
 ];
 
+/** For a command with a text, before which the number of a line may stand. @param action gets 0 if none does */
+function withLine(name: string, typed: string, action: (index: number, text: string) => Action): Action {
+  const [, index = '0', text = typed] = /^#([1-9]\d{0,14})(?:\s|$)(.*)$/s.exec(typed) ?? [];
+  return text.trim() === '' ? needs(name, 'a TEXT') : action(Number(index), text);
+}
+
+/** For a command that takes only the number of a line. @param action gets 0 without one */
+function ofLine(name: string, line: string, room: string, action: (room: string, index: number) => Action): Action {
+  if (!LINE_NUMBER.test(line)) return problem(`/${name} takes the number of a line, such as #12, or nothing`);
+  return inRoom(room, (where) => action(where, Number(line.replace('#', ''))));
+}
+
 /** @param typed an emoji, or its name. A name that is not known needs both its colons */
 function react(name: 'react' | 'unreact', typed: string, line: string, room: string): Action {
-  if (!/^(#?[1-9]\d{0,14})?$/.test(line)) return needs(name, 'EMOJI, and maybe the number of a line: #12');
+  if (!LINE_NUMBER.test(line)) return needs(name, 'EMOJI, and maybe the number of a line: #12');
   const [, short] = /^:?([\w+-]*):?$/.exec(typed) ?? [];
   const emoji = short === undefined ? withEmoji(typed) : emojiOf(`:${short.toLowerCase()}:`);
   if (short !== undefined && emoji.startsWith(':') && (emoji !== typed || short === '')) {

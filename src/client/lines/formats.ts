@@ -5,16 +5,27 @@ import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { ClientEvent } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { dayInWords, isSameDay } from '../text/dates';
-import { answerLines, auditLines, foundLines, invitationLines, logLine, missingText, outageText } from '../text/events';
+import {
+  answerLines,
+  auditLines,
+  erasedText,
+  foundLines,
+  invitationLines,
+  logLine,
+  missingText,
+  outageText,
+  threadLines,
+} from '../text/events';
 import { inertLine } from '../text/inert';
+import type { RecentLines } from '../text/recent';
 import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
 export interface LineFormat {
   /** @param room the current room @returns what the line asks for, and an id for the answer */
   parse(line: string, room: string): { readonly action: Action; readonly id: string };
-  /** @param nick the user's nick before the event */
-  show(event: ClientEvent, nick: string): string;
+  /** @param nick the user's nick before the event @param recent the lines before it */
+  show(event: ClientEvent, nick: string, recent?: RecentLines): string;
   /** @param about as for `helpLines` */
   help(about: string): string;
   /** Says that typed lines go to another room from now on. */
@@ -53,8 +64,8 @@ export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
   return {
     errorsAreEvents: false,
     parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
-    show: (event, nick) => {
-      const lines = linesOf(event, { nick, ignored }, page);
+    show: (event, nick, recent) => {
+      const lines = linesOf(event, { nick, ignored }, page, recent);
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
     },
     help: (about) => `${helpLines(about, 'plain').join('\n')}\n`,
@@ -82,14 +93,21 @@ class Page {
   }
 }
 
-function linesOf(event: ClientEvent, viewer: Pick<Viewer, 'nick' | 'ignored'>, page: Page): readonly string[] {
+function linesOf(
+  event: ClientEvent,
+  viewer: Pick<Viewer, 'nick' | 'ignored'>,
+  page: Page,
+  recent?: RecentLines,
+): readonly string[] {
   const { nick, ignored } = viewer;
   switch (event.type) {
     case 'presence':
       if (event.room === '' || event.again) return [];
       return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
-    case 'message':
-      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
+    case 'message': {
+      const answered = event.target === undefined ? undefined : recent?.targetOf(event);
+      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored, answered));
+    }
     case 'history':
       if (event.room === AUDIT_ROOM) return remarks(auditLines(event));
       return withoutIgnored(ignored, event.lines)
@@ -103,6 +121,10 @@ function linesOf(event: ClientEvent, viewer: Pick<Viewer, 'nick' | 'ignored'>, p
       return remarks([missingText(event)]);
     case 'found':
       return remarks(foundLines(event, ignored));
+    case 'thread':
+      return remarks(threadLines(event, ignored));
+    case 'erased':
+      return remarks([erasedText(event)]);
     case 'answer':
       return remarks(answerLines(event));
     case 'why':

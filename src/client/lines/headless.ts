@@ -9,9 +9,11 @@ import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
+import { type LinesAtHand, withLineMeant } from '../commands/line-meant';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
+import { RecentLines } from '../text/recent';
 import { CALL_PAUSE_MS, concerns } from '../text/relevance';
 import type { LineFormat } from './formats';
 import { Output, readLines } from './streams';
@@ -50,6 +52,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const CLOSE_MS = 1000;
 /** With this many posts without an outcome, no more input is read. */
 const MANY_POSTS = 8192;
+/** How many lines are remembered, for quotations and for commands that name no line. */
+const RECENT_LINES = 1000;
 
 /** A command that deletes lines, which the person may have to confirm. */
 interface TypedDeletion {
@@ -70,6 +74,7 @@ class Headless {
   private readonly output: Output;
   private readonly currentRoom: CurrentRoom;
   private readonly outcome = new Outcome();
+  private readonly recent = new RecentLines(RECENT_LINES);
   /** The nick that the user has read last. */
   private nick: string;
   private hasFoundServer = false;
@@ -152,7 +157,10 @@ class Headless {
   private read(text: string, line: number): ReturnType<LineFormat['parse']> {
     const { format, commands } = this.options;
     const { room } = this.currentRoom;
-    if (commands || !text.startsWith('/')) return format.parse(text, room);
+    if (commands || !text.startsWith('/')) {
+      const { action, id } = format.parse(text, room);
+      return { id, action: withLineMeant(action, commands ? text : '', this.linesIn) };
+    }
     if (!this.hasHintedAtCommands && isCommand(text)) {
       this.hasHintedAtCommands = true;
       this.complain(`line ${line} was posted as text; to run such lines as commands, use --commands`);
@@ -160,12 +168,19 @@ class Headless {
     return { action: say(room, text, 'message'), id: '' };
   }
 
+  private readonly linesIn = (room: string): LinesAtHand => ({
+    picked: undefined,
+    isPosting: this.client.unconfirmedLines > 0,
+    last: () => this.recent.last(room)?.index,
+    lastOwn: () => this.recent.last(room, this.client.person),
+  });
+
   /** If a command deletes lines, the person has to read how many, and enter the command again. */
   private withConfirmation(command: Command, typed: string, line: number): Command {
     const before = this.deleting;
     this.deleting = undefined;
     if (!('confirmed' in command) || !this.options.input.isTTY) return command;
-    const { room } = command;
+    const { room } = this.currentRoom;
     const confirmed = before?.hasWarned === true && before.typed === typed && before.room === room;
     if (!confirmed) this.deleting = { typed, room, line, hasWarned: false };
     return { ...command, confirmed };
@@ -332,7 +347,8 @@ class Headless {
   }
 
   private print(event: ClientEvent): void {
-    const text = this.options.format.show(event, this.nick);
+    const text = this.options.format.show(event, this.nick, this.recent);
+    if (event.type === 'message' || event.type === 'presence') this.recent.add(event);
     this.nick = this.client.nick;
     if (text === '') return;
     this.output.write(text);

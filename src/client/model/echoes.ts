@@ -37,8 +37,14 @@ export function roomOfPost(command: PostCommand): string {
 }
 
 export function addEcho(room: RoomModel, id: string, nick: string, command: PostCommand, state: EchoState): RoomModel {
-  const { text, kind } = command;
-  return { ...room, echoes: [...room.echoes, { id, nick, text, ...marksOf(kind), state, resends: 0, position: 0 }] };
+  const { text, kind, target } = command;
+  return {
+    ...room,
+    echoes: [
+      ...room.echoes,
+      { id, nick, text, ...marksOf(kind), ...(target && { target }), state, resends: 0, position: 0 },
+    ],
+  };
 }
 
 /** The room after an event about own posts. These may belong to other rooms. */
@@ -79,6 +85,7 @@ export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reas
     nick,
     text,
     ...marksOf(kindOf(how)),
+    ...(how.target && { target: how.target }),
     reason,
     time,
   };

@@ -3,7 +3,7 @@
  * Lines are never changed in place, so a view sees what to draw again by comparing them. Pure.
  */
 import type { Preferences } from '../../config/preferences';
-import type { MessageEvent, OutageEvent, RoomEvent } from '../session/events';
+import type { FoundEvent, MessageEvent, OutageEvent, RoomEvent, ThreadEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
 import type { List } from './list';
 import type { RoomModel } from './room';
@@ -18,6 +18,8 @@ export interface NoticeLine {
   readonly type: 'notice';
   readonly text: string;
   readonly time: number;
+  /** The lines that the text lists. It is written again when one of them changes. */
+  readonly listing?: FoundEvent | ThreadEvent;
 }
 
 /** Shows that the client changed from one server to another. */
@@ -28,7 +30,10 @@ export interface OutageLine {
 }
 
 /** What somebody said, and how. */
-export type Said = Pick<MessageEvent, 'nick' | 'nickNow' | 'text' | 'action' | 'notice'>;
+export type Said = Pick<
+  MessageEvent,
+  'nick' | 'nickNow' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted'
+>;
 
 /** An old line has the present nick of its author, as somebody else may have the old one now. */
 export function shownNick({ nick, nickNow }: Pick<Said, 'nick' | 'nickNow'>): string {
@@ -82,6 +87,15 @@ export function logLineBefore(lines: List<Line>, at: number): LogLine | undefine
 
 export function lastLogLine({ lines }: Pick<RoomModel, 'lines'>): LogLine | undefined {
   return logLineBefore(lines, lines.length);
+}
+
+/** The last message of a person that is loaded, and was not deleted. */
+export function lastMessageOf({ lines }: Pick<RoomModel, 'lines'>, person: number): MessageEvent | undefined {
+  for (let at = lines.length - 1; at >= 0; at -= 1) {
+    const line = lines.at(at);
+    if (line?.type === 'message' && line.author === person && !line.deleted) return line;
+  }
+  return undefined;
 }
 
 export function firstLogLine(lines: List<Line>): LogLine | undefined {

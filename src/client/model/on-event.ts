@@ -11,7 +11,8 @@ import {
 } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, foundLines, invitationLines, outageText } from '../text/events';
+import { answerLines, auditLines, erasedText, invitationLines, outageText } from '../text/events';
+import { onQuoted, showListing } from './changes';
 import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
 import { leaveRoom } from './drafts';
@@ -40,9 +41,11 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'ack':
     case 'cancelled':
       return noEffects(changeRooms(model, (room) => afterPostNews(room, event)));
-    case 'history':
+    case 'history': {
       if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
-      return onHistory(model, event);
+      const quoted = onQuoted(model, event);
+      return quoted ? noEffects(quoted) : onHistory(model, event);
+    }
     case 'welcome':
       return onWelcome(model, event);
     case 'status':
@@ -69,9 +72,11 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(changeCurrent(model, (room) => appendNotice(room, line, outageText(event))));
     }
     case 'found':
-      return noEffects(
-        onFoundInOne(model, event) ?? notice(model, foundLines(event, model.preferences.ignored).join('\n')),
-      );
+      return noEffects(onFoundInOne(model, event) ?? showListing(model, event));
+    case 'thread':
+      return noEffects(showListing(model, event));
+    case 'erased':
+      return noEffects(notice(model, erasedText(event)));
     case 'why':
       return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
@@ -117,7 +122,11 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     JOIN_REFUSALS.includes(code) &&
     roomsOf(model).find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
   if (refused) return notice(leaveRoom(model, refused.name), `error: ${message}`);
-  const asked = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onFoundInOne(model, { id });
+  const asked =
+    onFetchError(model, event) ??
+    onGotoError(model, id, message) ??
+    onFoundInOne(model, { id }) ??
+    onQuoted(model, { id });
   if (asked) return asked;
   const request = model.deletion;
   if (code === 'deletes-lines' && request?.id === id) {

@@ -1,16 +1,17 @@
 /** A line of the log arrives. Its room is found once, changed, and put back once. Pure. */
-import { amended, changesTarget } from '../../chat/kinds';
+import { changesTarget } from '../../chat/kinds';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { inertLine } from '../text/inert';
 import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
+import { changeLines, changeTarget } from './changes';
 import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-lines';
 import { goOnAfterJoin } from './goto';
 import { askAbout, onEntered, showJoined } from './joining';
-import { appendNotice, lastLogLine, replaceMessage } from './lines';
+import { appendNotice, lastLogLine } from './lines';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
 import {
@@ -43,7 +44,7 @@ export function onMessage(before: ChatModel, event: MessageEvent): Updated {
 
 function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
   const viewer = viewerOf(before, room);
-  const { model: longer, effects } = fetchNewGap(afterMessage(room, event, viewer));
+  const { model: longer, effects } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
   const model = replaceRoom(before, room, longer);
   const notification = notificationOf(model, event, viewer);
   if (notification) return { model: { ...model, notifiedAt: model.time }, effects: [...effects, notification] };
@@ -82,7 +83,7 @@ function closeIdleConversation(model: ChatModel): ChatModel {
 /** The notification for a new message that is for this person or mentions them; undefined if they see it arrive. */
 function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
-  if (preferences.notify === 'off' || event.earlier || viewer.seesEnd) return undefined;
+  if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
   if (!isOfOthers(viewer, event) || !concerns(event, viewer)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < CALL_PAUSE_MS) return undefined;
@@ -97,7 +98,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const nick = event.event === 'nick' ? event.text : before.nick;
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
-  if (changesTarget(event.event)) return noEffects(changeTarget(before, event));
+  if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeLines(before, event));
   if (event.again) return noEffects(showJoined(before, event) ?? before);
   const isOwnDeed = event.nick === before.nick;
   if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
@@ -117,16 +118,6 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   // Lines from before the join may have opened the room already, but then its list of people is still empty.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(model, event), effects }, (next) => goOnAfterJoin(next, event.room));
-}
-
-/** The event is shown in its target. If that is not loaded, it will come with the event in it. */
-function changeTarget(model: ChatModel, event: RoomEvent): ChatModel {
-  const { conversation } = event;
-  // Somebody who catches up gets it with the other person's present nick, before they hear of the new nick.
-  const renamed = () => roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
-  const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
-  const changed = room && replaceMessage(room, event.target ?? 0, (line) => amended(line, event.event, event));
-  return room && changed ? replaceRoom(model, room, changed) : model;
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {

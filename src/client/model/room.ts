@@ -2,7 +2,7 @@
 import { fold } from '../../chat/names';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
-import { eventText } from '../text/events';
+import { eventText, shownText } from '../text/events';
 import type { Viewer } from '../text/relevance';
 import { type Echo, hasMessage, withoutEchoOf } from './echoes';
 import {
@@ -49,6 +49,11 @@ export interface RoomModel {
   readonly gapAsked: number | undefined;
   /** The index of the message that was picked, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
+  /** Lines that replies answer and that are not loaded, by index. */
+  readonly quoted: ReadonlyMap<number, MessageEvent | 'asked' | 'gone'>;
+  /** Whether it has had a reply, and a notice that lists lines. Without them, nobody has to look through its lines for such. */
+  readonly hasReplies: boolean;
+  readonly hasListing: boolean;
   /** undefined if the end of the room is shown. */
   readonly scrolled: Scrolled | undefined;
   /** Whether there are earlier lines to fetch. `unasked`: none were fetched yet, so the last lines are fetched unasked. */
@@ -99,6 +104,9 @@ const NOTHING_HEARD = {
   gapAsked: undefined,
   highlighted: undefined,
   earlier: 'unasked',
+  quoted: new Map(),
+  hasReplies: false,
+  hasListing: false,
 } as const;
 
 export function newRoom(name: string, draftId: number): RoomModel {
@@ -125,7 +133,7 @@ function withLogName(room: RoomModel, name: string): RoomModel {
 }
 
 export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
-  const room = withLogName(before, event.room);
+  const room = withLogName(event.target ? { ...before, hasReplies: true } : before, event.room);
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierLine(room, event) : addNewLine(room, event);
   if (longer === room) return { ...room, echoes };
@@ -162,7 +170,8 @@ export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent,
   const deletedThrough = isStart ? Math.max(room.deletedThrough, linesBefore(first)) : room.deletedThrough;
   const positions = new Set(lines.map(({ position }) => position));
   const echoes = room.echoes.filter(({ position }) => !positions.has(position));
-  const longer = { ...insertLines(room, lines), echoes, earlier, deletedThrough };
+  const hasReplies = room.hasReplies || lines.some(({ target }) => target);
+  const longer = { ...insertLines(room, lines), echoes, earlier, deletedThrough, hasReplies };
   const counted = viewer.seesEnd ? longer : recountUnread(longer, viewer);
   // If there are too many lines, drops those at the other end, not those that were just fetched.
   return isOldest ? dropNewest(counted, MAX_LINES_SCROLLED) : dropOldest(counted, MAX_LINES_SCROLLED);
@@ -188,6 +197,7 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
     echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.lines, position)),
     readThrough: room.readThrough ?? other.readThrough,
     failed: [...room.failed, ...other.failed],
+    hasReplies: room.hasReplies || other.hasReplies,
     unread: room.unread + other.unread,
     mentions: room.mentions + other.mentions,
     draft,
@@ -224,7 +234,7 @@ function asPast(line: Line): Line {
   const { time } = line;
   switch (line.type) {
     case 'message':
-      return { type: 'past', nick: line.nick, text: line.text, ...marksOf(kindOf(line)), time };
+      return { type: 'past', nick: line.nick, text: shownText(line), ...marksOf(kindOf(line)), time };
     case 'presence':
       return { type: 'notice', text: eventText(line), time };
     default:

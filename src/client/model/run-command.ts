@@ -4,8 +4,10 @@ import type { Command } from '../../chat/commands';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
 import { type Action, say, type WindowCommand } from '../commands/actions';
-import type { LineAction } from '../commands/entry';
 import { helpLines, parseInput } from '../commands/input';
+import { NO_LINE, UNCONFIRMED, withLineMeant } from '../commands/line-meant';
+import type { LineCommand } from '../commands/table';
+import type { MessageEvent } from '../session/events';
 import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
 import { withEmoji } from '../text/emoji';
@@ -17,7 +19,7 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { fetchHistory } from './fetch-lines';
 import { goToFirstUnread, goToPlace } from './goto';
-import { logLineBefore, scrollToEnd } from './lines';
+import { findMessage, lastMessageOf, logLineBefore, scrollToEnd } from './lines';
 import { List } from './list';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
@@ -67,13 +69,13 @@ export function enter(model: ChatModel): Updated {
   if (problem !== '') return noEffects(notice(model, problem));
   const next = setDraft(model, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
-  const done = deletes ? askFirst(next, deletes, draft) : run({ ...next, deletion: undefined }, action);
+  const done = deletes ? askFirst(next, deletes, draft) : run({ ...next, deletion: undefined }, action, draft);
   return { ...done, model: sayIfWaiting(done, draft) };
 }
 
 /** @param most UTF-8 bytes of a message @returns one line that says how much too long a post is; '' if it is not */
 export function tooLong(action: Action, most: number): string {
-  if (action.type !== 'command' || !isPost(action.command)) return '';
+  if (action.type !== 'command' || !(isPost(action.command) || action.command.type === 'edit')) return '';
   const bytes = utf8Length(withEmoji(action.command.text));
   if (bytes <= most) return '';
   return `the message is ${bytes - most} bytes too long: shorten it to ${most} and press Enter again`;
@@ -93,7 +95,15 @@ function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   return notice(model, `${command} waits until ${until}`);
 }
 
-export function run(model: ChatModel, action: Action): Updated {
+/** @param typed the line that the person has entered for it */
+export function run(model: ChatModel, asked: Action, typed = ''): Updated {
+  const { current, person } = model;
+  const action = withLineMeant(asked, typed, () => ({
+    picked: current.highlighted,
+    isPosting: current.echoes.length > 0,
+    last: () => lineMeant(current),
+    lastOwn: () => lastMessageOf(current, person),
+  }));
   switch (action.type) {
     case 'command':
       return runCommand(model, action.command);
@@ -129,7 +139,8 @@ function runCommand(model: ChatModel, command: Command): Updated {
   // The servers do not know a conversation as a room, so closing it here is enough.
   if (command.type === 'leave' && isConversation(command.room))
     return noEffects(closeConversation(model, command.room));
-  if ('index' in command && command.index === 0) return postAboutLine(model, command);
+  if ('index' in command) return postAboutLine(model, command);
+  if ('target' in command) return post(pick(model, undefined), command);
   const done = post(model, command);
   if (command.type !== 'leave') return done;
   const leaving = { room: command.room, id: String(done.model.posts) };
@@ -138,9 +149,10 @@ function runCommand(model: ChatModel, command: Command): Updated {
 
 /** A command that names no line means the one that was picked, or else the last one in view. */
 function postAboutLine(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
-  const index = lineMeant(model.current);
-  if (!index) return noEffects(notice(model, 'there is no line here yet'));
-  return post(pick(model, undefined), { ...command, index });
+  const index = command.index || lineMeant(model.current);
+  if (!index) return noEffects(notice(model, NO_LINE));
+  const text = command.type === 'edit' && { text: withEmoji(command.text) };
+  return post(pick(model, undefined), { ...command, index, ...text });
 }
 
 function lineMeant({ highlighted, lines, scrolled }: RoomModel): number | undefined {
@@ -152,11 +164,18 @@ export function pick(model: ChatModel, index: number | undefined): ChatModel {
   return changeCurrent(model, (room) => ({ ...room, highlighted: index }));
 }
 
-/** Begins to type a command about a line, unless that would replace a draft. */
-export function beginCommand(model: ChatModel, { start }: LineAction): ChatModel {
-  if (model.current.draft !== '') return notice(model, 'send or delete your draft first');
+/** Begins to type a command about a line, unless that would replace a draft. Runs one that needs no typing. */
+export function beginCommand(model: ChatModel, { start, of, action }: LineCommand): Updated {
+  const { current, person } = model;
+  if (!start) return run(model, action('', '', current.name));
+  if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
+  if (of === 'own' && current.echoes.length > 0 && !current.highlighted) return noEffects(notice(model, UNCONFIRMED));
+  const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : lineMeant(current);
+  const at = findMessage(current.lines, index ?? 0);
+  if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no line of yours is in view' : NO_LINE));
+  const typed = start(current.lines.at(at) as MessageEvent);
   // Other lines may come while the person types.
-  return setDraft(pick(model, lineMeant(model.current)), start, start.length);
+  return noEffects(setDraft(pick(model, index), typed, typed.length));
 }
 
 /** Posts a command. A message is shown at once, as an echo. */
@@ -189,7 +208,7 @@ function askFirst(
   command: Extract<Command, { readonly confirmed: boolean }>,
   typed: string,
 ): Updated {
-  const { room } = command;
+  const room = model.current.name;
   const request = model.deletion;
   const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
   return andThen(post(model, { ...command, confirmed }), (next) => {
@@ -250,7 +269,7 @@ function retry(model: ChatModel, which: string): Updated {
   if (typeof chosen === 'string') return noEffects(notice(model, `/retry: ${chosen || 'nothing has failed here'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
-    const again = say(room.name, failed.text, kindOf(failed));
+    const again = say(room.name, failed.text, kindOf(failed), failed.target);
     return again.type === 'command' ? andThen(done, (next) => post(next, again.command)) : done;
   }, without);
 }

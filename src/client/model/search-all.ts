@@ -2,7 +2,7 @@
 import { JOIN_FIRST } from '../commands/actions';
 import { DEFAULT_FOUND } from '../commands/look-ups';
 import type { FoundEvent } from '../session/events';
-import { foundLines } from '../text/events';
+import { showListing } from './changes';
 import { ask, noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { NO_ROOM, notice, roomsOf } from './rooms';
@@ -51,6 +51,5 @@ export function onFoundInOne(
   };
   const done = { ...model, search: next };
   if (next.waiting > 0) return done;
-  const rows = foundLines({ type: 'found', room: NO_ROOM, ...next }, model.preferences.ignored);
-  return notice(done, rows.join('\n'));
+  return showListing(done, { type: 'found', room: NO_ROOM, ...next });
 }

@@ -7,6 +7,7 @@ import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
+import { fetchQuoted } from './changes';
 import { NO_COMPLETION } from './completion';
 import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
@@ -112,7 +113,8 @@ export function afterChange(
   const fetched = mayLackLines ? fetchFirstLines(changed) : { model: changed, effects: [] };
   // Lines from before a join come one by one. They are marked as read only when the join itself has come.
   const isComing = cause?.type === 'message' && cause.earlier === true;
-  return andThen(fetched, (model) =>
+  const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
+  return andThen(quoted, (model) =>
     tellRead(isComing ? model : countAfterArrival(model, markVisibleRead(model, visible))),
   );
 }

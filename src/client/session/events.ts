@@ -55,6 +55,8 @@ export interface MessageEvent extends LineMarks {
   readonly time: number;
   readonly session: string;
   readonly seq: number;
+  /** The index of the line that it answers. */
+  readonly target?: number;
   /** Posted with `/me`. */
   readonly action?: true;
   /** Posted with `/notice`: no bot answers it. */
@@ -228,6 +230,26 @@ export interface FoundEvent {
   readonly id?: string;
 }
 
+/** A line with all that it answers and all that answers it, in their order. */
+export interface ThreadEvent {
+  readonly type: 'thread';
+  readonly room: string;
+  readonly lines: readonly MessageEvent[];
+  /** Whether the thread has more lines than these. */
+  readonly more: boolean;
+  /** The id of the question. */
+  readonly id?: string;
+}
+
+/** How far it is with all that this client has deleted, up to the command at `position`. */
+export interface ErasedEvent {
+  readonly type: 'erased';
+  readonly position: number;
+  /** How many servers have it in none of their files any more, and how many there are. */
+  readonly erased: number;
+  readonly servers: number;
+}
+
 /** The rows that its feature describes for each `what` (chat/features). */
 export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<Answer, { readonly what: What }> & {
   readonly type: 'answer';
@@ -357,6 +379,8 @@ export type ClientEvent =
   | ErrorEvent
   | HistoryEvent
   | FoundEvent
+  | ThreadEvent
+  | ErasedEvent
   | AnswerEvent
   | WhyEvent
   | ClusterEvent

@@ -33,6 +33,7 @@ const COMMAND_OVERHEAD_BYTES = 16;
 const GROUP_OVERHEAD_BYTES = 128;
 /** The share of the balancer's limit that commands get. The rest is for questions and pings. */
 const COMMANDS_SHARE = 0.9;
+const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
 export type PostCommand = Extract<Command, { readonly type: 'say' | 'direct' }>;
 export type Post = OutstandingCommand & { readonly command: PostCommand };
@@ -45,6 +46,8 @@ export interface Acknowledged {
   readonly position: number;
   /** Rooms that were joined. */
   readonly joined: readonly string[];
+  /** The highest position of those that deleted something; 0 for none. */
+  readonly deleted: number;
 }
 
 /** How a post got into the log. */
@@ -266,7 +269,7 @@ export class Posts {
 
   onAcks(runs: readonly AckRun[], nowMs: number): Acknowledged {
     let closed = false;
-    let position = 0;
+    let [position, deleted] = [0, 0];
     const joined: string[] = [];
     for (const { firstSeq, count, firstPosition, round } of runs) {
       for (const settled of this.outstanding.settle(firstSeq, count)) {
@@ -274,12 +277,13 @@ export class Posts {
         const at = firstPosition + seq - firstSeq;
         if (command.type === 'close' || command.type === 'depart') closed = true;
         if (command.type === 'join') joined.push(command.room);
+        if (DELETING.includes(command.type)) deleted = Math.max(deleted, at);
         position = Math.max(position, at);
         this.onOutcome(settled, at, round, nowMs);
         this.again.arm(nowMs);
       }
     }
-    return { closed, position, joined };
+    return { closed, position, joined, deleted };
   }
 
   /** A command is in the log. */
@@ -484,7 +488,7 @@ function bytesOf(command: Command): number {
 }
 
 function isPlainLine(command: Command): command is CommandOf<'say'> {
-  return command.type === 'say' && command.tags === undefined;
+  return command.type === 'say' && (command.tags ?? command.target) === undefined;
 }
 
 /** All strings of a command besides its type and its names. */

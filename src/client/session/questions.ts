@@ -10,10 +10,24 @@ import { eventsOf } from '../../chat/events';
 import { utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
-import { type ClientRequest, type ServerMessage, TOO_MANY_QUESTIONS, type WireEvent } from '../../wire/client';
+import {
+  type ClientRequest,
+  type ServerGlance,
+  type ServerMessage,
+  TOO_MANY_QUESTIONS,
+  type WireEvent,
+} from '../../wire/client';
 import type { EffectQueue } from './effects';
-import { type AnswerEvent, type ClientEvent, type FoundEvent, idOf, NO_ORIGIN, type Origin } from './events';
-import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
+import {
+  type AnswerEvent,
+  type ClientEvent,
+  type FoundEvent,
+  idOf,
+  type MessageEvent,
+  NO_ORIGIN,
+  type Origin,
+} from './events';
+import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS, MAX_THREAD_LINES } from './limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 
@@ -26,7 +40,10 @@ type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
  * A question without its id, which `ask` assigns. `once`: a search asks only once, and so does not reach
  * far into a long room.
  */
-export type Question = WithoutId<SentQuestion> & { readonly once?: true };
+export type Question = SingleQuestion | ThreadQuestion;
+type SingleQuestion = WithoutId<SentQuestion> & { readonly once?: true };
+/** The thread of the line with this index; 0: of the last line. */
+type ThreadQuestion = { readonly type: 'thread'; readonly room: string; readonly index: number };
 
 export type Answer = Extract<
   ServerMessage,
@@ -102,7 +119,7 @@ export class Questions {
   }
 
   /** @returns the question's id; undefined if it cannot be asked, which emits an error */
-  ask(question: Question, { after = 0, origin = NO_ORIGIN, ...asking }: Asking = {}): number | undefined {
+  ask(question: SingleQuestion, { after = 0, origin = NO_ORIGIN, ...asking }: Asking = {}): number | undefined {
     const refusal = this.refusalOf(question);
     if (refusal) {
       this.out.emitError(refusal.code, refusal.message, origin);
@@ -121,6 +138,37 @@ export class Questions {
     const onAnswer = (answer: Answer) =>
       answer.type === 'history' ? onEvents(eventsOf(answer.runs), eventsOf(answer.later)) : onEvents([], []);
     return this.ask({ type: 'history', ...page }, { after, onAnswer, onError: () => onEvents([], []) });
+  }
+
+  /** Asks for the state of all servers on behalf of a part of the session. @param onServers gets none without an answer */
+  askServers(onServers: (servers: readonly ServerGlance[]) => void): void {
+    const onAnswer = (answer: Answer) => onServers(answer.type === 'cluster' ? answer.servers : []);
+    if (this.pending.size >= MAX_QUESTIONS) onServers([]);
+    else this.ask({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });
+  }
+
+  /** Each line names the one that it answers, and those that answer it. So this asks for one after the other, the nearest first. */
+  thread({ room, index }: ThreadQuestion, asking: Pick<Asking, 'after' | 'origin'>): void {
+    const found: MessageEvent[] = [];
+    const wanted = new Set([index]);
+    const indexes = wanted.values();
+    const askFor = (next: number) => {
+      const onAnswer = (answer: Answer) => {
+        const line = answer.type === 'history' ? lastLineIn(answer) : undefined;
+        // The room may no longer keep it.
+        if (line && (next === 0 || line.index === next) && !found.some((one) => one.index === line.index)) {
+          found.push(line);
+          for (const linked of [line.target ?? [], line.replies ?? []].flat()) wanted.add(linked);
+        }
+        const { done, value } = indexes.next();
+        if (!done && found.length < MAX_THREAD_LINES) return askFor(value);
+        if (found.length === 0) return this.out.emitError('no-such-line', 'there is no such line', asking.origin);
+        const lines = found.sort((a, b) => a.index - b.index);
+        this.out.emit({ type: 'thread', room, lines, more: !done, ...idOf(asking.origin) });
+      };
+      this.ask({ type: 'history', room, before: next && next + 1, limit: 1 }, { ...asking, onAnswer });
+    };
+    askFor(indexes.next().value as number);
   }
 
   /** A server searches only a part of the room for each question, so one search may take several questions. */
@@ -213,7 +261,7 @@ export class Questions {
     }
   }
 
-  private refusalOf(question: Question): { readonly code: string; readonly message: string } | undefined {
+  private refusalOf(question: SingleQuestion): { readonly code: string; readonly message: string } | undefined {
     if (this.pending.size >= MAX_QUESTIONS) {
       return { code: TOO_MANY_QUESTIONS, message: `${MAX_QUESTIONS} questions have no answer yet` };
     }
@@ -275,8 +323,15 @@ export class Questions {
   }
 }
 
+function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' }>): MessageEvent | undefined {
+  const line = eventsOf(runs)
+    .map(eventOf)
+    .findLast((event) => event?.type === 'message');
+  return line && withLater(line, eventsOf(later));
+}
+
 /** The name of the room or person that a question is about; '' for none. */
-function nameIn(question: Question): string {
+function nameIn(question: SingleQuestion): string {
   if (question.type === 'cluster') return '';
   return question.type === 'query' ? question.name : question.room;
 }

@@ -283,6 +283,7 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
   if (kind === 'invitation') {
     return { ...line, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }
+  if (kind === 'deleted') return { ...line, ...more, deleted: true };
   if (LINES.has(kind)) return { ...line, ...more, ...marksOf(kind) };
   const happened = { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
   return details && ({ ...happened, ...more } as RoomEvent);
@@ -294,6 +295,20 @@ export function withLater(line: MessageEvent, later: readonly WireEvent[]): Mess
     const event = one.target === line.index ? eventOf(one) : undefined;
     return event ? amended(sofar, one.kind, event) : sofar;
   }, line);
+}
+
+/** A line after a later event of its room; the line itself if that does not change it. */
+export function afterLater(line: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
+  if (later.type === 'presence' && later.event === 'erased')
+    return line.author === later.person && !line.deleted ? amended(line, 'delete', later) : line;
+  if (later.target !== line.index) return line;
+  if (later.type === 'presence') return amended(line, later.event, later);
+  return amended(line, 'reply', { ...later, ...{ line: later.index } });
+}
+
+/** Whether an event changes or deletes the text of earlier lines. */
+export function changesText({ event }: RoomEvent): boolean {
+  return event === 'edit' || event === 'delete' || event === 'erased';
 }
 
 /** What an event has for a line of this kind. */

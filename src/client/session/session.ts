@@ -21,6 +21,7 @@ import { encodeEntry } from '../../wire/batch';
 import type { AckRun, ClientRequest, ServerMessage, WireEvent } from '../../wire/client';
 import type { ToClientFrame } from '../../wire/frames';
 import { EffectQueue, type SessionEffect } from './effects';
+import { Erasures } from './erasures';
 import { isOtherLog, NO_ORIGIN, OTHER_BIRTH, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
@@ -78,6 +79,7 @@ export class ClientSession {
   private readonly questions: Questions;
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
+  private readonly erasures: Erasures;
   private readonly saver: SessionSaver;
 
   constructor(private readonly options: SessionOptions) {
@@ -127,6 +129,10 @@ export class ClientSession {
     );
     this.gaps = new GapDetector(askHistory, forget, (event) => out.emit(event));
     this.outages = new Outages(this.gaps, (event) => out.emit(event));
+    this.erasures = new Erasures(
+      (onServers) => this.questions.askServers(onServers),
+      (event) => out.emit(event),
+    );
     const { identity, posts, reader, rooms } = this;
     this.saver = new SessionSaver({ identity, posts, reader, rooms }, out, isSaved);
     if (resumed) this.saver.restore(resumed);
@@ -237,6 +243,7 @@ export class ClientSession {
     const markers = question.type === 'query' && question.what === 'markers' ? this.posts.sentThrough : 0;
     const asking = { after: Math.max(this.posts.lastChange, markers), origin };
     if (question.type === 'search') this.questions.search(question, asking);
+    else if (question.type === 'thread') this.questions.thread(question, asking);
     else this.questions.ask(question, asking);
     return this.out.take();
   }
@@ -255,6 +262,7 @@ export class ClientSession {
     if (this.stage === 'reading') {
       this.reader.tick(nowMs);
       this.posts.tick(nowMs);
+      this.erasures.tick(nowMs);
       if (this.markers.tick(nowMs)) this.sendPosts();
     }
     return this.finishStep();
@@ -460,6 +468,7 @@ export class ClientSession {
     if (!sameLog) {
       this.outages.onOtherLog();
       posts.forgetDeliveries();
+      this.erasures.forget();
       this.reader.restart(0);
     }
     this.questions.restart(posts.lastChange);
@@ -537,8 +546,9 @@ export class ClientSession {
 
   private onAcks(runs: readonly AckRun[]): void {
     if (runs.length === 0) return;
-    const { closed, position, joined } = this.posts.onAcks(runs, this.nowMs);
+    const { closed, position, joined, deleted } = this.posts.onAcks(runs, this.nowMs);
     if (closed) return this.end(EXIT.ok);
+    if (deleted > 0) this.erasures.onDeleted(deleted, this.nowMs);
     this.rooms.onJoined(joined, position);
     if (this.reader.live) this.rooms.enter();
     this.questions.onSettled(this.posts.settledThrough);

@@ -2,12 +2,15 @@
  * The window's logic: takes a state and an event, and returns a new state and effects. Pure. What the session reports goes to the
  * chat's model, and what the person does goes to `input/`. `view/` turns the result into rows.
  */
+
 import type { Preferences } from '../../config/preferences';
+import { answeredBy, changeLines } from '../model/changes';
 import { andThen, noEffects } from '../model/effects';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet } from '../model/preferences';
+import { findRoom } from '../model/rooms';
 import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
-import type { ClientEvent } from '../session/events';
+import type { ClientEvent, RoomEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
@@ -104,5 +107,18 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
       withNotice(told, 'F3 lets you copy the link'),
     );
   }
+  if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) {
+    return withChat(withoutCopies(state, event), onEvent(state.chat, event));
+  }
   return withChat(event.type === 'error' ? onClusterError(state, event.id) : state, onEvent(state.chat, event));
+}
+
+/** A line was deleted. The frozen lines of F3 may have it; if it was the person's own, so may the history of their input. */
+function withoutCopies(state: WindowState, event: RoomEvent): WindowState {
+  const { chat, bareRoom } = state;
+  const room = findRoom(chat, event.room);
+  const editors = new Map(state.editors);
+  if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
+  const isFrozen = bareRoom && bareRoom.key === room?.key;
+  return { ...state, editors, bareRoom: isFrozen ? changeLines(chat, event).current : bareRoom };
 }

@@ -3,20 +3,26 @@
 import { wordsOf } from '../../chat/kinds';
 import { isConversation, roomLabel } from '../../chat/names';
 import { answerWords } from '../../chat/queries';
+import { clipped } from '../../chat/text';
 import { counted } from '../../lib/format';
 import type {
   AnswerEvent,
   DiscontinuityEvent,
+  ErasedEvent,
   FoundEvent,
   HistoryEvent,
   InvitedEvent,
   MessageEvent,
   OutageEvent,
   RoomEvent,
+  ThreadEvent,
 } from '../session/events';
 import { clockOf, dateOf } from './dates';
 import { inertLine } from './inert';
-import { badgesFor, withoutIgnored } from './relevance';
+import { badgesFor, isIgnored, withoutIgnored } from './relevance';
+
+/** The longest quotation, in UTF-16 units. */
+const QUOTED_UNITS = 60;
 
 /** The summary of an outage. */
 export function outageText({ reason, from, to, afterMs, lost, resent, doubled }: OutageEvent): string {
@@ -35,9 +41,13 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
   return `${why}, ${where}; ${[losses, ...again].join(', ')}`;
 }
 
-/** What happened in a room, on one line with the time of day. */
-export function logLine(event: MessageEvent | RoomEvent, ignored: readonly string[] = []): string {
-  if (event.type === 'message') return messageLine(event, ignored);
+/** What happened in a room, on one line with the time of day. @param answered the line that it answers, if that is known */
+export function logLine(
+  event: MessageEvent | RoomEvent,
+  ignored: readonly string[] = [],
+  answered?: MessageEvent,
+): string {
+  if (event.type === 'message') return messageLine(event, ignored, answered);
   return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
 }
 
@@ -45,12 +55,45 @@ function whereOf({ room }: { readonly room: string }): string {
   return isConversation(room) ? `(${inertLine(room)})` : `#${inertLine(room)}`;
 }
 
-function messageLine(line: MessageEvent, ignored: readonly string[] = []): string {
-  const { time, nick, nickNow = nick, text, action, notice } = line;
+function messageLine(line: MessageEvent, ignored: readonly string[] = [], answered?: MessageEvent): string {
+  const { time, nick, nickNow = nick, action, notice, target } = line;
+  const text =
+    target === undefined ? shownText(line) : `[re ${quotation(target, answered, ignored)}] ${shownText(line)}`;
   const who = inertLine(nickNow);
   const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
   const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${inertLine(text)}`;
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
+}
+
+/** The text of a line, and whether it was edited or deleted. */
+export function shownText({ text, edited, deleted }: Pick<MessageEvent, 'text' | 'edited' | 'deleted'>): string {
+  return deleted ? '(deleted)' : edited ? `${text} (edited)` : text;
+}
+
+/** The start of a line that is answered, on one line. @param line undefined: it is not at hand */
+export function quotation(index: number, line: MessageEvent | undefined, ignored: readonly string[] = []): string {
+  if (!line || isIgnored(ignored, line.nick)) return `line ${index}`;
+  const text = line.deleted
+    ? shownText(line)
+    : clipped(line.text.slice(0, 4 * QUOTED_UNITS).replace(/\s+/g, ' '), QUOTED_UNITS);
+  return `${line.nickNow ?? line.nick}: ${text}`;
+}
+
+/** How far the servers are with what the person has deleted. */
+export function erasedText({ erased, servers }: ErasedEvent): string {
+  const rest = erased < servers ? '; the others erase it as soon as they can' : '';
+  return `what you deleted is erased on ${erased} of ${counted(servers, 'server')}${rest}`;
+}
+
+/** A thread, each line with its number and date. */
+export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
+  const head = `a thread in ${roomLabel(room)}: ${counted(lines.length, 'line')}${more ? ', and more' : ''}`;
+  const rows = withoutIgnored(ignored, lines).map((line) => {
+    const { index, time, nick, nickNow = nick, target } = line;
+    const isOfFirst = target === undefined || target === lines[0]?.index;
+    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(line)}`)}`;
+  });
+  return [inertLine(head), ...rows];
 }
 
 /** What somebody did, such as joining a room, in words. */

@@ -13,6 +13,7 @@ export function capabilitiesOf(textBytes: number, hasAccounts: boolean): Readonl
     ['cap-notify', ''],
     ['draft/chathistory', ''],
     ['draft/event-playback', ''],
+    ['draft/message-redaction', ''],
     ['draft/multiline', `max-bytes=${textBytes},max-lines=${MAX_LINES}`],
     ['draft/read-marker', ''],
     ['echo-message', ''],

@@ -17,7 +17,8 @@ import type {
   WelcomeEvent,
 } from '../../client/session/events';
 import type { SavedSession } from '../../client/session/saved-session';
-import { outageText } from '../../client/text/events';
+import { erasedText, outageText } from '../../client/text/events';
+import { RecentLines } from '../../client/text/recent';
 import type { Logger } from '../../lib/log';
 import { type Machine, settledWithin } from '../../lib/machine';
 import type { Guesses } from '../accounts';
@@ -31,7 +32,7 @@ import { missedAnswers } from './commands/history';
 import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
 import { learnMembers, showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
-import { isTagMessage, readMissed } from './history';
+import { isAboutLine, readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
@@ -66,6 +67,8 @@ export interface Door {
 
 /** How many posts of a client may be without an outcome. */
 const MAX_POSTS = 64;
+/** How many lines are remembered for a client, for quotations and corrections. */
+const RECENT_LINES = 32;
 /** A client has this long to say who it is. */
 const LOGIN_MS = 60_000;
 /** How long the chat may take to let somebody in before they are told to wait. */
@@ -154,6 +157,7 @@ export class Connection implements Handler, Recipient {
   /** Posts without an outcome. */
   private readonly posts = new Map<Reply, Promise<void>>();
   private readonly repeats = new Repeats();
+  readonly recent = new RecentLines(RECENT_LINES);
   private batches = 0;
   /** From when on the time to say who it is counts. */
   private sinceMs: number;
@@ -414,7 +418,7 @@ export class Connection implements Handler, Recipient {
       const missed = lines.filter(({ position }) => position < end);
       for (const answer of missedAnswers(this, room, missed)) this.write(answer);
       for (const line of missed) if (line.type === 'message') this.onSent(line);
-      const tags = missed.findLast(isTagMessage);
+      const tags = missed.findLast(isAboutLine);
       if (tags) this.onTagsSent(tags);
       this.held.delete(room);
       for (const event of events) this.onEvent(event);
@@ -549,6 +553,8 @@ export class Connection implements Handler, Recipient {
         return event.session === this.session.id ? this.echo(event, this.newReply('')) : this.tell(event);
       case 'presence':
         return this.onPresence(event);
+      case 'erased':
+        return this.notice(erasedText(event));
       case 'seam':
         return this.notice(outageText(event));
       case 'status':
@@ -577,16 +583,22 @@ export class Connection implements Handler, Recipient {
     this.onSent(line);
   }
 
-  private onSent({ room, index }: Pick<MessageEvent, 'room' | 'index'>): void {
+  private onSent(line: MessageEvent): void {
+    this.recent.add(line);
+    this.awaitReceipt(line);
+  }
+
+  private awaitReceipt({ room, index }: Pick<MessageEvent, 'room' | 'index'>): void {
     if (this.marksItself) return;
     this.receipts.onSent(room, index);
     this.output.afterWritten(() => this.receipts.onWritten(room, index));
   }
 
-  /** Read markers count lines only. So the door notes which reactions after the last line a person has got. */
-  private onTagsSent({ room, position }: RoomEvent): void {
-    const { cache, me, capabilities } = this;
-    if (capabilities.has('message-tags')) this.output.afterWritten(() => cache.onTagsGot(me, room, position));
+  /** Read markers count lines only. So the door notes which reactions and edits after the last line a person has got. */
+  private onTagsSent(event: RoomEvent): void {
+    const [{ cache, me, capabilities }, { room, position }] = [this, event];
+    if (capabilities.has('message-tags') || !tagsOf(event))
+      this.output.afterWritten(() => cache.onTagsGot(me, room, position));
   }
 
   private onPresence(event: RoomEvent): void {
@@ -594,6 +606,7 @@ export class Connection implements Handler, Recipient {
     const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
     if (what === 'join' || room === '') this.cache.onPresence(event);
     if (room === '' && what !== 'nick') return this.onPersonChanged(event);
+    this.recent.add(event);
     const isNew = this.repeats.isNew(event);
     // Before the nick changes or is forgotten.
     const answers = isNew ? linesOfEvent(event, this) : [];
@@ -614,7 +627,7 @@ export class Connection implements Handler, Recipient {
     }
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
-    if (tagsOf(event)) this.onTagsSent(event);
+    if (isAboutLine(event)) this.onTagsSent(event);
     if (what === 'join' && this.cache.awayOf(nick) !== '') this.tellAway(event, this.cache.awayOf(nick));
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
@@ -751,7 +764,7 @@ export class Connection implements Handler, Recipient {
     this.cache.setProfile(this.me, profile);
     // When this is written, the lines of the last worker are too.
     if (saved.unconfirmed.length > 0) this.ping(this.server);
-    for (const line of saved.unconfirmed) this.onSent(line);
+    for (const line of saved.unconfirmed) this.awaitReceipt(line);
     for (const { label, batch } of saved.replies) this.onPosted(this.newReply(label, batch), [this.session.caughtUp]);
     this.enqueue(async () => {
       await this.session.caughtUp;

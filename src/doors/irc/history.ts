@@ -50,7 +50,7 @@ function countOf(lines: readonly Line[]): number {
 const MAX_MISSED = 2000;
 
 /**
- * What a person has not read in a room, for clients that cannot ask for it: lines and reactions.
+ * What a person has not read in a room, for clients that cannot ask for it: lines, and what happened to earlier ones.
  * @param tagsGot the position of the last reaction that they are known to have got
  */
 export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readLines> {
@@ -61,12 +61,14 @@ export async function readMissed(session: ChatSession, room: string, tagsGot: nu
   const found = await readLines(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
   const isMissed = (line: Line) => {
     if (line.type === 'message') return line.index > read;
-    return isTagMessage(line) && (line.index > read || line.position > tagsGot);
+    // Lines that were not read come with their latest text.
+    const isInLine = line.event === 'edit' || line.event === 'delete' ? (line.target ?? 0) > read : false;
+    return !isInLine && isAboutLine(line) && (line.index > read || line.position > tagsGot);
   };
   return { ...found, lines: found.lines.filter(isMissed) };
 }
 
-/** Whether it is tags without a line, such as a reaction. */
-export function isTagMessage(line: Line): line is RoomEvent {
-  return line.type === 'presence' && tagsOf(line) !== undefined;
+/** Whether it is an edit, a deletion, or tags without a line, such as a reaction. */
+export function isAboutLine(line: Line): line is RoomEvent {
+  return line.type === 'presence' && (line.target !== undefined || tagsOf(line) !== undefined);
 }

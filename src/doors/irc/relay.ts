@@ -1,14 +1,16 @@
 /** What happens in the chat, as lines for an IRC client. */
 
 import { fold, isConversation } from '../../chat/names';
+import { clipped } from '../../chat/text';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
-import { eventText } from '../../client/text/events';
+import { eventText, quotation, shownText } from '../../client/text/events';
+import type { RecentLines } from '../../client/text/recent';
 import { toDate } from '../../lib/format';
 import type { DoorCache, Who } from './cache';
 import { idOfEvent, idOfLine } from './ids';
 import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
-import { clientTags, tagsOf } from './tag-messages';
+import { clientTags, replyTags, tagsOf } from './tag-messages';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
@@ -19,12 +21,16 @@ export interface Recipient {
   /** The name of the server, which stands for the door. */
   readonly server: string;
   readonly cache: DoorCache;
+  /** The last lines that it got. */
+  readonly recent: RecentLines;
   newBatch(): string;
 }
 
 const NO_TAGS: Tags = new Map();
 /** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
 const REPEATED_CHARS = 128;
+/** How much of an edited text is told, in UTF-16 units. It fits into one line. */
+const EDIT_UNITS = 100;
 /** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
 export const JOINTS = '+synod/joints';
 
@@ -52,11 +58,15 @@ export function linesOfMessage(
   recipient: Recipient,
   { isLate = false, resends = 0 } = {},
 ): readonly Answer[] {
+  if (line.deleted) return [];
   const marks = line.tags === undefined ? NO_TAGS : clientTags(parseTags(line.tags));
-  const { text, action, notice, time, invitation } = line;
-  const tags = new Map([...marks].filter(([name]) => name !== JOINTS));
+  const { action, notice, time, invitation } = line;
+  const tags = new Map([...[...marks].filter(([name]) => name !== JOINTS), ...replyTags(line)]);
   if (resends > 0) tags.set('synod/resent', String(resends));
   const { cache, capabilities } = recipient;
+  const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
+  const quoted = isQuoting ? `[re ${quotation(line.target ?? 0, recipient.recent.targetOf(line))}] ` : '';
+  const text = quoted + shownText(line);
   const source = cache.sourceOf(line);
   const isOwn = line.author === recipient.me.author;
   const target = addresseeOf(line, recipient);
@@ -73,7 +83,7 @@ export function linesOfMessage(
   const params = (part: string) => [target, action ? `\u0001ACTION ${clock}${part}\u0001` : `${clock}${part}`];
   const overhead = Buffer.byteLength(formatMessage({ source, command, params: params('') }));
   const bytes = LINE_BYTES - 2 - overhead;
-  const lines = linesIn(text, marks.get(JOINTS));
+  const lines = linesIn(text, text === line.text ? marks.get(JOINTS) : '');
   if (!action && capabilities.has('draft/multiline')) {
     const parts = lines.flatMap(({ part, isConcat }) => {
       const [start = '', ...more] = splitLine(part, bytes, true);
@@ -143,8 +153,8 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
   const byOperator = (by: string, command: string, ...params: string[]): Answer => {
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
-  const inWords = (): Answer => {
-    const params = [isConversation(room) ? recipient.nick : target, eventText(event)];
+  const inWords = (words = eventText(event)): Answer => {
+    const params = [isConversation(room) ? recipient.nick : target, words];
     return { tags, source: server, command: 'NOTICE', params };
   };
   const own = tagsOf(event);
@@ -176,6 +186,14 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
       const { mode, when } = MODES[event.rule] ?? {};
       return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
     }
+    case 'edit': {
+      // As a notice, so that no bot takes it for a new command.
+      const params = [addresseeOf(event, recipient), `(edited) ${clipped(text.replace(/\s+/g, ' '), EDIT_UNITS)}`];
+      return [{ tags: new Map([...tags, ...replyTags(event)]), source, command: 'NOTICE', params }];
+    }
+    case 'delete':
+      if (!capabilities.has('draft/message-redaction')) return [inWords(`${nick} deleted a line`)];
+      return [line('REDACT', addresseeOf(event, recipient), idOfLine(event, event.target ?? 0))];
     case 'room-deleted':
       return [line('KICK', target, recipient.nick, eventText(event))];
     case 'online':

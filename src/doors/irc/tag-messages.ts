@@ -1,8 +1,8 @@
-/** What a TAGMSG is in the chat, and which events of the chat are a TAGMSG. */
+/** What a TAGMSG is in the chat, which events of the chat are a TAGMSG, and the tags of a reply. */
 
 import type { Command } from '../../chat/commands';
 import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
-import type { RoomEvent } from '../../client/session/events';
+import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { idOfLine, lineOfId } from './ids';
 import { formatTags, parseTags, type Tags } from './message';
 
@@ -14,18 +14,32 @@ const REPLY = ['+reply', '+draft/reply'];
 /** @param room a name, or `@nick` @param tags those of the client */
 export function commandOf(room: string, tags: Tags): Command {
   const emoji = tags.get(REACT) ?? tags.get(UNREACT) ?? '';
-  const index = lineOfId(room, REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
+  const index = targetIn(room, tags);
   const isReaction = index !== undefined && emoji !== '' && emoji.length <= MAX_EMOJI_UNITS;
   if (isReaction) return { type: 'react', room, index, emoji, on: tags.has(REACT) };
   return { type: 'tags', room, text: formatTags(tags) };
+}
+
+/** The index of the line that tags answer; undefined: they name no line of this room. */
+export function targetIn(room: string, tags: Tags): number | undefined {
+  return lineOfId(room, REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
+}
+
+export function withoutReply(tags: Tags): Tags {
+  return new Map([...tags].filter(([name]) => !REPLY.includes(name)));
+}
+
+/** The tags that name the target of an event. */
+export function replyTags(event: MessageEvent | RoomEvent): readonly (readonly [string, string])[] {
+  const { target } = event;
+  return target === undefined ? [] : REPLY.map((name) => [name, idOfLine(event, target)]);
 }
 
 /** @returns undefined: the event is no TAGMSG */
 export function tagsOf(event: RoomEvent): Tags | undefined {
   if (event.event === 'tags') return clientTags(parseTags(event.text));
   if (event.event !== 'reaction') return undefined;
-  const id = idOfLine(event, event.target ?? 0);
-  return new Map([...REPLY.map((name) => [name, id] as const), [event.on ? REACT : UNREACT, event.emoji]]);
+  return new Map([...replyTags(event), [event.on ? REACT : UNREACT, event.emoji]]);
 }
 
 /** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */

@@ -2,11 +2,13 @@
 
 import { Component, createRef } from 'preact';
 import { roomLabel } from '../../chat/names';
+import { lineCommand } from '../../client/commands/table';
 import { accept, cancelCompletion, complete, menuFor } from '../../client/model/completion';
 import { setDraft } from '../../client/model/drafts';
 import type { Updated } from '../../client/model/effects';
+import { lastMessageOf } from '../../client/model/lines';
 import type { ChatModel } from '../../client/model/model';
-import { enter } from '../../client/model/run-command';
+import { beginCommand, enter, pick } from '../../client/model/run-command';
 import type { Chat } from '../chat';
 
 const MAX_SHOWN = 6;
@@ -48,6 +50,10 @@ export class Composer extends Component<{ chat: Chat }> {
       event.preventDefault();
       this.input.value = chat.model.orphanedDraft.text;
       this.onInput();
+    }
+    if (key === 'ArrowUp' && this.input.value === '' && lastMessageOf(chat.model.current, chat.model.person)) {
+      event.preventDefault();
+      chat.act((model) => beginCommand(pick(model, undefined), lineCommand('Edit')));
     }
     if (key === 'PageUp' || key === 'PageDown') {
       event.preventDefault();

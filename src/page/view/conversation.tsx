@@ -4,6 +4,7 @@
  */
 
 import { Component, createRef } from 'preact';
+import { answeredBy } from '../../client/model/changes';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-lines';
 import { gapBefore, isHidden, isLogLine, type Line, linesBefore } from '../../client/model/lines';
@@ -169,6 +170,7 @@ export class Conversation extends Component<{ chat: Chat }> {
             ignored={viewer.ignored}
             ownNick={model.nick}
             line={line}
+            answered={message ? answeredBy(room, message) : undefined}
             isOwn={message && isOwn(viewer, message)}
           />
         </div>

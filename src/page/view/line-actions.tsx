@@ -2,8 +2,8 @@
 
 import { Component } from 'preact';
 import type { Command } from '../../chat/commands';
-import { post } from '../../client/commands/actions';
-import { LINE_COMMANDS } from '../../client/commands/table';
+import { ask, post } from '../../client/commands/actions';
+import { LINE_COMMANDS, type LineCommand } from '../../client/commands/table';
 import { beginCommand, pick, run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
 import { inertLine } from '../../client/text/inert';
@@ -15,6 +15,10 @@ interface Props {
   readonly line: MessageEvent;
 }
 
+export function showThread(chat: Chat, { index }: MessageEvent): void {
+  chat.act((model) => run(model, ask({ type: 'thread', room: model.current.name, index })));
+}
+
 /** What later events have added to a message. */
 export function Badges({ chat, line }: Props) {
   const badges = badgesFor(line, chat.model.preferences.ignored, chat.model.person);
@@ -24,7 +28,13 @@ export function Badges({ chat, line }: Props) {
   return (
     <span class="badges">
       {badges.map(({ label, title, isOwn, command }, at) => (
-        <button key={at} type="button" title={inertLine(title)} aria-pressed={isOwn} onClick={() => send(command)}>
+        <button
+          key={at}
+          type="button"
+          title={inertLine(title)}
+          aria-pressed={command && isOwn}
+          onClick={() => (command ? send(command) : showThread(chat, line))}
+        >
           <bdi>{inertLine(label)}</bdi>
         </button>
       ))}
@@ -33,18 +43,17 @@ export function Badges({ chat, line }: Props) {
 }
 
 /** A button for each command about a line. A click shows its choices. Tab passes over them: there are so many lines. */
-export class Actions extends Component<Props, { open: (typeof LINE_COMMANDS)[number] | undefined }> {
+export class Actions extends Component<Props, { open: LineCommand | undefined }> {
   private readonly close = () => this.setState({ open: undefined });
 
   render({ chat, line }: Props, { open }: this['state']) {
-    const choose = (choice?: string) => {
+    const choose = (command: LineCommand, choice?: string) => {
       this.close();
-      if (!open) return;
       chat.act((model) => {
         const picked = pick(model, line.index);
         return choice === undefined
-          ? beginCommand(picked, open)
-          : run(picked, open.action(choice, '', model.current.name));
+          ? beginCommand(picked, command)
+          : run(picked, command.action(choice, '', model.current.name));
       });
       if (choice === undefined) document.querySelector('textarea')?.focus();
     };
@@ -60,12 +69,22 @@ export class Actions extends Component<Props, { open: (typeof LINE_COMMANDS)[num
       >
         {open
           ? [
-              ...open.choices.map((choice) => button(choice, () => choose(choice))),
-              button('…', () => choose(), 'Others'),
+              ...(open.choices ?? []).map((choice) => button(choice, () => choose(open, choice))),
+              button('…', () => choose(open), 'Others'),
               button('✕', this.close, 'Close'),
             ]
-          : LINE_COMMANDS.map((one) => button(one.title, () => this.setState({ open: one })))}
+          : LINE_COMMANDS.filter((one) => isOffered(one, line, chat)).map((one) =>
+              button(one.title, () => (one.choices ? this.setState({ open: one }) : choose(one))),
+            )}
       </span>
     );
   }
+}
+
+/** Operators of the room may delete the lines of others, too. */
+function isOffered({ title, of, start }: LineCommand, line: MessageEvent, { model }: Chat): boolean {
+  if (!start) return line.target !== undefined || line.replies !== undefined;
+  if (line.deleted) return false;
+  const isOperator = () => model.current.people.some(({ nick, operator }) => operator && nick === model.nick);
+  return of !== 'own' || line.author === model.person || (title === 'Delete' && isOperator());
 }

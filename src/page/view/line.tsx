@@ -4,12 +4,13 @@ import { Component } from 'preact';
 import { linkTo } from '../../client/commands/place';
 import type { Echo } from '../../client/model/echoes';
 import type { Line, Said } from '../../client/model/lines';
+import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
-import { eventText, hashOfNick, outageText } from '../../client/text/events';
-import { inert } from '../../client/text/inert';
+import { eventText, hashOfNick, outageText, quotation } from '../../client/text/events';
+import { inert, inertLine } from '../../client/text/inert';
 import { splitAtLinks } from '../../client/text/links';
 import type { Chat } from '../chat';
-import { Actions, Badges } from './line-actions';
+import { Actions, Badges, showThread } from './line-actions';
 
 const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */
@@ -21,14 +22,16 @@ interface LineProps {
   readonly isOwn: boolean;
   readonly ownNick: string;
   readonly ignored: readonly string[];
+  /** The line that it answers, if that is at hand. */
+  readonly answered: MessageEvent | undefined;
 }
 
 export class LineView extends Component<LineProps> {
-  override shouldComponentUpdate({ line, ownNick, ignored }: LineProps): boolean {
-    return line !== this.props.line || ownNick !== this.props.ownNick || ignored !== this.props.ignored;
+  override shouldComponentUpdate(next: LineProps): boolean {
+    return (['line', 'ownNick', 'ignored', 'answered'] as const).some((name) => next[name] !== this.props[name]);
   }
 
-  render({ chat, line, isOwn, ownNick }: LineProps) {
+  render({ chat, line, isOwn, ownNick, ignored, answered }: LineProps) {
     const time = clockOf(line.time);
     return (
       <div class={`line ${line.type}`}>
@@ -40,6 +43,17 @@ export class LineView extends Component<LineProps> {
           <span class="time">{time}</span>
         )}
         <p>
+          {line.type === 'message' && line.target && (
+            <button
+              type="button"
+              class="quote"
+              tabIndex={-1}
+              title="Show the thread"
+              onClick={() => showThread(chat, line)}
+            >
+              <bdi>{inertLine(quotation(line.target, answered, ignored))}</bdi>
+            </button>
+          )}
           {contentOf(line)}
           {line.type === 'message' && <Badges chat={chat} line={line} />}
         </p>
@@ -86,12 +100,13 @@ export function EchoView({ echo }: { echo: Echo }) {
   );
 }
 
-function Post({ nick, nickNow = nick, text, action, notice }: Said) {
+function Post({ nick, nickNow = nick, text, action, notice, edited, deleted }: Said) {
   return (
     <>
       {action && '* '}
       {notice && '– '}
       <Nick nick={nickNow} /> <Text text={text} />
+      {(deleted || edited) && <small class="changed">{deleted ? '(deleted)' : ' (edited)'}</small>}
     </>
   );
 }

@@ -3,7 +3,8 @@
  * Requests are already decoded and well-formed. This file checks whether they are allowed.
  */
 
-import { countOfAll } from '../../chat/commands';
+import { countOfAll, type Group } from '../../chat/commands';
+import { withoutErased } from '../../chat/erasure';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { answerQuery } from '../../chat/queries';
@@ -37,6 +38,7 @@ import type { ServerParts } from '../parts';
 import { serverSummaries } from '../reports/server-summaries';
 import { type AttachedClient, address } from './attached';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
+import { LineChecks } from './line-checks';
 import { Openings } from './openings';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
@@ -59,9 +61,11 @@ export const MAX_SUBMITTED = 128;
 
 export class ClientRequests {
   private readonly openings: Openings;
+  private readonly checks: LineChecks;
 
   constructor(private readonly parts: ServerParts) {
     this.openings = new Openings(parts);
+    this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
 
   onRequest(attachment: Attachment, request: ClientRequest | { readonly bad: string }): void {
@@ -171,13 +175,19 @@ export class ClientRequests {
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'bad-request', message });
       return;
     }
+    this.checks.add(client, group, request.group);
+  }
+
+  private onChecked(client: AttachedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
+    if (!this.isOpen(client, id)) return;
     const { chat, pending } = this.parts;
+    const count = countOfAll(commands);
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
     if (session && firstSeq + count - 1 <= logged) {
       // All of it is in the log. The client only lacks the outcomes.
       for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.tell(client, message);
-    } else pending.add(client.session, logged, firstSeq, count, request.group, this.nowMs());
+    } else pending.add(client.session, logged, firstSeq, count, entry, this.nowMs());
   }
 
   /** Sends what the person missed, page by page. After the last page the client is live. */
@@ -206,7 +216,7 @@ export class ClientRequests {
     const { session } = client;
     const { files, options } = this.parts;
     const isStarted = files.read(
-      reading,
+      () => this.afterErasures(reading),
       (result, read) => done(read + (this.isOpen(client, session) ? answer(result) : 0)),
       () => {
         const message = `a file with these lines is damaged on server ${options.id}; ask who runs it to start synod verify`;
@@ -217,11 +227,27 @@ export class ClientRequests {
     if (!isStarted) done(0);
   }
 
+  /** Reads again if an erasure was done meanwhile, because `shown` no longer knows what that has erased. */
+  private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
+    for (;;) {
+      const { history } = this.parts;
+      const { edition } = history;
+      const result = yield* reading();
+      if (history === this.parts.history && history.edition === edition) return result;
+    }
+  }
+
+  /** Without what was deleted, and is not erased from the history yet. */
+  private shown(runs: readonly EventRun[]): readonly EventRun[] {
+    const { chat, history } = this.parts;
+    return withoutErased(runs, [...history.owed, chat.unerased]);
+  }
+
   /** @returns the approximate size of the answer, bytes */
   private tellMissed(client: AttachedClient, after: number, missed: Missed): number {
     const { chat } = this.parts;
-    const events = missed.events.filter((event) => chat.keeps(event));
-    const runs = this.fitting(events.map(runOf));
+    const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
+    const runs = this.fitting(events);
     // The next page has what does not fit in this one.
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
@@ -245,13 +271,14 @@ export class ClientRequests {
     const reading = () => readPageWithLater(this.parts.history, query);
     this.read(client, id, done, reading, (page) => {
       // Other events get half of a page at most. A page without a line would look like the beginning of the room.
-      const others = page.runs.filter((run) => !isLine(run));
-      const runs = thinned(page.runs, this.fitting(others.toReversed(), 1 / 2).length);
+      const all = this.shown(page.runs);
+      const others = all.filter((run) => !isLine(run));
+      const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
       if (this.readable(client, id, room) === undefined) return 0;
       // Keeps the latest ones. The client can ask for what is before them.
       const fitting = this.fitting(runs.toReversed()).toReversed();
       const cut = fitting.length < runs.length;
-      const later = page.later.filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
+      const later = this.shown(page.later).filter(({ target = 0 }) => target >= (fitting[0]?.index ?? 0));
       const seen = { runs: this.seenBy(client.person, fitting), later: this.seenBy(client.person, later) };
       this.tell(client, { type: 'history', id, room, ...seen, more: page.more || cut });
       return bytesOf(fitting) + bytesOf(later);
@@ -263,9 +290,10 @@ export class ClientRequests {
     const page = this.pageOf(client, request);
     if (!page) return done(0);
     const reading = () => searchRoom(this.parts.history, { ...page, text });
-    this.read(client, id, done, reading, ({ events, before }) => {
+    this.read(client, id, done, reading, ({ events: found, before }) => {
       if (this.readable(client, id, request.room) === undefined) return 0;
-      const fitting = this.fitting(events.map(runOf).toReversed()).toReversed();
+      const events = this.shown(found.map(runOf)).filter(({ kind }) => kind !== 'deleted');
+      const fitting = this.fitting(events.toReversed()).toReversed();
       const cut = fitting.length < events.length;
       const runs = this.seenBy(client.person, fitting);
       this.tell(client, { type: 'found', id, runs, before: cut ? (fitting[0]?.index ?? 0) : before });

@@ -2,21 +2,22 @@
  * At certain rounds, moves what happened since the last such round into files, and cuts off the log before them:
  *
  *   1. a volume of the history: all events since then (history/volume.ts)
- *   2. volumes of which the rooms no longer keep most are written again without that
+ *   2. after an entry `erase`, volumes are written again without what was deleted (history/erasing.ts)
  *   3. a snapshot: the chat, and the list of all volumes (snapshot-file.ts). It counts only after it was read back
  *
  * The log alone decides when this is due and what the files contain, so all servers have the same ones. It is due each
  * time that the total size of all rounds passes a multiple of `snapshotBytes`. A round's size is that of its value, or more
- * if it caused much work. Each snapshot has that total, so a server that continues from it goes on counting.
+ * if it caused much work. Each snapshot has that total, so a server that continues from it goes on counting. It is also
+ * due at each erasure. The volume of such a checkpoint is not full, and the next one adds to it.
  *
  * Files are written in small steps, while the service continues. Two snapshots are kept, so that a server that is a
- * little behind still finds the rounds that it misses.
+ * little behind still finds the rounds that it misses. But none is kept from before the last erasure.
  */
+import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { SnapshotWalk } from '../../chat/snapshot';
-import type { ChatState } from '../../chat/state';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../data-folder/snapshot-file';
+import { rewrite } from '../../history/erasing';
 import type { History } from '../../history/history';
-import { type Floor, mostlyDead, withoutDead } from '../../history/pruning';
 import { type Events, type VolumeInfo, writeVolume } from '../../history/volume';
 import type { KeptFile } from '../../storage/storage';
 import { call, type Work } from '../../storage/work';
@@ -30,9 +31,6 @@ const MOST_DUE = 8;
 /** How much of a round's work counts. Work is measured as deliveries need it, and the history is more compact. */
 const WORK_SHARE = 1 / 2;
 
-/** Of the rooms that deleted lines. */
-type Floors = ReadonlyMap<string, Floor>;
-
 /** A round after which files are due, with everything that they need. */
 interface Checkpoint {
   /** All rounds below are applied. */
@@ -43,10 +41,24 @@ interface Checkpoint {
   walk: SnapshotWalk | undefined;
   /** Those since the last checkpoint, if there were any; undefined once they are written. */
   events: Events | undefined;
-  readonly floors: Floors;
+  /** Whether it is due because of the size, and not only for an erasure. */
+  readonly isFull: boolean;
+  /** The position of the last full checkpoint before it. */
+  readonly since: number;
+  /** What its round has to erase. */
+  readonly erasure: Erasure | undefined;
+  readonly lastErasure: LastErasure;
 }
 
-type Kept = Pick<Snapshot, 'round' | 'file' | 'volumes'>;
+interface Kept extends Pick<Snapshot, 'round' | 'file' | 'volumes'> {
+  readonly lastErasure: LastErasure;
+  /** Whether its volumes have nothing that was deleted before that erasure. */
+  readonly isErased: boolean;
+}
+
+function keptOf({ round, file, volumes, chat, owed }: Snapshot): Kept {
+  return { round, file, volumes, lastErasure: chat.lastErasure, isErased: owed.length === 0 };
+}
 
 export class Checkpoints {
   /** The snapshots in the store, the oldest first. */
@@ -56,8 +68,15 @@ export class Checkpoints {
   private skipped = 0;
   /** The total size of all rounds applied since the first one. */
   private size: number;
-  /** The floors at the last checkpoint that was written. */
-  private floors: Floors;
+  /** The position of the last full checkpoint. */
+  private since: number;
+  /** The round of the last checkpoint that has replaced volumes. */
+  private rewrittenAt = 0;
+  /** How many checkpoints are being written. Those that a peer's snapshot has overtaken count until they notice it. */
+  private writing = 0;
+  private isTidying = false;
+  /** No file is left from before this erasure. */
+  tidied = NEVER_ERASED;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
   /** Whether files are being removed. */
@@ -69,10 +88,10 @@ export class Checkpoints {
     private readonly parts: ServerParts,
     latest: Snapshot | undefined,
   ) {
-    this.kept = latest ? [latest] : [];
+    this.kept = latest ? [keptOf(latest)] : [];
     this.size = latest?.size ?? 0;
     this.round = latest?.round ?? 0;
-    this.floors = floorsOf(parts.chat);
+    this.since = latest?.since ?? 0;
   }
 
   get latest(): Kept | undefined {
@@ -81,12 +100,17 @@ export class Checkpoints {
 
   /** Whether the files are so far behind the log that the posts of this server's clients have to wait. */
   get isFarBehind(): boolean {
-    return this.areTooMany(this.due.length);
+    return this.due.length > KEPT && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
   }
 
   /** Whether the volumes are twice that far behind, because other servers went on. Then this server takes no more rounds. */
   get isOverloaded(): boolean {
-    return this.isFarBehind && this.areTooMany(this.due.filter(({ events }) => events).length / 2);
+    return this.isFarBehind && this.areTooMany(this.due.filter(({ events, isFull }) => events && isFull).length / 2);
+  }
+
+  /** Whether an erasure is being written. False while a damaged file holds up the work, because that may take days. */
+  get isErasing(): boolean {
+    return this.due.some(({ erasure }) => erasure) && !this.parts.files.isOwnWorkHeld;
   }
 
   /** A file by its name, if it is still of use. */
@@ -94,13 +118,14 @@ export class Checkpoints {
     return [...this.kept.map(({ file }) => file), ...this.usedVolumes()].find((file) => file.name === name);
   }
 
-  /** A round was applied. @param bytes of its value @param work that it caused (chat/work.ts) */
-  onApplied(round: number, bytes: number, work: number): void {
+  /** A round was applied. @param bytes of its value @param work that it caused (chat/work.ts) @param erasure that it caused */
+  onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
     const { snapshotBytes, snapshotRounds } = this.parts.options.limits.server;
     const before = this.size;
     // Each round has a minimum size, so that a snapshot is taken after `snapshotRounds` even if they are empty.
     this.size += Math.max(bytes, Math.ceil(WORK_SHARE * work)) + Math.ceil(snapshotBytes / snapshotRounds);
-    if (Math.floor(before / snapshotBytes) === Math.floor(this.size / snapshotBytes)) return;
+    const isFull = Math.floor(before / snapshotBytes) < Math.floor(this.size / snapshotBytes);
+    if (!isFull && !erasure) return;
     const { chat, history } = this.parts;
     const { position } = chat;
     const walk = chat.beginSnapshot();
@@ -111,8 +136,12 @@ export class Checkpoints {
       size: this.size,
       walk,
       events: history.takeVolume(),
-      floors: floorsOf(chat),
+      isFull,
+      since: this.since,
+      erasure,
+      lastErasure: chat.lastErasure,
     };
+    if (isFull) this.since = position;
     this.due = [...this.due, checkpoint];
     if (this.due.length === 1) this.write(checkpoint);
     if (this.due.length > MOST_DUE) this.saveMemory();
@@ -123,23 +152,37 @@ export class Checkpoints {
 
   /** The server continues from a peer's snapshot, which replaces all others. */
   continueFrom(snapshot: Snapshot): void {
-    this.kept = [snapshot];
+    this.kept = [keptOf(snapshot)];
     this.due = [];
     this.size = snapshot.size;
     this.round = snapshot.round;
-    this.floors = floorsOf(snapshot.chat);
+    this.since = snapshot.since;
   }
 
   /** A peer's snapshot, and all volumes that it names, take the place of what was to be written here up to there. */
   adopt(snapshot: Snapshot): void {
-    if (snapshot.round < (this.latest?.round ?? 0)) return;
-    this.parts.history.adopt(snapshot.volumes, snapshot.position);
-    this.kept = [snapshot];
-    this.floors = floorsOf(snapshot.chat);
+    if (snapshot.round < Math.max(this.latest?.round ?? 0, this.rewrittenAt)) return;
     const [first] = this.due;
     this.due = this.due.filter(({ round }) => round > snapshot.round);
+    const owed = [...snapshot.owed.map((one) => new Erasure(one)), ...this.due.flatMap(({ erasure }) => erasure ?? [])];
+    this.parts.history.adopt(snapshot.volumes, snapshot.position, owed);
+    this.kept = [keptOf(snapshot)];
     const [next] = this.due;
     if (next && next !== first) this.write(next);
+  }
+
+  /** Removes the files from before the last erasure, if no checkpoint has done that: after a start, or with a peer's snapshot. */
+  tidy(): void {
+    const isDone = this.tidied.round === (this.latest?.lastErasure.round ?? 0);
+    if (isDone || this.writing > 0 || this.isTidying || this.keepsAll) return;
+    this.isTidying = true;
+    this.parts.files.run(
+      () => this.removeUnused(),
+      () => {
+        this.isTidying = false;
+        if (this.due[0]) this.write(this.due[0]);
+      },
+    );
   }
 
   /** Whether so many checkpoints cover `waitingBytes`. False while a damaged file holds up the work, because that may take days. */
@@ -157,9 +200,13 @@ export class Checkpoints {
 
   private write(checkpoint: Checkpoint): void {
     const { history, files } = this.parts;
+    // Its new files would be removed.
+    if (this.isTidying) return;
+    this.writing += 1;
     files.run(
       () => this.filesOf(checkpoint, history),
       () => {
+        this.writing -= 1;
         // Meanwhile the server may have continued from a peer's snapshot.
         if (this.due[0] !== checkpoint) return;
         this.due = this.due.slice(1);
@@ -170,7 +217,7 @@ export class Checkpoints {
   }
 
   private *filesOf(checkpoint: Checkpoint, history: History): Work<void> {
-    const { position, floors } = checkpoint;
+    const { round, position, since } = checkpoint;
     // If a file is damaged, this work starts again from the beginning. Meanwhile the server may have continued from a
     // peer's snapshot.
     for (const one of this.due[0] === checkpoint ? this.due : []) {
@@ -181,23 +228,30 @@ export class Checkpoints {
       one.events = undefined;
     }
     if (this.due[0] !== checkpoint) return;
-    for (const info of yield* mostlyDead(history, floors, this.floors)) {
-      const left = yield* withoutDead(info, (room) => floors.get(room)?.position ?? 0);
-      if (this.due[0] !== checkpoint) return;
-      if (left !== 'as it is') history.replace(info, left);
-    }
-    this.floors = floors;
+    const later = this.due.slice(1).map(({ erasure }) => erasure);
+    const owed = history.owed.filter((erasure) => !later.includes(erasure));
+    const rewritten = yield* rewrite(history, owed, since, position);
+    if (this.due[0] !== checkpoint) return;
+    history.onRewritten(rewritten);
+    if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
     if (!walk || (this.due.length > KEPT && this.skipped < MOST_SKIPPED)) this.skipped += 1;
     else {
       const volumes = history.volumes.filter(({ through }) => through <= position);
-      yield* this.snapshotOf(checkpoint, walk, volumes);
+      const undone = owed.filter((erasure) => !rewritten.done.includes(erasure));
+      yield* this.snapshotOf(checkpoint, walk, volumes, undone);
     }
   }
 
-  private *snapshotOf(checkpoint: Checkpoint, walk: SnapshotWalk, volumes: readonly VolumeInfo[]): Work<void> {
-    const { round, position, size } = checkpoint;
-    const head = { round, position, size, volumes };
+  private *snapshotOf(
+    checkpoint: Checkpoint,
+    walk: SnapshotWalk,
+    volumes: readonly VolumeInfo[],
+    undone: readonly Erasure[],
+  ): Work<void> {
+    const { round, position, size, isFull, lastErasure } = checkpoint;
+    const since = isFull ? position : checkpoint.since;
+    const head = { round, position, size, volumes, since, owed: undone.map(({ stored }) => stored) };
     // If the file comes back damaged, this work starts again, and the walk is used up.
     checkpoint.walk = undefined;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
@@ -210,7 +264,9 @@ export class Checkpoints {
       return yield* this.removeUnused();
     }
     this.skipped = 0;
-    this.kept = [...this.kept, { round, file, volumes }].slice(-KEPT);
+    const kept = { round, file, volumes, lastErasure, isErased: undone.length === 0 };
+    const isAlike = (one: Kept) => one.round >= lastErasure.round && one.isErased === kept.isErased;
+    this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT);
     yield* this.removeUnused();
     const [oldest] = this.kept;
     if (this.kept.length === KEPT && oldest) this.parts.cut(oldest.round);
@@ -218,20 +274,16 @@ export class Checkpoints {
 
   private *removeUnused(): Work<void> {
     if (this.keepsAll) return;
+    const { latest, writing } = this;
     this.removing = true;
     yield* call('removeOthers', 'snapshots', new Set(this.kept.map((one) => one.file.name)));
     yield* call('removeOthers', 'history', new Set(this.usedVolumes().map(({ name }) => name)));
     this.removing = false;
+    if (latest && writing <= 1) this.tidied = latest.lastErasure;
   }
 
   /** Also those that were replaced since the older snapshot. Readings may still use them, and peers fetch them. */
   private usedVolumes(): readonly VolumeInfo[] {
     return [...this.kept.flatMap(({ volumes }) => volumes), ...this.parts.history.volumes];
   }
-}
-
-function floorsOf({ roomsByKey }: Pick<ChatState, 'roomsByKey'>): Floors {
-  const floors = new Map<string, Floor>();
-  for (const { key, floor } of roomsByKey.values()) if (floor.position > 0) floors.set(key, floor);
-  return floors;
 }

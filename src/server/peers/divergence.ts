@@ -66,7 +66,8 @@ export class Divergence {
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     // A server that has just begun from a snapshot has seen no values.
     const own = this.at(applied) ?? { round: applied, digest: this.parts.chat.chain, values: '', since: applied };
-    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal } });
+    const erased = this.parts.erasedOn(this.parts.options.id);
+    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased } });
   }
 
   /** Forgets all other servers. */

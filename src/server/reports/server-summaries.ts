@@ -25,6 +25,7 @@ export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
     lag: most - view.committed,
     clients: clients.size,
     silentMs: 0,
+    erased: parts.erasedOn(options.id),
   };
   const others = view.peers.map((peer) => {
     const silentMs = Math.round(nowMs - Math.max(peer.lastHeardMs, startedAtMs));
@@ -32,7 +33,7 @@ export function serverSummaries(parts: ServerParts): readonly ServerGlance[] {
     const state = stateOf(peer, silentMs, view, parts);
     // The clients of a silent server have moved to others.
     const served = state === 'silent' ? 0 : peer.clients;
-    return { id, state, committed, lag: most - committed, clients: served, silentMs };
+    return { id, state, committed, lag: most - committed, clients: served, silentMs, erased: parts.erasedOn(id) };
   });
   return [own, ...others].sort((one, other) => one.id - other.id);
 }

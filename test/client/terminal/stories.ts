@@ -95,7 +95,15 @@ function clusterOf(story: Story, silent: readonly number[]): Story {
   const servers = [1, 2, 3].map((id): ClusterEvent['servers'][number] => {
     const isSilent = silent.includes(id);
     const state = isSilent ? 'silent' : id === 2 ? 'leader' : 'follower';
-    return { id, state, committed: 40 - id, lag: id, clients: isSilent ? 0 : 7, silentMs: isSilent ? 12_000 : 0 };
+    return {
+      id,
+      state,
+      committed: 40 - id,
+      lag: id,
+      clients: isSilent ? 0 : 7,
+      silentMs: isSilent ? 12_000 : 0,
+      erased: 0,
+    };
   });
   const has = servers.filter(({ state }) => state !== 'silent').length > 1;
   const event = { type: 'cluster', server: 2, leader: has ? 2 : 0, ballot: has ? '3.2' : '', servers } as const;

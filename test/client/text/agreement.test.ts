@@ -32,7 +32,7 @@ const WHY: WhyEvent = {
 };
 
 function servers(...states: readonly GlanceState[]): readonly ServerGlance[] {
-  return states.map((state, at) => ({ id: at + 1, state, committed: 20, lag: 0, clients: at, silentMs: 0 }));
+  return states.map((state, at) => ({ id: at + 1, state, committed: 20, lag: 0, clients: at, silentMs: 0, erased: 0 }));
 }
 
 const CLUSTER: ClusterEvent = {

@@ -16,9 +16,9 @@ const CLUSTER: ClusterEvent = {
   leader: 1,
   ballot: '3.1',
   servers: [
-    { id: 1, state: 'leader', committed: 40, lag: 0, clients: 3, silentMs: 12 },
-    { id: 2, state: 'follower', committed: 38, lag: 2, clients: 2, silentMs: 0 },
-    { id: 3, state: 'silent', committed: 20, lag: 20, clients: 0, silentMs: 9000 },
+    { id: 1, state: 'leader', committed: 40, lag: 0, clients: 3, silentMs: 12, erased: 0 },
+    { id: 2, state: 'follower', committed: 38, lag: 2, clients: 2, silentMs: 0, erased: 0 },
+    { id: 3, state: 'silent', committed: 20, lag: 20, clients: 0, silentMs: 9000, erased: 0 },
   ],
   id: 'cluster pane',
 };

@@ -1,6 +1,7 @@
 import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/lines';
 import { newRoom, type RoomModel } from '../../../src/client/model/room';
-import type { RoomEvent } from '../../../src/client/session/events';
+import type { Presence } from '../../../src/client/session/events';
+
 import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
@@ -250,7 +251,7 @@ describe('people', () => {
   test('are shown as offline or away until they are back, in all rooms, without a line', () => {
     const story = Story.online().hear(presence({ nick: 'bob', index: 2 }), presence({ room: 'dev', index: 1 }));
     const { lines } = room(story);
-    const bob = (event: RoomEvent['event'], nick = 'bob') => {
+    const bob = (event: Presence, nick = 'bob') => {
       story.hear(presence({ nick, event, room: '', text: 'x', index: 0 }));
       expect(nicks(story)).toEqual(['alice', 'bob']);
       expect(room(story, 'dev').people).toEqual([room(story).people[1]]);

@@ -21,7 +21,16 @@ async function restore(cluster: VirtualCluster, ids: readonly number[], lines = 
     history.append(runs);
     const volumes = [(await finish(writeVolume(history.takeVolume() as Events), files)).info];
     const file = await keepSnapshot(files, chat, volumes, rounds.length);
-    const snapshot = { chat, file, volumes, round: rounds.length, position: chat.position, size: 0 };
+    const snapshot = {
+      chat,
+      file,
+      volumes,
+      round: rounds.length,
+      position: chat.position,
+      size: 0,
+      since: chat.position,
+      owed: [],
+    };
     cluster.kill(id);
     cluster.wipe(id);
     const storage = await cluster.storage(id);

@@ -47,9 +47,9 @@ export const KEYS: readonly HelpRow[] = [
   ['Alt-Home Alt-End', 'go to the first loaded line, to the end'],
   ['Shift-Up Shift-Down', 'pick a line for /why and the like; also with Ctrl. Esc picks none'],
   ...LINE_COMMANDS.map(
-    ({ key, title }): HelpRow => [
+    ({ key, title, of }): HelpRow => [
       `Alt-${key.toUpperCase()}`,
-      `${title.toLowerCase()}: the picked line, or the last one`,
+      `${title.toLowerCase()}: the picked line, or ${of === 'own' ? 'your' : 'the'} last one`,
     ],
   ),
   ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous; Alt-J 12 is room 12'],
@@ -57,7 +57,7 @@ export const KEYS: readonly HelpRow[] = [
   ['Alt-T', 'what stands before lines: time, seconds, position'],
   ['Alt-A, Alt-N', 'the next room with unread lines; the first unread line'],
   ['Enter', 'on an empty line: load the missing lines of a gap'],
-  ['Up Down', 'move a row up or down, then through what you entered before'],
+  ['Up Down', 'edit your last line; move a row, or through what you entered before'],
   ['Ctrl-R Ctrl-S', 'search what you entered before: older, newer'],
   ['Alt-Enter', 'insert a line break'],
   ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],

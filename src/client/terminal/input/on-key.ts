@@ -2,12 +2,14 @@
 
 import type { Preferences } from '../../../config/preferences';
 import { type Action, say } from '../../commands/actions';
-import { LINE_COMMANDS } from '../../commands/table';
+import { isCommand } from '../../commands/input';
+import { LINE_COMMANDS, lineCommand } from '../../commands/table';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
 import { andThen, noEffects, type Updated } from '../../model/effects';
 import { fetchNearestGap } from '../../model/fetch-lines';
 import { goToFirstUnread } from '../../model/goto';
+import { lastMessageOf } from '../../model/lines';
 import type { ChatModel } from '../../model/model';
 import { findRoom, notice, roomsOf, showNeighbour, showRoom } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
@@ -153,6 +155,8 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   if ((key.shift || key.ctrl) && (key.name === 'up' || key.name === 'down'))
     return pickNext(state, key.name === 'up' ? -1 : 1);
   switch (chord) {
+    case 'up':
+      return editLastLine(state);
     case 'M-home':
       return scroll(state, Number.POSITIVE_INFINITY);
     case 'M-end':
@@ -203,6 +207,17 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     default:
       return undefined;
   }
+}
+
+/** Up in an empty draft begins to edit the person's last line, unless they have entered a command since. */
+function editLastLine(state: WindowState): WindowUpdated | undefined {
+  const { chat } = state;
+  const { current, person } = chat;
+  const last = editorOf(state).history.at(-1) ?? '';
+  const isOfText = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
+  const isReady = current.draft === '' && current.echoes.length === 0 && current.failed.length === 0;
+  if (!isReady || !isOfText || !lastMessageOf(current, person)) return undefined;
+  return withChat(state, beginCommand(pick(chat, undefined), lineCommand('Edit')));
 }
 
 /** Runs the draft and adds it to the history. Without a draft, loads missing lines. */

@@ -6,6 +6,7 @@
 import type { Badge } from '../../../chat/feature';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
+import { answeredBy } from '../../model/changes';
 import type { Echo } from '../../model/echoes';
 import {
   firstLogLine,
@@ -23,7 +24,7 @@ import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
-import { eventText, outageText } from '../../text/events';
+import { eventText, outageText, quotation, shownText } from '../../text/events';
 import { inert, inertLine } from '../../text/inert';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
@@ -114,7 +115,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
   if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
   const who = `${start}${inertLine(shownNick(line))}${end}`;
-  return `${SGR.bold}${before}${who}${SGR.reset} ${inert(line.text)}`.split('\n');
+  return `${SGR.bold}${before}${who}${SGR.reset} ${inert(line.deleted ? shownText(line) : line.text)}`.split('\n');
 }
 
 /** Says what comes before the first line, and how to see it. */
@@ -261,7 +262,19 @@ function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pa
   const line = room.lines.at(index) as Line;
   const isHighlighted = line.type === 'message' && line.index === room.highlighted;
   const rows = isHidden(line, pane) ? [] : lineRows(line, appearance, pane, isHighlighted);
-  return [...separators(room, index, pane), ...rows];
+  return [
+    ...separators(room, index, pane),
+    ...(rows.length > 0 ? quoteRows(room, line, appearance, pane) : []),
+    ...rows,
+  ];
+}
+
+/** Above a reply: the start of the line that it answers. */
+function quoteRows(room: RoomModel, line: Line, { glyphs }: Appearance, pane: Pane): readonly string[] {
+  if (line.type !== 'message' || line.target === undefined) return [];
+  const quoted = printableLine(quotation(line.target, answeredBy(room, line), pane.ignored));
+  const row = `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${glyphs.quoted} ${quoted}`;
+  return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }
 
 function separators(room: RoomModel, index: number, pane: Pane): readonly string[] {
@@ -302,7 +315,7 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
       // Marks of own messages are brighter, because people look for them.
       const markStyle = isHighlighted || isOwn(pane, line) ? '' : SGR.dim;
       const post = postRows({ before, mark, markStyle }, line, appearance, pane, {
-        row: isHighlighted ? SGR.bold : '',
+        row: isHighlighted ? SGR.bold : line.deleted ? SGR.dim : '',
         nick: isMention(line, pane) ? SGR.reverse : '',
       });
       return [...post, ...badgeRows(badgesFor(line, pane.ignored, pane.person), appearance, pane, isHighlighted)];
@@ -353,7 +366,7 @@ function postRows(
   pane: Pane,
   style: { readonly row: string; readonly nick: string } = { row: '', nick: '' },
 ): readonly string[] {
-  const [nick, { text }] = [shownNick(said), said];
+  const [nick, text] = [shownNick(said), shownText(said)];
   const { width } = pane;
   const margin = marginOf(appearance, pane);
   const [start, end] = aroundNick(said);

@@ -32,6 +32,8 @@ export interface Glyphs {
   readonly failed: string;
   /** Stands before each further row of a line, so that no text can look like a line of somebody else. */
   readonly continued: string;
+  /** Stands before the quotation above a reply. */
+  readonly quoted: string;
   /** Marks the message that was picked, or that `/goto` found. */
   readonly highlighted: string;
   /** Marks a room with an unsent draft. */
@@ -54,6 +56,7 @@ export const UNICODE_GLYPHS: Glyphs = {
   committed: '✓',
   failed: '✗',
   continued: '┊',
+  quoted: '┌',
   highlighted: '▸',
   draft: '✎',
   moreAbove: '↑',
@@ -66,6 +69,7 @@ export const ASCII_GLYPHS: Glyphs = {
   committed: '+',
   failed: 'x',
   continued: '|',
+  quoted: '/',
   highlighted: '>',
   draft: '*',
   moreAbove: '^',

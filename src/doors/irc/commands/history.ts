@@ -2,6 +2,7 @@
 
 import { fold, isConversation } from '../../../chat/names';
 import type { MessageEvent, RoomEvent } from '../../../client/session/events';
+import { RecentLines } from '../../../client/text/recent';
 import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Range, readLines } from '../history';
@@ -9,6 +10,7 @@ import { type LogPlace, parseId } from '../ids';
 import type { Answer, Tags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
+import { tagsOf } from '../tag-messages';
 import { type Call, type Commands, roomIn } from './entry';
 
 /** The most lines that a client gets at once. */
@@ -56,7 +58,9 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
 /** What a client has missed in a room. In a batch, if it knows them: so bots can tell old commands from new ones. */
 export function missedAnswers(connection: Connection, room: string, lines: readonly Line[]): readonly Answer[] {
   const { capabilities } = connection;
-  const answers = entriesOf(connection, lines, capabilities.has('message-tags')).flatMap((entry) => entry.answers);
+  const answers = entriesOf(connection, lines, (event) => capabilities.has('message-tags') || !tagsOf(event)).flatMap(
+    (entry) => entry.answers,
+  );
   if (answers.length === 0 || !capabilities.has('batch')) return answers;
   return batchOf(connection, 'chathistory', [targetOf(room)], answers);
 }
@@ -75,7 +79,9 @@ async function select(
   [one, other]: readonly (Place | undefined)[],
   limit: number,
 ): Promise<readonly Entry[]> {
-  const isWithEvents = connection.capabilities.has('draft/event-playback');
+  // Lines come with their latest text.
+  const isWithEvents = ({ event }: RoomEvent) =>
+    connection.capabilities.has('draft/event-playback') && event !== 'edit';
   const read = async (range: Range) =>
     entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
   if (!one) return last(await read({ after: -1, limit: limit + 1 }), limit);
@@ -158,13 +164,25 @@ function last(entries: readonly Entry[], limit: number): readonly Entry[] {
   return entries.slice(-limit);
 }
 
-function entriesOf(connection: Connection, lines: readonly Line[], isWithEvents: boolean): readonly Entry[] {
+function entriesOf(
+  connection: Connection,
+  lines: readonly Line[],
+  isWithEvents: (event: RoomEvent) => boolean,
+): readonly Entry[] {
   const repeats = new Repeats();
+  const recent = new RecentLines(lines.length);
+  const { nick, me, capabilities, server, cache } = connection;
+  const recipient = { nick, me, capabilities, server, cache, newBatch: () => connection.newBatch() };
   return lines.flatMap((line) => {
     const { index, position, time } = line;
-    if (line.type === 'message')
-      return [{ index, position: 0, time, answers: linesOfMessage(line, connection, { isLate: true }) }];
-    const answers = repeats.isNew(line) && isWithEvents ? linesOfEvent(line, connection) : [];
+    if (line.type === 'message') {
+      const answers = linesOfMessage(line, { ...recipient, recent }, { isLate: true });
+      recent.add(line);
+      return line.deleted ? [] : [{ index, position: 0, time, answers }];
+    }
+    const isRedaction = line.event === 'delete' && connection.capabilities.has('draft/message-redaction');
+    const isWanted = isWithEvents(line) || isRedaction;
+    const answers = repeats.isNew(line) && isWanted ? linesOfEvent(line, connection) : [];
     return answers.length === 0 ? [] : [{ index, position, time, answers }];
   });
 }

@@ -1,15 +1,18 @@
 /** Saying something: to rooms, to people, over several lines, and tags by themselves. */
+
 import type { Command } from '../../../chat/commands';
 import type { LineKind } from '../../../chat/features/lines';
 import { refuseTags } from '../../../chat/features/lines';
 import { fold, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
+import { correctionIn } from '../../../client/text/correction';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
+import { lineOfId } from '../ids';
 import { type Answer, formatTags, parseTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { JOINTS } from '../relay';
-import { clientTags, commandOf } from '../tag-messages';
+import { clientTags, commandOf, targetIn, withoutReply } from '../tag-messages';
 import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 import { HOW_TO_LOG_IN } from './login';
@@ -18,6 +21,10 @@ import { HOW_TO_LOG_IN } from './login';
 export const MAX_TARGETS = 8;
 const MULTILINE = 'draft/multiline';
 const CONCAT = 'draft/multiline-concat';
+const REDACT_FAILURES: Readonly<Record<string, string>> = {
+  'not-in-room': 'INVALID_TARGET',
+  'no-such-line': 'UNKNOWN_MSGID',
+};
 
 export const TALK_COMMANDS: Commands = {
   PRIVMSG: { help: 'PRIVMSG room|nick :text: say something', posts: true, run: (...call) => talk(...call, 'message') },
@@ -27,6 +34,11 @@ export const TALK_COMMANDS: Commands = {
     run: (...call) => talk(...call, 'notice'),
   },
   TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, least: 1, run: tagMessage },
+  REDACT: {
+    help: 'REDACT room|nick [msgid]: delete a line, and erase it from all servers; without a msgid, your last one',
+    least: 1,
+    run: redact,
+  },
   BATCH: {
     help: 'BATCH +id draft/multiline room|nick, then lines, then BATCH -id: one text of several lines',
     posts: true,
@@ -62,13 +74,19 @@ function post(
   targets: readonly string[],
   { text, kind }: { readonly text: string; readonly kind: LineKind },
 ): void {
-  const marks = connection.capabilities.has('message-tags') ? formatTags(clientTags(tags)) : '';
-  // The line matters more than its tags.
-  const unfit = marks === '' ? undefined : refuseTags(marks, connection.door);
-  const line = { text, kind, tags: unfit ? undefined : marks || undefined };
+  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
   if (targets.length > 1) reply.begin();
   const outcomes = targets.map(async (target) => {
     const room = roomIn(target);
+    const name = room ?? `@${target}`;
+    const correction =
+      kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
+    if (correction) return change(connection, correction, reply, target);
+    const answered = targetIn(name, own);
+    const marks = formatTags(answered === undefined ? own : withoutReply(own));
+    // The line matters more than its tags.
+    const unfit = marks === '' ? undefined : refuseTags(marks, connection.door);
+    const line = { text, kind, tags: unfit ? undefined : marks || undefined, target: answered };
     const command: Command =
       room === undefined ? { type: 'direct', nick: target, ...line } : { type: 'say', room, ...line };
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
@@ -81,6 +99,24 @@ function post(
     if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
   });
   connection.onPosted(reply, outcomes);
+}
+
+/** Posts an edit. Its event is the answer. */
+async function change(connection: Connection, command: Command, reply: Call['reply'], target: string): Promise<void> {
+  const outcome = await connection.postExpecting(command, reply);
+  if (outcome.type === 'error') reply.send(refusedLine(connection, target, outcome));
+}
+
+async function redact(connection: Connection, { params: [target = '', id = ''], reply }: Call): Promise<void> {
+  const room = roomIn(target) ?? `@${target}`;
+  const fail = (code: string, why: string) => {
+    const about = code === 'INVALID_TARGET' ? [target] : [target, id || '*'];
+    reply.send({ source: connection.server, command: 'FAIL', params: ['REDACT', code, ...about, why] });
+  };
+  const index = id === '' ? connection.recent.last(room, connection.me.author)?.index : lineOfId(room, id);
+  if (index === undefined) return fail('UNKNOWN_MSGID', 'There is no such line');
+  const outcome = await connection.postExpecting({ type: 'delete', room, index }, reply);
+  if (outcome.type === 'error') fail(REDACT_FAILURES[outcome.code] ?? 'REDACT_FORBIDDEN', outcome.message);
 }
 
 function refusedLine(connection: Connection, target: string, error: ErrorEvent): Answer {

@@ -1,0 +1,101 @@
+/** What happens to a line after it was posted: it is answered, edited or deleted (ADR 37). */
+import { count, text } from '../../lib/schema';
+import type { Request } from '../apply';
+import { lineIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
+import type { CheckedLine } from '../commands';
+import type { Refusal } from '../events';
+import { aboutLine, command, event, feature, type Happened, line, type Result } from '../feature';
+import { AUDIT_ROOM, isConversation } from '../names';
+import type { Room } from '../rooms';
+import { excerpt, refuseText } from '../text';
+
+/** Of how many replies a line knows: the latest. */
+const MAX_REPLIES = 256;
+
+/** `index`: of the line. In slow mode it counts as a post. */
+const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
+  const { application, state, person } = request;
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  const found = checkedLine(request, room, name, index);
+  if ('code' in found) return found;
+  if (found.author !== person.number || !found.isText) return notYours(found, 'edit');
+  return (
+    refuseText(text, state.limits) ??
+    refuseInRoom(application, person.key, state.editRoom(room.key)) ??
+    request.emit(room, { kind: 'edit', target: found.index, text })
+  );
+});
+
+/** Whoever can read a line of their own can delete it: also if they are muted, or have left its room. */
+const deleteLine = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
+  const { state, person } = request;
+  const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
+  if (!room || !state.canRead(person.key, room.key)) return notInRoom(name);
+  const found = checkedLine(request, room, name, index);
+  if ('code' in found) return found;
+  if (found.author !== person.number) {
+    if (isConversation(room.key) || room.key === AUDIT_ROOM) return notYours(found, 'delete');
+    const refusal = requireOwner(state, room, person.key, "delete other people's lines");
+    if (refusal) return refusal;
+  }
+  if (!state.unerased.hasRoomFor(person.number)) {
+    return { code: 'list-full', message: 'too many deleted lines wait to be erased; try again in a minute' };
+  }
+  state.unerased.addLine({ room: room.key, index: found.index, position: found.position, by: person.number });
+  return request.emit(room, { kind: 'delete', target: found.index });
+});
+
+/** The line that a command names, as the server of its session has found it. */
+function checkedLine({ state, checked }: Request, room: Room, name: string, index: number): CheckedLine | Refusal {
+  if (index === 0) return { code: 'no-such-line', message: 'name the line by its index, from 1 on' };
+  const kept = lineIn(room, name, index);
+  if (typeof kept !== 'number') return kept;
+  const found = checked.find((one) => one.room === room.key && one.index === index);
+  const which = `line ${index} of ${excerpt(name)}`;
+  if (!found) return { code: 'no-such-line', message: `${which} cannot be read now; try again` };
+  const isGone = found.isDeleted || state.unerased.hasLine(room.key, index);
+  return isGone ? { code: 'no-such-line', message: `${which} was deleted` } : found;
+}
+
+function notYours({ index }: CheckedLine, what: string): Refusal {
+  return { code: 'not-author', message: `you can only ${what} what you wrote, and line ${index} is not that` };
+}
+
+type Deleted = { readonly deleted?: true };
+type Edited = { readonly edited?: boolean };
+/** The indexes of the lines that answer it. */
+type Answered = { readonly replies?: readonly number[] };
+
+/** What is left of a line that was deleted. */
+export const DELETED = { text: '', deleted: true, edited: undefined, reactions: undefined, tags: undefined } as const;
+
+export const changes = feature({
+  commands: [aboutLine(edit), aboutLine(deleteLine)],
+  events: [
+    event('edit', {
+      words: ({ nick, target, text }) => `${nick} edited line ${target}: ${text}`,
+      onTarget: (_: Edited, { text }: Happened): Edited => ({ edited: true, ...{ text } }),
+    }),
+    event('delete', {
+      words: ({ nick, target }) => `${nick} deleted line ${target}`,
+      onTarget: (_: Deleted): Deleted => DELETED,
+      outlivesTarget: true,
+    }),
+    // Stands in the history for a line that was deleted. Never in the log.
+    line('deleted', 'posted', {}),
+    // Stands in the history's index for a line that answers another one. Never in the log.
+    event('reply', {
+      details: { line: count },
+      words: ({ nick, target }) => `${nick} replied to line ${target}`,
+      onTarget: ({ replies = [] }: Answered, { line }): Answered => ({
+        replies: replies.includes(line) ? replies : [...replies, line].slice(-MAX_REPLIES),
+      }),
+      badges: ({ replies = [] }: Answered) => {
+        const label = replies.length === 1 ? '1 reply' : `${replies.length} replies`;
+        return replies.length === 0 ? [] : [{ label, title: label, isOwn: false }];
+      },
+      outlivesTarget: true,
+    }),
+  ],
+});

@@ -1,0 +1,133 @@
+/** Lines that change after they were shown, and the lines that replies quote. No copy of a deleted text may stay. Pure. */
+import { fold } from '../../chat/names';
+import type { FoundEvent, HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../session/events';
+import { afterLater, changesText } from '../session/rooms';
+import { foundLines, threadLines } from '../text/events';
+import { isInSameRoom } from '../text/recent';
+import { ask, type Effect, noEffects, type Updated } from './effects';
+import { appendNotice, findMessage, type Line, lastLogLine, type NoticeLine, replaceMessage } from './lines';
+import { List } from './list';
+import type { ChatModel } from './model';
+import type { RoomModel } from './room';
+import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
+import { recountUnread } from './unread';
+
+/** How many lines that are not loaded a room keeps for quotations, and how many of the last lines in view may ask for one. */
+const MAX_QUOTED = 256;
+const QUOTING_LINES = 64;
+/** How many of them are asked for at a time. */
+const MAX_ASKED = 4;
+const QUOTE = 'quote ';
+
+/** Shows an event in the lines that it changes. Those that are not loaded will come with the event in them. */
+export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
+  const { conversation } = event;
+  // Somebody who catches up gets it with the other person's present nick, before they hear of the new nick.
+  const renamed = () => roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
+  const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
+  if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
+  const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;
+  const { search } = changed;
+  const listed = changeRooms(changed, (one) => changeListings(one, event, model));
+  return { ...listed, search: search && { ...search, lines: changeList(search.lines, event) } };
+}
+
+/** @param later a reaction or a reply */
+export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
+  return later.target ? replaceMessage(room, later.target, (line) => afterLater(line, later)) : room;
+}
+
+function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
+  const changed =
+    event.event === 'erased'
+      ? withLines(room, (line) => (line.type === 'message' ? afterLater(line, event) : line))
+      : changeTarget(room, event);
+  const quoted = new Map(
+    Array.from(room.quoted, ([index, one]) => [index, typeof one === 'string' ? one : afterLater(one, event)]),
+  );
+  // A mention may have come or gone.
+  return room.unread > 0 ? recountUnread({ ...changed, quoted }, viewerOf(model, room)) : { ...changed, quoted };
+}
+
+function withLines(room: RoomModel, change: (line: Line) => Line): RoomModel {
+  const lines = Array.from(room.lines, change);
+  return lines.every((line, at) => line === room.lines.at(at)) ? room : { ...room, lines: List.of(lines) };
+}
+
+// ---- Lists of lines -----------------------------------------------------------------------------------------------
+
+/** Shows what a search has found, or a thread. */
+export function showListing(model: ChatModel, listing: FoundEvent | ThreadEvent): ChatModel {
+  const line = listingLine(listing, model, model.time);
+  return changeCurrent(model, (room) => ({ ...appendNotice(room, line, line.text), hasListing: true }));
+}
+
+function listingLine(listing: FoundEvent | ThreadEvent, { preferences }: ChatModel, time: number): NoticeLine {
+  const rows =
+    listing.type === 'found' ? foundLines(listing, preferences.ignored) : threadLines(listing, preferences.ignored);
+  return { type: 'notice', text: rows.join('\n'), time, listing };
+}
+
+function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
+  if (!room.hasListing) return room;
+  const next = withLines(room, (line) => {
+    if (line.type !== 'notice' || !line.listing) return line;
+    const lines = changeList(line.listing.lines, event);
+    return lines === line.listing.lines ? line : listingLine({ ...line.listing, lines }, model, line.time);
+  });
+  return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
+}
+
+/** @returns the same list if nothing changes */
+function changeList(lines: readonly MessageEvent[], event: RoomEvent): readonly MessageEvent[] {
+  const isConcerned = (line: MessageEvent) => event.event === 'erased' || isInSameRoom(line, event);
+  const changed = lines.map((line) => (isConcerned(line) ? afterLater(line, event) : line));
+  return changed.every((line, at) => line === lines[at]) ? lines : changed;
+}
+
+// ---- Quotations ---------------------------------------------------------------------------------------------------
+
+/** The line that a reply answers; undefined if it is not at hand. */
+export function answeredBy(
+  { lines, quoted }: RoomModel,
+  { target = 0 }: { readonly target?: number },
+): MessageEvent | undefined {
+  const at = target > 0 ? findMessage(lines, target) : undefined;
+  const found = at === undefined ? quoted.get(target) : (lines.at(at) as MessageEvent);
+  return typeof found === 'string' ? undefined : found;
+}
+
+/** Asks for the lines that the replies in view answer, if they are not loaded. */
+export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
+  const room = model.current;
+  const { name, lines, scrolled } = room;
+  const isSame =
+    lines === before.current.lines && scrolled === before.current.scrolled && room.quoted === before.current.quoted;
+  if (isSame || !room.hasReplies) return noEffects(model);
+  const effects: Effect[] = [];
+  const quoted = new Map(room.quoted);
+  const free = MAX_ASKED - [...quoted.values()].filter((one) => one === 'asked').length;
+  const end = lines.length - (scrolled?.below ?? 0);
+  for (let at = end - 1; at >= Math.max(0, end - QUOTING_LINES) && effects.length < free; at -= 1) {
+    const line = lines.at(at);
+    const target = line?.type === 'message' ? line.target : undefined;
+    if (!target || quoted.has(target) || findMessage(lines, target) !== undefined) continue;
+    quoted.set(target, 'asked');
+    effects.push(ask({ type: 'history', room: name, before: target + 1, limit: 1 }, `${QUOTE}${target} ${name}`));
+  }
+  if (effects.length === 0) return noEffects(model);
+  return { model: replaceRoom(model, room, { ...room, quoted: new Map([...quoted].slice(-MAX_QUOTED)) }), effects };
+}
+
+/** @param answer without lines for an error @returns undefined if the question did not come from here */
+export function onQuoted(
+  model: ChatModel,
+  { id = '', lines = [] }: Partial<Pick<HistoryEvent, 'id' | 'lines'>>,
+): ChatModel | undefined {
+  if (!id.startsWith(QUOTE)) return undefined;
+  const [, number, name = ''] = id.split(' ');
+  const [index, room] = [Number(number), model.rooms.get(fold(name))];
+  if (room?.quoted.get(index) !== 'asked') return model;
+  const line = lines.find((one): one is MessageEvent => one.type === 'message' && one.index === index);
+  return replaceRoom(model, room, { ...room, quoted: new Map(room.quoted).set(index, line ?? 'gone') });
+}

@@ -1,0 +1,89 @@
+/**
+ * Sees to it that deleted texts leave the disk, and knows how far each server is with that (ADR 37).
+ *
+ *   leader         proposes `erase`, at most once in `erasePauseMs`
+ *   each server    checkpoint: writes volumes again, takes a snapshot, removes older files (checkpoints.ts)
+ *                  cuts the log there, writes the journal anew, deletes what was put aside (`Storage.erase`)
+ *                  tells the others with its next digest
+ */
+import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
+import type { StoredServer } from '../../data-folder/stored';
+import { call } from '../../storage/work';
+import { encodeEntry } from '../../wire/batch';
+import type { ServerParts } from '../parts';
+import type { Checkpoints } from './checkpoints';
+
+export class Eraser {
+  /** The last erasure that is finished here. */
+  private finished = NEVER_ERASED;
+  /** Each server has erased all that was deleted up to this position, as far as is known here. */
+  private readonly positions = new Map<number, number>();
+  private isFinishing = false;
+  private proposeAtMs = 0;
+  /** When to cut the log, even if a peer still needs it; undefined: no erasure waits for that. */
+  private cutAtMs: number | undefined;
+
+  constructor(
+    private readonly parts: ServerParts,
+    private readonly checkpoints: Checkpoints,
+    { snapshot, erased }: StoredServer,
+  ) {
+    const last = snapshot?.chat.lastErasure;
+    if (last && erased === markOf(last)) checkpoints.tidied = this.finished = last;
+  }
+
+  positionOn(server: number): number {
+    return this.positions.get(server) ?? 0;
+  }
+
+  onTold(server: number, position: number): void {
+    this.positions.set(server, position);
+  }
+
+  tick(nowMs: number): void {
+    const { parts, checkpoints, finished } = this;
+    this.maybePropose(nowMs);
+    checkpoints.tidy();
+    if (checkpoints.tidied.round > finished.round) this.maybeFinish(checkpoints.tidied, nowMs);
+    const { latest } = checkpoints;
+    if (latest?.isErased && latest.lastErasure.round === finished.round)
+      this.onTold(parts.options.id, finished.position);
+  }
+
+  /** The leader waits for its own last erasure. So erasures never come faster than a server can write them. */
+  private maybePropose(nowMs: number): void {
+    const { chat, logClock, options, view, propose } = this.parts;
+    const { erasePauseMs, retryMs } = options.limits.server;
+    if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
+    const isEarly = chat.lastErasure.round > 0 && logClock.now.steady < chat.lastErasure.steady + erasePauseMs;
+    if (isEarly || view().role !== 'leader') return;
+    this.proposeAtMs = nowMs + retryMs;
+    propose([encodeEntry({ type: 'erase' })]);
+  }
+
+  /** Waits a little for peers that lack the last rounds. After the cut they would have to fetch a snapshot. */
+  private maybeFinish(erasure: LastErasure, nowMs: number): void {
+    const { options, files, view, cut } = this.parts;
+    if (this.isFinishing) return;
+    const { committed, peers } = view();
+    this.cutAtMs ??= nowMs + options.limits.server.retryMs;
+    const isNeeded = peers.some((peer) => peer.linked && peer.committed < erasure.round);
+    if (committed < erasure.round || (isNeeded && nowMs < this.cutAtMs)) return;
+    cut(erasure.round);
+    this.isFinishing = true;
+    files.run(
+      () => call('erase', erasure.round, markOf(erasure)),
+      (isDone) => {
+        this.isFinishing = false;
+        if (!isDone) return;
+        this.finished = erasure;
+        this.cutAtMs = undefined;
+      },
+    );
+  }
+}
+
+/** The time tells it from an erasure at the same round of another log. */
+function markOf({ round, steady }: LastErasure): string {
+  return `${round} ${steady}\n`;
+}

@@ -1,0 +1,86 @@
+/** Replies, edits and deletions in the window. */
+import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { message, presence, Story } from './window-model';
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
+const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
+const rows = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation.map(bare);
+const sent = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
+const change = (event: 'edit' | 'delete', target: number, text = '') =>
+  presence({ event, position: 100, index: 4, target, text } as RoomEvent);
+const own = (index: number, text: string) => message({ index, text, nick: 'alice', author: 1 });
+
+function withLines(): Story {
+  return Story.online().hear(
+    message({ index: 2, text: 'a question' }),
+    own(3, 'teh secret'),
+    message({ index: 4, text: 'other' }),
+  );
+}
+
+test('a reply shows what it answers, and the answered line says so', () => {
+  const story = withLines().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
+  expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
+  story.hear(message({ index: 5, text: 'another answer', target: 2 }));
+  expect(rows(story)).toEqual(expect.arrayContaining(['        ┊ 1 reply', '        ┌ bob: a question']));
+});
+
+test('a line that is answered and not loaded is fetched once, and follows later changes', () => {
+  const story = Story.online().hear(message({ index: 2000, text: 'an answer', target: 7 }), message({ index: 2001 }));
+  const asked = story.effects().flatMap((one) => (one.type === 'ask' && one.id.startsWith('quote') ? [one] : []));
+  expect(asked).toMatchObject([{ question: { type: 'history', before: 8, limit: 1 } }]);
+  story.hear({
+    type: 'history',
+    room: 'lobby',
+    id: asked[0]?.id ?? '',
+    more: true,
+    lines: [message({ index: 7, text: 'long ago' })],
+  });
+  expect(rows(story)).toContain('        ┌ bob: long ago');
+  expect(rows(story.hear(change('delete', 7)))).toContain('        ┌ bob: (deleted)');
+});
+
+test.each([
+  ['Up', (story: Story) => story.press('up').enter('!'), 'teh secret!'],
+  ['s/old/new/', (story: Story) => story.enter('s/teh/the $&/'), 'the $& secret'],
+  ['/edit', (story: Story) => story.enter('/edit new :tada:'), 'new 🎉'],
+])('%s corrects the last line of the person, which is marked then', (_, act, text) => {
+  const story = act(withLines());
+  expect(sent(story)).toEqual([{ type: 'edit', room: 'lobby', index: 3, text }]);
+  expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10 ✓ alice: better (edited)');
+});
+
+test('s/old/new/ that corrects nothing is a line like any other', () => {
+  expect(sent(withLines().enter('s/other/else/'))).toMatchObject([{ type: 'say', text: 's/other/else/' }]);
+});
+
+test.each(['/delete', '/edit better', 's/teh/the/'])(
+  '%s does not take an older line for one that is not confirmed yet',
+  (typed) => {
+    const story = withLines().enter('teh next').enter(typed);
+    expect(sent(story).map(({ type }) => type)).toEqual(['say']);
+    expect(rows(story).join(' ')).toContain('not confirmed yet');
+  },
+);
+
+test('no copy of a deleted line stays: not in a quotation, a search, a thread, or the history of the input', () => {
+  const story = Story.online().enter('teh secret');
+  const line: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
+  const reply = message({ index: 3, text: 'oh', target: 2 });
+  story.hear(line, reply, { type: 'thread', room: 'lobby', lines: [line, reply], more: false });
+  story.hear({ type: 'found', room: 'lobby', text: 'teh', lines: [line], before: 0 });
+  expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
+  story.press('f3').hear(change('delete', 2));
+  const isCollection = (value: unknown): value is Iterable<unknown> =>
+    typeof value === 'object' && value !== null && Symbol.iterator in value;
+  expect(JSON.stringify(story.state, (_, value) => (isCollection(value) ? [...value] : value))).not.toContain('secret');
+  story.press('escape').hear({ type: 'erased', position: 100, erased: 3, servers: 3 });
+  expect(rows(story).at(-1)).toContain('what you deleted is erased on 3 of 3 servers');
+});
+
+test('all lines of somebody who is erased go', () => {
+  const story = withLines().hear(presence({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
+  expect(rows(story).slice(-3)).toEqual(['09:10 ✓ bob: a question', '09:10 ✓ alice: (deleted)', '09:10 ✓ bob: other']);
+});

@@ -1,0 +1,240 @@
+/** Replies, edits and deletions at a server, and what is left of a deleted text in its answers and files. */
+
+import { OPEN_TO_ALL } from '../../src/chat/access';
+import type { Command } from '../../src/chat/commands';
+import { MAX_UNERASED_OF_ONE } from '../../src/chat/erasure';
+import { eventsOf } from '../../src/chat/events';
+import { KINDS } from '../../src/storage/files';
+import { carryOut } from '../../src/storage/work';
+import { personKey } from '../people';
+import { LIMITS, ServerHarness, say } from './harness';
+
+const [ANN, BOB] = [1, 2];
+const SECRET = 'tulip-4711';
+const edit = (index: number, text: string, room = 'lobby'): Command => ({ type: 'edit', room, index, text });
+const remove = (index: number, room = 'lobby'): Command => ({ type: 'delete', room, index });
+
+/** Ann is the operator. */
+class Scene extends ServerHarness {
+  private readonly sent = new Map<number, number>();
+
+  constructor(limits = {}) {
+    super({ answerBytesAtOnce: 1e9, ...limits }, undefined, { ...OPEN_TO_ALL, firstOperator: personKey(ANN) });
+    this.enter(ANN, ANN, 'ann');
+    this.enter(BOB, BOB, 'bob');
+  }
+
+  does(who: number, ...commands: readonly Command[]): this {
+    const before = this.sent.get(who) ?? 1;
+    this.submit(who, who, before + 1, commands, before);
+    this.sent.set(who, before + commands.length);
+    return this;
+  }
+
+  refusals(who: number): readonly string[] {
+    return this.toldTo(who, 'failed').map(({ message }) => message);
+  }
+
+  /** Lets a second pass, in which all work on files is done. */
+  async settle(): Promise<void> {
+    for (let turn = 0; turn < 5; turn += 1) {
+      this.pass(200, 100);
+      await this.work();
+    }
+  }
+
+  /** All that a page, a search and a replay have now. */
+  answers(): string {
+    const before = this.told.length;
+    this.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 });
+    this.request(ANN, { type: 'search', id: 2, room: 'lobby', text: 'tulip', before: 0, limit: 50 });
+    this.request(ANN, { type: 'read', after: 0 });
+    const messages = this.told.slice(before).map(({ message }) => message);
+    expect(messages.map(({ type }) => type)).toEqual(['history', 'found', 'page']);
+    const runs = messages.flatMap((one) =>
+      one.type === 'history'
+        ? [...one.runs, ...one.later]
+        : one.type === 'found' || one.type === 'page'
+          ? one.runs
+          : [],
+    );
+    return eventsOf(runs)
+      .map(({ text }) => text)
+      .join(' ');
+  }
+
+  async page(): Promise<readonly string[]> {
+    this.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 });
+    await this.work();
+    const events = eventsOf(this.toldTo(ANN, 'history').at(-1)?.runs ?? []);
+    return events.flatMap(({ kind, text }) => (kind === 'message' ? text : kind === 'deleted' ? '-' : []));
+  }
+
+  async inFiles(): Promise<string> {
+    const files = (await Promise.all(KINDS.map((kind) => this.storage.list(kind)))).flat();
+    const pieces = await Promise.all(files.map(({ name, bytes }) => this.storage.readPiece(name, 0, bytes)));
+    return Buffer.concat(pieces).toString('latin1');
+  }
+
+  get erased(): number {
+    return this.core.figures().servers[0]?.erased ?? 0;
+  }
+}
+
+test('a deleted line and its versions are in no answer: at once, while it is erased, and after that', async () => {
+  const scene = new Scene().does(BOB, say('before'), say(SECRET), say('after'));
+  scene.does(BOB, edit(2, `${SECRET} again`));
+  expect(scene.answers()).toContain(`${SECRET} again`);
+  scene.does(BOB, remove(2));
+  expect(scene.answers()).not.toContain(SECRET);
+  scene.pass(100);
+  expect([scene.files.length, scene.erased, scene.answers().includes(SECRET)]).toEqual([1, 0, false]);
+  await scene.settle();
+  expect(await scene.page()).toEqual(['before', '-', 'after']);
+  expect(await scene.inFiles()).toContain('before');
+  expect(await scene.inFiles()).not.toContain(SECRET);
+  expect(scene.erased).toBe(scene.core.status().position);
+});
+
+test('a reading that began before an erasure does not bring the text back', async () => {
+  const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say(SECRET), say('x'.repeat(2000)));
+  await scene.settle();
+  scene.does(BOB, remove(1));
+  await scene.work();
+  scene.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 2, limit: 1 });
+  // The disk has read it, and the result is slow to arrive.
+  const [{ id, task }] = scene.files.splice(0) as [Scene['files'][number]];
+  const result = await carryOut(task, scene.storage);
+  await scene.settle();
+  scene.perform(scene.core.onFiles(id, result));
+  await scene.work();
+  expect(eventsOf(scene.toldTo(ANN, 'history')[0]?.runs ?? []).at(-1)).toMatchObject({ kind: 'deleted', text: '' });
+});
+
+test('each gets a clear sentence', async () => {
+  const scene = new Scene().does(ANN, say('of ann')).does(BOB, say('of bob'), say('more'));
+  scene.does(
+    BOB,
+    edit(1, 'forged'),
+    remove(1),
+    edit(9, 'x'),
+    remove(0),
+    edit(2, ' '),
+    remove(2),
+    edit(2, 'late'),
+    remove(2),
+  );
+  scene.does(ANN, edit(3, 'forged'), remove(3));
+  await scene.settle();
+  scene.does(
+    BOB,
+    edit(3, 'later'),
+    { ...say('to a deleted line'), target: 2 } as Command,
+    { ...say('x'), target: 9 } as Command,
+  );
+  await scene.settle();
+  expect([...scene.refusals(BOB), ...scene.refusals(ANN)]).toEqual([
+    'you can only edit what you wrote, and line 1 is not that',
+    "only operators of #lobby (ann) may delete other people's lines",
+    'lobby has 3 lines so far; there is no line 9',
+    'name the line by its index, from 1 on',
+    'the message is empty',
+    'line 2 of lobby was deleted',
+    'line 2 of lobby was deleted',
+    'line 3 of lobby was deleted',
+    'lobby has 4 lines so far; there is no line 9',
+    'you can only edit what you wrote, and line 3 is not that',
+  ]);
+  expect(await scene.page()).toEqual(['of ann', '-', '-', 'to a deleted line']);
+});
+
+test('commands keep their order while a line is looked up on the disk', async () => {
+  const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say('old'), say('x'.repeat(2000)));
+  await scene.settle();
+  scene.does(BOB, edit(1, 'first')).does(BOB, say('between')).does(BOB, edit(1, 'second'));
+  await scene.settle();
+  const delivered = scene.toldTo(ANN, 'deliver').flatMap(({ runs }) => eventsOf(runs));
+  expect(delivered.slice(-3).map(({ text }) => text)).toEqual(['first', 'between', 'second']);
+});
+
+test('an operator cannot delete the notice that they have recovered an account', () => {
+  const scene = new Scene()
+    .does(ANN, { type: 'recover', nick: 'bob', code: 'a'.repeat(32) })
+    .does(ANN, remove(1, '@bob'));
+  expect(scene.refusals(ANN)).toEqual(['you can only delete what you wrote, and line 1 is not that']);
+});
+
+test('erasures come at most once in a pause, and leave no small volumes behind', async () => {
+  const scene = new Scene();
+  for (let index = 1; index <= 12; index += 1) {
+    scene
+      .does(BOB, say(`${SECRET} ${index}`))
+      .does(BOB, remove(index))
+      .does(ANN, { type: 'topic', room: 'lobby', text: 'x' });
+    scene.pass(LIMITS.server.erasePauseMs / 4, 1000);
+    await scene.work();
+  }
+  scene.pass(LIMITS.server.erasePauseMs, 1000);
+  await scene.settle();
+  const erasures = scene.effects.filter((one) => one.type === 'files' && one.task.call === 'erase');
+  expect(erasures).toHaveLength(4);
+  expect([(await scene.storage.list('history')).length, (await scene.storage.list('snapshots')).length]).toEqual([
+    1, 1,
+  ]);
+  expect(await scene.inFiles()).not.toContain(SECRET);
+});
+
+test('one person cannot use up the room for deletions', async () => {
+  const scene = new Scene();
+  for (let from = 1; from <= MAX_UNERASED_OF_ONE + 1; from += 128) {
+    const indexes = Array.from({ length: 128 }, (_, at) => from + at);
+    scene.does(BOB, ...indexes.map(() => say('x'))).does(BOB, ...indexes.map((index) => remove(index)));
+  }
+  scene.does(ANN, remove(MAX_UNERASED_OF_ONE + 1));
+  expect([scene.refusals(BOB).length, scene.refusals(BOB)[0], scene.refusals(ANN)]).toEqual([
+    128,
+    'too many deleted lines wait to be erased; try again in a minute',
+    [],
+  ]);
+});
+
+test.each<[string, Command]>([
+  ['a limit on lines', { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true }],
+  ['the end of the room', { type: 'delete-room', room: 'lobby', confirmed: true }],
+  ['erasing its author', { type: 'erase-person', who: 'bob', confirmed: true }],
+])('a text and its edits are erased after %s', async (_, command) => {
+  const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, say(SECRET)).does(ANN, say('x'.repeat(2000)));
+  scene.does(BOB, edit(1, `${SECRET} again`)).does(ANN, say('y'.repeat(2000)));
+  await scene.settle();
+  expect(await scene.inFiles()).toContain(`${SECRET} again`);
+  scene.does(ANN, command).pass(3 * LIMITS.server.touchMs, 1000);
+  await scene.settle();
+  expect(await scene.inFiles()).not.toContain(SECRET);
+});
+
+test('erasing somebody names the number of their lines first, also of sessions that have ended', async () => {
+  const scene = new Scene().does(ANN, say('stays'));
+  scene.does(
+    BOB,
+    say('one'),
+    say('two'),
+    { type: 'direct', nick: 'ann', text: 'three', kind: 'message' },
+    { type: 'close' },
+  );
+  scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: false });
+  expect(scene.refusals(ANN)).toEqual([
+    'bob has written 3 lines; this would remove bob, and erase all of them for everybody',
+  ]);
+  expect(await scene.page()).toEqual(['stays', 'one', 'two']);
+  scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: true });
+  expect(await scene.page()).toEqual(['stays', '-', '-']);
+});
+
+test('a late copy of a post that was erased causes another erasure', async () => {
+  const scene = new Scene().does(BOB, say(SECRET)).does(BOB, remove(1));
+  await scene.settle();
+  scene.forward(BOB, 2, [say(SECRET)]);
+  scene.pass(LIMITS.server.erasePauseMs, 1000);
+  await scene.settle();
+  expect(scene.effects.filter((one) => one.type === 'files' && one.task.call === 'erase')).toHaveLength(2);
+});

@@ -1,0 +1,209 @@
+/**
+ * An author who replies, edits and deletes while the faults come, and a reader in the same room. Both draw the room with the real
+ * model. In the end their screens and a fresh page are equal, and no disk has a byte of what was deleted.
+ */
+import type { Command } from '../../src/chat/commands';
+import { passToSession, type Updated } from '../../src/client/model/effects';
+import type { ChatModel } from '../../src/client/model/model';
+import { onEvent } from '../../src/client/model/on-event';
+import { opening } from '../../src/client/model/update';
+import { Client } from '../../src/client/session/client';
+import type { ClientEvent, MessageEvent } from '../../src/client/session/events';
+import { type Random, randomInt } from '../../src/lib/prng';
+import { person } from '../people';
+import type { VirtualCluster } from './cluster';
+import { streamOf } from './plan';
+import { Host, type VirtualProcess } from './process';
+import { Violation } from './trace';
+
+const ROOM = 'study';
+const [AUTHOR, READER] = [9200, 9201];
+const ACT_MS = 200;
+/** Each version of a line has the line's mark. */
+const MARKS = /erasable-\d+!/g;
+const LAST_PAGE = 'last page';
+/** The line was deleted just before, or is somebody else's. */
+const EXPECTED_ERRORS = ['no-such-line', 'not-author'];
+
+class Seat {
+  readonly process: VirtualProcess;
+  readonly client: Client;
+  model: ChatModel;
+  /** The marks of the lines whose deletion it has seen. */
+  readonly deleted = new Set<string>();
+  private readonly marks = new Map<number, string>();
+  lastPage: readonly MessageEvent[] | undefined;
+  /** The last report on an erasure: its position, and whether all servers have done it. */
+  report = { position: 0, isOnAll: false };
+  lastDeletion = 0;
+
+  constructor(
+    cluster: VirtualCluster,
+    private readonly nick: string,
+    number: number,
+  ) {
+    const { balancers, cluster: name, limits } = cluster.config;
+    const machine = cluster.process(new Host(nick));
+    this.process = machine;
+    this.client = new Client({
+      ...{ endpoints: balancers.map(({ clients }) => clients), cluster: name, transport: cluster.transportOf(machine) },
+      ...{ nick, signer: person(number), device: 'laptop', history: 10, limits: limits.client, machine },
+      onEvent: (event) => this.onEvent(event),
+    });
+    const opened = opening({ nick, room: ROOM, greeting: [] }, 0);
+    this.model = opened.model;
+    this.take(opened);
+  }
+
+  get lines(): readonly MessageEvent[] {
+    return [...this.model.current.lines].filter((line) => line.type === 'message');
+  }
+
+  private take({ model, effects }: Updated): void {
+    this.model = model;
+    for (const effect of effects) passToSession(this.client, effect);
+  }
+
+  private onEvent(event: ClientEvent): void {
+    const lines = 'lines' in event ? event.lines : 'text' in event ? [event] : [];
+    for (const mark of lines.flatMap(({ text }) => text.match(MARKS) ?? [])) {
+      // An answer may have been on its way.
+      if (this.deleted.has(mark) && (event.type !== 'history' || event.id === LAST_PAGE))
+        throw new Violation('erased', `${this.nick} got ${mark} after it was deleted`);
+    }
+    if (event.type === 'message') this.marks.set(event.index, event.text.match(MARKS)?.[0] ?? '');
+    if (event.type === 'presence' && event.event === 'delete') {
+      this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
+      this.lastDeletion = event.position;
+    }
+    if (event.type === 'erased') this.report = { position: event.position, isOnAll: event.erased === event.servers };
+    if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code))
+      throw new Violation('no errors', `${this.nick} was told ${event.code}: ${event.message}`);
+    if (event.type === 'history' && event.id === LAST_PAGE)
+      this.lastPage = event.lines.filter((line) => line.type === 'message');
+    else this.take(onEvent(this.model, event));
+  }
+}
+
+export class Author {
+  private readonly author: Seat;
+  private readonly reader: Seat;
+  private readonly random: Random;
+  private made = 0;
+  private isCalm = false;
+
+  constructor(
+    private readonly cluster: VirtualCluster,
+    seed: number,
+  ) {
+    this.random = streamOf(seed, 36);
+    this.author = new Seat(cluster, 'author', AUTHOR);
+    this.reader = new Seat(cluster, 'reader', READER);
+    this.author.process.timers.every(ACT_MS, () => this.act());
+  }
+
+  /** Deletes one more line. @returns whether all is erased, on all servers, and the author was told */
+  finish(): () => boolean {
+    const { author, reader, cluster } = this;
+    let step: 'post' | 'delete' | 'erase' | 'read' = 'post';
+    this.isCalm = true;
+    const isSettled = () => this.isReady && author.client.unanswered + reader.client.unanswered === 0;
+    const next = (act: () => void, then: typeof step) => {
+      step = then;
+      author.process.guard(act)();
+      return false;
+    };
+    return () => {
+      const last = author.lines.at(-1);
+      if (!isSettled()) return false;
+      if (step === 'post') return next(() => this.say(), 'delete');
+      if (step === 'delete') {
+        const isLast = last?.text.includes(this.mark) === true;
+        return isLast && next(() => this.post({ type: 'delete', room: ROOM, index: last.index }), 'erase');
+      }
+      if (step === 'read') return author.lastPage !== undefined;
+      const isTold = author.deleted.has(this.mark) && author.report.position === author.lastDeletion;
+      if (!isTold || reader.lastDeletion !== author.lastDeletion) return false;
+      if (author.report.isOnAll) cluster.checks.paths.take('an author told that all servers have erased');
+      const isErased = cluster.running.every(({ id, core }) => {
+        return core.figures().servers.some((one) => one.id === id && one.erased >= author.lastDeletion);
+      });
+      const question = { type: 'history', room: ROOM, before: 0, limit: 20 } as const;
+      return isErased && next(() => author.client.ask(question, { id: LAST_PAGE, line: 0 }), 'read');
+    };
+  }
+
+  /** @throws Violation */
+  judge(): void {
+    const { author, reader, cluster } = this;
+    const drawn = (lines: readonly MessageEvent[]) =>
+      lines.map(({ index, text, target, edited, deleted, replies }) =>
+        JSON.stringify([index, text, target, edited, deleted, replies]),
+      );
+    const screen = drawn(author.lines);
+    for (const [what, lines] of [
+      ['the reader', reader.lines],
+      ['a fresh page', author.lastPage ?? []],
+    ] as const) {
+      const other = drawn(lines);
+      const differs = other.find((line, at) => line !== screen.at(at - other.length));
+      if (differs) throw new Violation('equal screens', `${what} has ${differs}, which the author has not`);
+    }
+    for (const { id, disk } of cluster.running) {
+      for (const path of disk?.files.paths() ?? []) {
+        const file = disk?.files.get(path);
+        const left = file
+          ?.read(0, file.size)
+          .toString('latin1')
+          .match(MARKS)
+          ?.find((mark) => author.deleted.has(mark));
+        if (left) throw new Violation('erased', `server ${id} has ${left} in ${path}`);
+      }
+    }
+  }
+
+  stop(): void {
+    this.author.process.kill();
+    this.reader.process.kill();
+  }
+
+  private get isReady(): boolean {
+    return [this.author, this.reader].every(
+      ({ client, model }) => client.unconfirmed === 0 && model.current.people.length > 0,
+    );
+  }
+
+  private get mark(): string {
+    return `erasable-${this.made}!`;
+  }
+
+  private act(): void {
+    if (this.isCalm || !this.isReady) return;
+    const kept = this.author.lines.filter(({ deleted }) => !deleted);
+    const line = kept[randomInt(this.random, 0, Math.max(1, kept.length))];
+    const dice = this.random.next();
+    if (!line || dice < 0.5) return this.say(dice < 0.2 ? line?.index : undefined);
+    const { index } = line;
+    const edit: Command = {
+      type: 'edit',
+      room: ROOM,
+      index,
+      text: `${line.text.match(MARKS)?.[0]} at ${this.cluster.nowMs}`,
+    };
+    if (dice < 0.7) this.post(edit);
+    else if (dice < 0.85) this.post({ type: 'delete', room: ROOM, index });
+    // These are mostly in one round.
+    else if (dice < 0.9) this.post(edit, { type: 'delete', room: ROOM, index });
+    else if (dice < 0.95) this.post({ type: 'delete', room: ROOM, index }, edit);
+    else this.reader.process.guard(() => this.reader.client.post({ ...edit, text: 'forged' }))();
+  }
+
+  private say(target?: number): void {
+    this.made += 1;
+    this.post({ type: 'say', room: ROOM, text: this.mark, kind: 'message', target });
+  }
+
+  private post(...commands: readonly Command[]): void {
+    for (const command of commands) this.author.client.post(command);
+  }
+}
