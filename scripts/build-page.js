@@ -14,12 +14,21 @@ const withoutNode = {
   setup: (build) => build.onResolve({ filter: /^node:/ }, () => ({ external: true, sideEffects: false })),
 };
 
+/** The Markdown parser would bring a table of all HTML entities, 13 KB of each first load. Messages have no entities. */
+const withoutEntities = {
+  name: 'without entities',
+  setup: (build) =>
+    build.onLoad({ filter: /node_modules.entities.dist.index\.js$/ }, () => ({
+      contents: 'export const decodeHTMLStrict = (text) => text;',
+    })),
+};
+
 async function buildPage(outdir) {
   const { metafile } = await esbuild.build({
     entryPoints: [path.join(page, 'main.tsx'), ...filesIn(path.join(page, 'static'))],
     entryNames: '[name]',
     loader: { '.html': 'copy', '.svg': 'copy', '.json': 'copy' },
-    plugins: [withoutNode],
+    plugins: [withoutNode, withoutEntities],
     bundle: true,
     metafile: true,
     minify: true,

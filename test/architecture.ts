@@ -26,6 +26,8 @@ const WHAT_IS_SAID: readonly string[] = [
   'digest',
   'birth',
   'epochs',
+  'erasure',
+  'levels',
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
@@ -91,7 +93,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'doors/irc': {
     lib: 'all',
     doors: 'all',
-    client: ['session/saved-session', 'commands/devices', 'text/dates', 'text/events'],
+    client: ['session/saved-session', 'session/mentions', 'commands/devices', 'text/'],
     wire: 'types',
     chat: [...NAMES_AND_SAID, 'features/'],
   },
@@ -105,7 +107,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   page: {
     lib: 'all',
     client: SHARED_CLIENT,
-    chat: ['names', 'commands'],
+    chat: ['names', 'commands', 'levels'],
     config: ['preferences'],
     transport: 'types',
     'doors/web': 'types',
@@ -171,7 +173,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['limits', 'problems'],
     keys: ['identity', 'key-file'],
     transport: ['zeromq'],
-    client: ['session/chat-session', 'session/client'],
+    client: ['session/chat-session', 'session/client', 'session/mentions'],
     chat: ['names', 'commands', 'text'],
   },
   'main.ts': { cli: 'all', lib: 'all' },
@@ -186,6 +188,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   zod: ['config/', 'keys/', 'backup/', 'transfer/'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/terminal/'],
+  'markdown-it': ['client/text/markdown.ts'],
   preact: ['page/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],

@@ -20,6 +20,9 @@ const TIME = 1_700_000_000_000;
 /** Messages are parts of one text of this many bytes. */
 const TEXT_BYTES = 1024 * 1024;
 
+/** The first line of the first room. The first speaker says it. */
+export const SECRET = 'the password is tulip-4711';
+
 export interface Fill {
   readonly messages: number;
   /** Bytes of each. */
@@ -28,6 +31,8 @@ export interface Fill {
   /** Where the files are made, on the same disk as the data folders. Files that are there from before are taken. */
   readonly folder: string;
   readonly progress: (text: string) => void;
+  /** The key of the first speaker, for a measurement that goes on as them. */
+  readonly firstKey?: string;
 }
 
 export async function fill(config: ClusterConfig, settings: Fill): Promise<void> {
@@ -57,12 +62,13 @@ function roundIn(folder: string): number | undefined {
 }
 
 /** @returns the round of the snapshot */
-async function write(config: ClusterConfig, { messages, size, rooms, folder, progress }: Fill): Promise<number> {
+async function write(config: ClusterConfig, settings: Fill): Promise<number> {
+  const { messages, size, rooms, folder, progress, firstKey } = settings;
   rmSync(folder, { recursive: true, force: true });
   const storage = await openStorage(folder, identityOf(config, { id: 1 }));
   await storage.load();
   const filling = new Filling(config, storage);
-  filling.open(rooms);
+  filling.open(rooms, firstKey);
   const random = seededRandom(1);
   const text = textOf(random);
   for (let said = 0; said < messages; ) {
@@ -70,6 +76,7 @@ async function write(config: ClusterConfig, { messages, size, rooms, folder, pro
       const at = randomInt(random, 0, TEXT_BYTES - size);
       return text.slice(at, at + size);
     });
+    if (said === 0) texts[0] = SECRET;
     filling.say(said / BATCH, rooms, texts);
     said += texts.length;
     if (filling.isVolumeDue) {
@@ -97,7 +104,7 @@ class Filling {
     this.chat = new ChatState();
   }
 
-  open(rooms: number): void {
+  open(rooms: number, firstKey: string | undefined): void {
     this.apply({ type: 'birth', id: '00000000000000ff' });
     this.apply({ type: 'limits', limits: this.config.limits.chat });
     for (let speaker = 0; speaker < SPEAKERS; speaker += 1) {
@@ -105,7 +112,7 @@ class Filling {
       this.apply({
         type: 'open',
         session,
-        key: Buffer.alloc(32, speaker + 1).toString('base64url'),
+        key: (speaker === 0 && firstKey) || Buffer.alloc(32, speaker + 1).toString('base64url'),
         device: 'bench',
         code: '',
         named: false,

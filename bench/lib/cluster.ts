@@ -29,11 +29,13 @@ export interface ClusterSettings {
 }
 
 export class BenchCluster extends RealCluster {
-  // `create` sets these three.
+  // `create` sets these four.
   config!: ClusterConfig;
   private transport!: Transport;
   /** A client in this process, of somebody who is not limited. The next one is of somebody else. */
   client!: NewClient;
+  /** The key of the first client's person. */
+  firstKey!: string;
   /** Which of the processes ended by itself. */
   private failure: string | undefined;
   private onBroken: (error: Error) => void = () => {};
@@ -72,6 +74,7 @@ export class BenchCluster extends RealCluster {
     cluster.config = config;
     cluster.transport = transport;
     cluster.client = client;
+    cluster.firstKey = unlimited[1] as string;
     return cluster;
   }
 

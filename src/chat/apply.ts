@@ -29,7 +29,7 @@ import { AUDIT_ROOM, isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, type Person } from './people';
 import { dueFloor, EVENT_BYTES, markBefore } from './retention';
-import { conversationOf, type EditableRoom, isAbandoned, type Room } from './rooms';
+import { type EditableRoom, isAbandoned, listenersOf, type Room } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import { clipped, Texts, utf8Length } from './text';
@@ -75,6 +75,7 @@ export class Application implements Applied {
   readonly opened: Opened[] = [];
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
+  readonly newLevels = new Set<PersonKey>();
   readonly work: Work;
   erasure: Erasure | undefined;
 
@@ -131,7 +132,7 @@ export class Application implements Applied {
     };
     this.runs.push(run);
     this.work.addRun(run);
-    this.audiences.push(isConversation(key) ? conversationOf(key) : room.members);
+    this.audiences.push(listenersOf(room));
   }
 
   /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */

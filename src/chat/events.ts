@@ -16,7 +16,7 @@ export interface ChatEvent {
   readonly round: number;
   /** Milliseconds since the epoch. Earlier than that of the previous event if most servers' clocks were put back. */
   readonly time: number;
-  /** The room's name, or the key of a conversation of two (see rooms.ts). */
+  /** The room's name, or the key of a conversation (see rooms.ts). */
   readonly room: string;
   /** The number of a line in its room: 1, 2, 3, … without a gap. Other events have that of the line before them. */
   readonly index: number;
@@ -33,7 +33,7 @@ export interface ChatEvent {
   readonly target?: number | undefined;
   /** What its kind describes, encoded (kinds.ts). Wire and history do not look into it. */
   readonly details?: string | undefined;
-  /** Only in what a client gets. It names a conversation for both of its people, whatever they are called. */
+  /** Only in what a client gets. It names a conversation for all of its people, whatever they are called. */
   readonly conversation?: number | undefined;
   /** Only in a line that a client gets from the history: what its author is called now, if that differs. */
   readonly nickNow?: string | undefined;
@@ -150,6 +150,8 @@ export interface Applied {
   readonly closed: readonly Closed[];
   /** People who came or went, or have another nick or away text; with the nick that they had before the round. */
   readonly changed: ReadonlyMap<PersonKey, string>;
+  /** People who have changed the level of a room. All their devices are told. */
+  readonly newLevels: ReadonlySet<PersonKey>;
   /** What has to be erased from the files now. */
   readonly erasure: Erasure | undefined;
 }

@@ -6,7 +6,7 @@ import type { Application } from './apply';
 import type { Refusal } from './events';
 import type { PersonKey } from './ids';
 import type { EditablePerson, Person } from './people';
-import { partnerIn } from './rooms';
+import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
 /** A guest who is gone is forgotten after this time. */
@@ -52,7 +52,10 @@ export function forget(application: Application, person: EditablePerson, text: s
   application.removeEverywhere(person, text, 'quit');
   state.removePerson(key);
   for (const { room } of person.past) dropForgotten(state, room);
-  for (const room of [...state.conversations(key)]) endOrphaned(state, room, partnerIn(room, key));
+  for (const room of [...state.conversations(key)]) {
+    // It may have ended to make room for an earlier one of this list.
+    if (state.roomsByKey.has(room)) endOrphaned(state, room, partnersIn(room, key));
+  }
 }
 
 /** Takes forgotten people off the lists of a room. Those who were never in it go when a list is next changed. */
@@ -64,11 +67,13 @@ export function dropForgotten(state: ChatState, key: string): void {
   }
 }
 
-/** One of the two people of a conversation was forgotten. It stays for the other one, who may not have read it yet. */
-function endOrphaned(state: ChatState, room: string, partner: PersonKey): void {
-  if (!state.people.has(partner)) return state.removeRoom(room);
+/** Somebody in a conversation was forgotten. It stays for the others, who may not have read it yet. */
+function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
+  const isThere = (one: PersonKey) => state.people.has(one);
+  const [partner, third] = partners.filter(isThere);
+  if (partner === undefined) return state.removeRoom(room);
   const all = state.conversations(partner);
-  if (all.length <= MAX_ORPHANED) return;
-  const orphaned = all.filter((one) => !state.people.has(partnerIn(one, partner)));
+  if (third !== undefined || all.length <= MAX_ORPHANED) return;
+  const orphaned = all.filter((one) => !partnersIn(one, partner).some(isThere));
   for (const oldest of orphaned.slice(0, -MAX_ORPHANED)) state.removeRoom(oldest);
 }

@@ -3,6 +3,10 @@ import { count, countFrom, record, type Schema } from '../lib/schema';
 
 /** Bytes of one string in UTF-8: a text, a name, a reason. */
 export const MAX_STRING_BYTES = 64 * 1024;
+/** Bytes of the tags of a line: as many as IRC allows a client. */
+export const MAX_TAGS_BYTES = 4094;
+/** People in one conversation. */
+export const MAX_IN_CONVERSATION = 8;
 /** UTF-16 units of a name before it is normalized. */
 export const MAX_NAME_UNITS = 512;
 /** Keys in one list of AccessRules. */

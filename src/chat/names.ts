@@ -13,7 +13,7 @@
 
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../generated/name-data';
 import type { Refusal } from './events';
-import type { ChatLimits } from './limits';
+import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 
 const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;
@@ -33,9 +33,27 @@ export const DEFAULT_ROOM = 'lobby';
 /** Key and name of the room that records what operators do. It has no members. */
 export const AUDIT_ROOM = '!audit';
 
-/** Whether a room's key, or its name (`@nick`), is that of a conversation between two people. */
+/** Whether a room's key, or its name (`@nick`), is that of a conversation. */
 export function isConversation(room: string): boolean {
   return room.startsWith('@');
+}
+
+/** The nicks in the name of a conversation, such as `@bob,carol`. Of a name with too many, one too many. */
+export function nicksIn(conversation: string): readonly string[] {
+  return conversation.slice(1).split(',', MAX_IN_CONVERSATION + 1);
+}
+
+/** Whether a name is that of a conversation of three or more. */
+export function isGroup(room: string): boolean {
+  return isConversation(room) && room.includes(',');
+}
+
+/** What somebody calls their conversation with these people, in whatever order they are named. @param own their own nick */
+export function conversationName(nicks: readonly string[], own = ''): string {
+  const named = new Map(nicks.map((nick) => [fold(nick), nick]));
+  if (named.size > 1) named.delete(fold(own));
+  const sorted = [...named].sort(([one], [other]) => (one < other ? -1 : 1));
+  return `@${sorted.map(([, nick]) => nick).join()}`;
 }
 
 /** The services of IRC networks. Programs send them passwords without asking, so nobody may be called like one. */

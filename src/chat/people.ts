@@ -7,6 +7,7 @@
 import { converted, count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import type { Refusal } from './events';
 import { PersonKey } from './ids';
+import { Level } from './levels';
 import type { Editable } from './state';
 import { clipped } from './text';
 
@@ -87,6 +88,8 @@ export const Person = record({
   formerNicks: listOf(text),
   /** The rooms that they were in when they were removed, by key. */
   formerRooms: listOf(record({ room: text, wasPrivate: flag })),
+  /** The rooms and conversations that do not have the usual level, by key. */
+  levels: listOf(record({ room: text, level: Level })),
 });
 export type Person = Of<typeof Person>;
 
@@ -110,7 +113,7 @@ const MAX_DEVICE_UNITS = 64;
 
 /** A member without a device. */
 export function newPerson(key: PersonKey, nick: string): Person {
-  const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [] };
+  const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [], levels: [] };
   const nothing = {
     until: 0,
     away: '',
@@ -150,6 +153,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
     past,
     formerNicks,
     formerRooms,
+    levels: person.levels,
     edition,
   };
 }

@@ -1,4 +1,4 @@
-/** Rooms. A conversation of two people is a room that nobody else can see. */
+/** Rooms. A conversation of up to eight people is a room that nobody else can see. */
 import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { PersonKey } from './ids';
 import { AUDIT_ROOM, fold, isConversation } from './names';
@@ -36,7 +36,7 @@ const FormerName = record({
 export const MAX_FORMER_NAMES = 8;
 
 const facts = {
-  /** Never changes, as the history finds lines by it. It is made of the first name, or of the two people of a conversation. */
+  /** Never changes, as the history finds lines by it. It is made of the first name, or of the people of a conversation. */
   key: text,
   /** As the person who created the room wrote it. */
   name: text,
@@ -94,6 +94,9 @@ export interface Room extends Of<typeof StoredRoom> {
 /** A room that may be changed. `ChatState.editRoom` returns it. */
 export type EditableRoom = Editable<Room>;
 
+/** The length of a person's key. */
+const KEY_CHARS = 43;
+
 /** A room without people and lines ends after this time, in which its last members' devices can read that they left. */
 const ABANDONED_MS = 10 * 60 * 1000;
 
@@ -125,9 +128,9 @@ export function newRoom(key: string, name: string, log: Pick<ChatState, 'positio
   };
 }
 
-/** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
+/** Whose share a new room counts against. Rooms and groups outlive guests, so all guests have one share of them together. */
 export function shareOf({ key, role }: Person, room: string): string {
-  return role === 'guest' && !isConversation(room) ? 'guests' : key;
+  return role === 'guest' && !(isConversation(room) && conversationOf(room).length === 2) ? 'guests' : key;
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
@@ -183,19 +186,26 @@ export function nameAt({ name, formerNames }: Room, position: number): string {
   return name;
 }
 
-/** The key of the conversation between two people, in either order, or of one with themselves. */
-export function conversationKey(a: PersonKey, b: PersonKey): string {
-  return a < b ? `@${a}${b}` : `@${b}${a}`;
+/** The key of the conversation between these people, in any order, or of one with themselves. */
+export function conversationKey(...people: readonly PersonKey[]): string {
+  const all = [...new Set(people)].sort();
+  return `@${all.join('').repeat(all.length === 1 ? 2 : 1)}`;
 }
 
-/** The two people of a conversation. */
-export function conversationOf(key: string): readonly [PersonKey, PersonKey] {
-  const middle = 1 + (key.length - 1) / 2;
-  return [key.slice(1, middle), key.slice(middle)];
+/** The people of a conversation. Somebody who writes to themselves is there twice. */
+export function conversationOf(key: string): readonly PersonKey[] {
+  return Array.from({ length: (key.length - 1) / KEY_CHARS }, (_, at) =>
+    key.slice(1 + at * KEY_CHARS, 1 + (at + 1) * KEY_CHARS),
+  );
 }
 
-/** The person with whom somebody has a conversation. */
-export function partnerIn(key: string, person: PersonKey): PersonKey {
-  const [one, other] = conversationOf(key);
-  return one === person ? other : one;
+/** With whom somebody has a conversation. */
+export function partnersIn(key: string, person: PersonKey): readonly PersonKey[] {
+  const others = conversationOf(key).filter((one) => one !== person);
+  return others.length > 0 ? others : [person];
+}
+
+/** Who gets what is said in a room or conversation. */
+export function listenersOf({ key, members }: Room): readonly PersonKey[] {
+  return isConversation(key) ? [...new Set(conversationOf(key))] : members;
 }

@@ -18,7 +18,7 @@ import { isOverdue } from './forgetting';
 import type { PersonKey, SessionId } from './ids';
 import { LINES } from './kinds';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
-import { AUDIT_ROOM, fold, isConversation, roomName } from './names';
+import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from './names';
 import { Nicks } from './nicks';
 import {
   type Device,
@@ -45,7 +45,7 @@ import {
   MAX_FORMER_NAMES,
   nameAt,
   namesOf,
-  partnerIn,
+  partnersIn,
   type Room,
   RoomFacts,
   type RoomRule,
@@ -632,7 +632,7 @@ export class ChatState {
   }
 
   /**
-   * Everybody can read a room, unless it is invite-only: then only its members can. Only its two people can read a conversation, and
+   * Everybody can read a room, unless it is invite-only: then only its members can. Only its people can read a conversation, and
    * only operators the audit room.
    */
   canRead(person: PersonKey, room: string): boolean {
@@ -644,11 +644,17 @@ export class ChatState {
     return this.people.get(person)?.rooms.has(room) ?? false;
   }
 
-  /** The key of the conversation with whoever has this nick, whether there is one yet or not; undefined: nobody has it. */
-  conversationWith(person: PersonKey, nick: string): string | undefined {
-    const other = this.nicks.holderOf(nick);
-    if (other !== undefined) return conversationKey(person, other);
-    return this.conversations(person).find((key) => this.nameFor(person, key) === `@${nick}`);
+  /** The key of the conversation with whoever has these nicks (`bob,carol`), begun or not; undefined: nobody has one of them. */
+  conversationWith(person: PersonKey, named: string): string | undefined {
+    const nicks = nicksIn(`@${named}`);
+    const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
+    if (others.length === nicks.length) return conversationKey(person, ...others);
+    // Only people who were forgotten have a name that is nobody's nick.
+    if (!nicks.some((nick) => nick.startsWith('_'))) return undefined;
+    const name = conversationName(nicks, this.nickOf(person));
+    const isNamed = (key: string) =>
+      conversationOf(key).some((one) => !this.people.has(one)) && this.nameFor(person, key) === name;
+    return this.conversations(person).find(isNamed);
   }
 
   /** The room that has this name, or had it until it was renamed. */
@@ -693,9 +699,11 @@ export class ChatState {
     return online || !this.people.has(person) ? this.limits.offlineAfterMs : this.limits.sessionTtlMs;
   }
 
-  /** What a person calls a room, by its key: a conversation has the nick of the other person. @see nameOf */
+  /** What a person calls a room, by its key: a conversation has the nicks of the others. @see nameOf */
   nameFor(person: PersonKey, key: string, position?: number): string {
-    return isConversation(key) ? `@${this.nickOf(partnerIn(key, person))}` : this.nameOf(key, position);
+    return isConversation(key)
+      ? conversationName(partnersIn(key, person).map((one) => this.nickOf(one)))
+      : this.nameOf(key, position);
   }
 
   /** The name of a room by its key. @param position of an event, for the name that the room had then */
@@ -763,7 +771,9 @@ function nextChain(
   for (const outcome of outcomes) digest.row(toRow(Outcome, outcome));
   for (const person of people) {
     const { devices, revoked, rooms: present, past } = person;
-    digest.row(toRow(PersonFacts, person)).row([devices.length, revoked.length, present.size, past.length]);
+    digest
+      .row(toRow(PersonFacts, person))
+      .row([devices.length, revoked.length, present.size, past.length, person.levels.length]);
   }
   for (const session of sessions) {
     const { outcomes: known } = session;

@@ -9,7 +9,7 @@ import { EXIT, ExitError } from '../lib/exit';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import { keyText } from '../lib/signer';
 import { createZeroMqTransport } from '../transport/zeromq';
-import { defaultNicks, type IdentityFlags, signerFor } from './identity';
+import { defaultNicks, type IdentityFlags, signerFor, signersFor } from './identity';
 import type { Target } from './target';
 
 /** How long to wait for an answer, including the time to connect. Seconds. */
@@ -29,22 +29,23 @@ export interface OwnSession {
 
 /**
  * Ends the session after the work, so that others do not see it any more.
- * @param visit whether it only reads, or gives commands
+ * @param visit whether it only reads, gives commands, or is a chat, for which somebody new becomes a person
  * @throws ConfigError, ExitError
  */
 export async function withOwnSession(
   { endpoints, cluster, limits, security, wayIn }: Target,
-  flags: IdentityFlags,
-  visit: Exclude<Visit, 'passer-by'>,
+  flags: IdentityFlags & { readonly nick?: string },
+  visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (own: OwnSession) => Promise<void>,
 ): Promise<void> {
-  const signer = signerFor(flags);
+  const { nick } = flags;
+  const signers = nick === undefined ? { signer: signerFor(flags) } : signersFor(flags, nick);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const who = {
-    ...defaultNicks(limits.chat, keyText(signer.key)),
-    signer,
+    ...(nick === undefined ? defaultNicks(limits.chat, keyText(signers.signer.key)) : { nick, named: true }),
+    ...signers,
     device: hostname(),
-    visit,
+    ...(visit !== 'chat' && { visit }),
     wayIn: () => wayIn,
   };
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };

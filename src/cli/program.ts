@@ -80,6 +80,12 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--key <file>', KEY)
     .addOption(insecure())
     .action(async (link, flags) => onEnd(await (await import('./chat')).chat({ ...flags, link })));
+  ownOptions(program.command('post').description('post a text, or all that is piped in, as one message'))
+    .argument('[text...]', 'the message; without it, standard input. Of an input that is too long, the end is posted')
+    .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
+    .option('-n, --nick <name>', 'your nick (default: the one that your key has, else your user name)')
+    .option('--code', 'show it as code, with its tabs and spaces')
+    .action(async (words, flags) => onEnd(await (await import('./post')).post(words, flags)));
   ownOptions(program.command('history').description('print the messages of a room, or search them'))
     .option('-r, --room <room>', 'the room', 'lobby')
     .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))

@@ -49,7 +49,7 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
 
 /** Which lines of a room cannot be read, and when they were posted. */
 export function lostInWords({ room, from, to, sinceMs, untilMs }: LostLines): string {
-  const where = isConversation(room) ? 'a conversation of two' : `#${room}`;
+  const where = isConversation(room) ? 'a conversation' : `#${room}`;
   const lines = from === to ? `line ${from} is` : `lines ${from} to ${to} are`;
   const when = sinceMs === 0 ? `before ${momentOf(untilMs)}` : `between ${momentOf(sinceMs)} and ${momentOf(untilMs)}`;
   return `${where}: ${lines} lost, posted ${when}`;

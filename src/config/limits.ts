@@ -2,8 +2,16 @@
  * All limits and intervals of a cluster. A configuration sets a few of them, and the others follow from these.
  * `checkRelations` asserts what must hold between the limits. relations.ts checks the values that a user sets.
  */
+
 import type { BalancerLimits } from '../balancer/limits';
-import { CHAT_BOUNDS, type ChatLimits, FIRST_LIMITS, MAX_GROUP_COMMANDS, MAX_STRING_BYTES } from '../chat/limits';
+import {
+  CHAT_BOUNDS,
+  type ChatLimits,
+  FIRST_LIMITS,
+  MAX_GROUP_COMMANDS,
+  MAX_STRING_BYTES,
+  MAX_TAGS_BYTES,
+} from '../chat/limits';
 import type { ClientLimits } from '../client/session/limits';
 import { invariant } from '../lib/assert';
 import { DEFAULT_PAXOS_LIMITS, type PaxosLimits } from '../paxos/options';
@@ -24,7 +32,7 @@ export const TIMEOUT_SETTINGS = {
 /** What a configuration may set under `limits`. */
 export const LIMIT_SETTINGS = {
   /** The longest message, in bytes of UTF-8. */
-  textBytes: [64, 65_536, 4096],
+  textBytes: [64, 65_536, 65_536],
   /** The most clients of a balancer, which has all of them when the others fail. */
   clients: [1, 200_000, 20_000],
   /** The most rooms and conversations. One person may found a fiftieth of them. */
@@ -107,6 +115,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
   const times = (factor: number) => Math.round(factor * electionTimeoutMs);
   const [questionTimeoutMs, deadAfterMs] = [times(1.25), times(2.5)];
   const batchBytes = Math.min(settings.batchBytes, settings.snapshotBytes);
+  const textBytes = Math.min(settings.textBytes, batchBytes - OVERHEAD_BYTES);
   const limits: Limits = {
     paxos: {
       ...DEFAULT_PAXOS_LIMITS,
@@ -121,7 +130,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
     },
     chat: {
       ...FIRST_LIMITS,
-      textBytes: settings.textBytes,
+      textBytes,
       rooms: settings.rooms,
       foundedPerPerson: Math.floor((settings.rooms * FIRST_LIMITS.foundedPerPerson) / FIRST_LIMITS.rooms),
       roomsPerPerson: settings.roomsPerPerson,
@@ -175,7 +184,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       framesAtOnce: 4000,
       frameBytes: FRAME_BYTES,
     },
-    clientIntake: { messages: 16, frameBytes: MAX_STRING_BYTES + OVERHEAD_BYTES },
+    clientIntake: { messages: 16, frameBytes: MAX_STRING_BYTES + MAX_TAGS_BYTES + OVERHEAD_BYTES },
     client: {
       window: SESSION_WINDOW / 2,
       windowBytes: 1024 * 1024,
@@ -183,7 +192,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       groupCommands: 128,
       groupBytes: GROUP_BYTES,
       frameBytes: FRAME_BYTES,
-      textBytes: settings.textBytes,
+      textBytes,
       questionsAtOnce: 4,
       pingMs: 1000,
       silenceMs: 4000,
@@ -226,7 +235,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   invariant(client.groupBytes <= client.windowBytes, 'a group fits in the window');
   // A text that is too long for this cluster must still reach the server, which refuses it with a message instead of
   // closing the connection.
-  const group = Math.max(client.groupBytes, MAX_STRING_BYTES);
+  const group = Math.max(client.groupBytes, MAX_STRING_BYTES + MAX_TAGS_BYTES);
   invariant(group + OVERHEAD_BYTES <= clientIntake.frameBytes, 'the balancer accepts a group, and the longest text');
   invariant(clientIntake.frameBytes <= MAX_REQUEST_BYTES, 'a server accepts what the balancer accepts');
   invariant(paxos.batchBytes <= largest && paxos.pageBytes <= largest, 'a batch and a page fit in a message');

@@ -1,6 +1,5 @@
 /** Checks values of a configuration against each other. Each of them may be valid by itself. */
 import path from 'node:path';
-import { type LimitSettings, OVERHEAD_BYTES } from './limits';
 import { type KeyPath, showPath } from './problems';
 import type { BalancerConfig, ServerConfig } from './schema';
 import { listeningAddresses } from './schema';
@@ -18,11 +17,10 @@ export interface Settings {
   readonly balancers: readonly BalancerConfig[];
   /** Whether the file has `balancer` in place of the list. */
   readonly isShort?: boolean;
-  readonly limits: LimitSettings;
 }
 
 export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
-  const { servers, balancers, limits } = settings;
+  const { servers, balancers } = settings;
   const sharedAddresses = repeats('an address of its own', [
     ...addressesOfBalancers(settings).flat(),
     ...servers.flatMap(({ pub, rep }, index) => [
@@ -41,7 +39,6 @@ export function brokenRelations(settings: Settings): readonly BrokenRelation[] {
     ),
     ...(sharedAddresses.length > 0 ? sharedAddresses : sharedPorts(settings)),
     ...sharedFolders(servers),
-    ...tooSmall(limits),
   ];
 }
 
@@ -95,13 +92,4 @@ function sharedFolders(servers: readonly ServerConfig[]): readonly BrokenRelatio
 function isWithin(inner: string, outer: string): boolean {
   const relative = path.relative(outer, inner);
   return !(relative === '..' || relative.startsWith(`..${path.sep}`) || path.isAbsolute(relative));
-}
-
-/** No round is larger than what a snapshot covers, and the longest text has to fit in a round. */
-function tooSmall(limits: LimitSettings): readonly BrokenRelation[] {
-  const least = limits.textBytes + OVERHEAD_BYTES;
-  const allowed = `at least ${least} (limits.textBytes and ${OVERHEAD_BYTES} more)`;
-  return (['batchBytes', 'snapshotBytes'] as const)
-    .filter((name) => limits[name] < least)
-    .map((name) => ({ path: ['limits', name], found: limits[name], allowed }));
 }

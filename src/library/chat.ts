@@ -24,6 +24,8 @@ export interface Message extends LineMarks {
   readonly text: string;
   /** Posted with `/me`: `* alice waves`. */
   readonly isAction: boolean;
+  /** Whether it has your nick outside of code, or `@here` while you were online. */
+  readonly mentionsYou: boolean;
   /** Counts the lines of the room: 1, 2, 3, … */
   readonly index: number;
   /** The message's place in the log, which orders everything that happens in the cluster. */
@@ -51,7 +53,7 @@ export interface Chat extends AsyncIterable<Message> {
    * Posts a message. Resolves with its position once a majority of the servers has it on disk: then it is in the log, exactly
    * once. Without a majority, the post waits until there is one again.
    *
-   * @param text at most 4096 bytes of UTF-8, unless the cluster allows more
+   * @param text Markdown, at most 64 KB of UTF-8 unless the cluster allows less
    * @param options `target`: the index of the line that it answers
    * @throws SynodError `unconfirmed` if the chat ended before the outcome was known, `closed`, or the servers' reason for
    *   refusing the message: `text-too-long`, `muted`, …
@@ -64,6 +66,9 @@ export interface Chat extends AsyncIterable<Message> {
    * @throws SynodError `bad-option`, or as `post` does
    */
   send(command: RoomCommand): Promise<void>;
+
+  /** Shows the others for some seconds that you are writing. */
+  typing(): void;
 
   /**
    * Leaves the room. Iteration ends at once. Waits up to 10 seconds for posts without an outcome. Never rejects, and may be

@@ -7,6 +7,7 @@ import { withReason } from '../chat/text';
 import { ChatSession } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
 import type { ClientEvent, ErrorEvent, MessageEvent, RoomEvent } from '../client/session/events';
+import { hasWord, isForAllHere } from '../client/session/mentions';
 import type { Limits } from '../config/limits';
 import type { KeyTarget } from '../keys/key-file';
 import { type Cancel, freshRandom, thisMachine } from '../lib/machine';
@@ -110,6 +111,10 @@ class OpenChat implements Chat {
     await this.submit(commandIn(this.room, command));
   }
 
+  typing(): void {
+    if (this.state === 'open') this.session.typing(this.room, true);
+  }
+
   private async submit(command: Command): Promise<{ readonly position: number }> {
     if (this.state !== 'open') throw new SynodError('closed', 'the chat has ended; nothing more is posted');
     const posted = this.session.post(command);
@@ -179,7 +184,8 @@ class OpenChat implements Chat {
   private onMessage(line: MessageEvent): void {
     const { type, room, round, author, session, seq, action, notice, invitation, tags, earlier, ...fields } = line;
     if (isConversation(room) || this.failure || this.state === 'closing') return;
-    const message: Message = { ...fields, isAction: action === true };
+    const mentionsYou = hasWord(line.text, [this.nick]) || (!earlier && isForAllHere(line));
+    const message: Message = { ...fields, isAction: action === true, mentionsYou };
     if (this.state === 'joining') return void this.earlier.push(message);
     this.unread.push(message);
     if (this.unread.length > MAX_UNREAD) {

@@ -10,7 +10,7 @@ import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
-import { findRoom, notice, viewerOf } from '../client/model/rooms';
+import { errorNotice, findRoom, notice, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
 import { onFoundInOne } from '../client/model/search-all';
 import { afterChange, onFocus, onTick, opening } from '../client/model/update';
@@ -18,7 +18,8 @@ import { Client } from '../client/session/client';
 import { type AnswerEvent, type ClientEvent, UNCONFIRMED } from '../client/session/events';
 import type { DeviceKey } from '../client/session/identity';
 import type { Outbox } from '../client/session/saved-session';
-import { concerns, isOfOthers } from '../client/text/relevance';
+import { folded } from '../client/text/folding';
+import { calls, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../doors/web/page-link';
 import { linkParts } from '../lib/format';
@@ -235,9 +236,10 @@ export class Chat {
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies();
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
-      const said = `${event.nick}: ${event.text}`;
+      const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
       if (event.room === before.current.name) this.speak(said);
-      else if (concerns(event, viewerOf(before))) this.speak(`in ${roomLabel(event.room)}, ${said}`);
+      else if (calls(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
+        this.speak(`in ${roomLabel(event.room)}, ${said}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED)
       this.lastError = REFUSALS[event.code] ?? `${event.message}.`;
@@ -271,6 +273,15 @@ export class Chat {
     }
   }
 
+  private async copy(text: string): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(text);
+      this.act((model) => notice(model, 'copied'));
+    } catch {
+      this.act((model) => errorNotice(model, 'this browser does not let the page copy; select the text instead'));
+    }
+  }
+
   private speak(text: string): void {
     this.spoken = [...this.spoken.slice(1 - MAX_SPOKEN), [(this.spoken.at(-1)?.[0] ?? 0) + 1, text]];
   }
@@ -286,7 +297,9 @@ export class Chat {
           worker.showNotification(effect.title, { body: effect.text, tag: effect.text, icon: 'icon.svg' }),
         );
       case 'help':
-        return this.act((model) => notice(model, help(effect.operators)));
+        return this.act((model) => notice(model, helpLines(effect.operators ? 'operators' : '', 'window').join('\n')));
+      case 'copy':
+        return void this.copy(effect.text);
       case 'open-link':
         return void open(effect.address, '_blank', 'noreferrer');
     }
@@ -299,13 +312,6 @@ function deviceName(agent: string): string {
   const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';
   const system = first(['Android', 'iPhone', 'iPad', 'Mac', 'Windows', 'Linux']);
   return `${{ Edg: 'Edge', FxiOS: 'Firefox', CriOS: 'Chrome' }[browser] ?? browser}${system ? ` on ${system}` : ''}`;
-}
-
-/** Without the commands that do nothing in a browser. */
-function help(operators: boolean): string {
-  return helpLines(operators ? 'operators' : '', 'window')
-    .filter((line) => !line.startsWith('/theme '))
-    .join('\n');
 }
 
 function savedPreferences(): Preferences {

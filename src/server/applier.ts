@@ -6,8 +6,9 @@
 import type { Batch, Entry } from '../chat/commands';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
 import { lastPositionOf } from '../chat/events';
+import { levelRows } from '../chat/features/attention';
 import { listOwnRooms } from '../chat/features/read-markers';
-import type { SessionId } from '../chat/ids';
+import type { PersonKey, SessionId } from '../chat/ids';
 import { isPostedLine } from '../chat/kinds';
 import { hasDevice } from '../chat/people';
 import { invariant } from '../lib/assert';
@@ -88,10 +89,22 @@ export class Applier {
       this.parts.send({ type: 'toClients', to: clients.map(address), message: { type: 'deliver', epoch, runs } });
     }
     this.presence.onChanged(result.changed);
+    for (const person of result.newLevels) this.tellLevels(person);
     this.pay(result);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
     return result;
+  }
+
+  private tellLevels(person: PersonKey): void {
+    const { chat, clients, send } = this.parts;
+    const to = [...clients.ofPerson(person)].filter(({ live }) => live).map(address);
+    if (to.length > 0)
+      send({
+        type: 'toClients',
+        to,
+        message: { type: 'answer', id: 0, what: 'levels', rows: levelRows(chat, person) },
+      });
   }
 
   /** People pay for the fan-out of their commands. What was deferred is proposed again once they have. */

@@ -33,6 +33,7 @@ import { Pending } from './clients/pending';
 import { PresenceNews } from './clients/presence-news';
 import { QuestionQueue } from './clients/question-queue';
 import { RateLimiter } from './clients/rate-limiter';
+import { TypingNews } from './clients/typing-news';
 import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
 import { FileWork } from './disk/file-work';
@@ -68,6 +69,7 @@ export class ServerCore {
   private readonly fileSender: FileSender;
   private readonly restoring: Restoring;
   private readonly presence: PresenceNews;
+  private readonly typing: TypingNews;
   private readonly applier: Applier;
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
@@ -137,7 +139,8 @@ export class ServerCore {
     this.eraser = new Eraser(this.parts, this.checkpoints, stored);
     this.presence = new PresenceNews(this.parts);
     this.applier = new Applier(this.parts, this.checkpoints, this.presence, stored.snapshot?.round ?? 0);
-    this.requests = new ClientRequests(this.parts);
+    this.typing = new TypingNews(this.parts);
+    this.requests = new ClientRequests(this.parts, this.typing);
     this.housekeeping = new Housekeeping(this.parts);
     this.balancers = new Balancers(this.parts, this.housekeeping);
     this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
@@ -306,6 +309,7 @@ export class ServerCore {
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.requests.tick();
     this.presence.tick(this.nowMs());
+    this.typing.tick(this.nowMs());
     this.parts.questions.tick(this.nowMs());
     this.restoring.tick();
     this.eraser.tick(this.nowMs());
@@ -410,6 +414,7 @@ export class ServerCore {
       this.eraser.onTold(from, message.erased);
       return this.divergence.onDigest(from, message);
     }
+    if (message.type === 'Typing') return this.typing.tell(message);
     if (message.type === 'Unborn' || message.type === 'Declined') return;
     this.parts.trace.onHeard(from, message, this.nowMs());
     switch (message.type) {

@@ -15,7 +15,7 @@ import type { ReplicaView } from '../paxos/replica';
 import type { FileTask } from '../storage/work';
 import type { ServerMessage } from '../wire/client';
 import type { Addressee, ServerFrame } from '../wire/frames';
-import type { Declined, RestoreMessage, ServerStatus, StateDigest, Unborn } from '../wire/peer';
+import type { Declined, RestoreMessage, ServerStatus, StateDigest, Typing, Unborn } from '../wire/peer';
 import type { AttachedClients } from './clients/attached';
 import type { Pending } from './clients/pending';
 import type { QuestionQueue } from './clients/question-queue';
@@ -95,7 +95,7 @@ export type ServerEffect =
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
   /** Call `Storage.raiseFormat`. */
   | { readonly type: 'raiseFormat' }
-  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | Unborn }
+  | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | Unborn | Typing }
   | { readonly type: 'ask'; readonly to: number; readonly message: Question | RestoreMessage }
   | {
       readonly type: 'reply';

@@ -94,11 +94,11 @@ function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
   }
 }
 
-function roomOf(chat: ChatState, key: string): string | [string, string] {
+function roomOf(chat: ChatState, key: string): string | string[] {
   if (!isConversation(key)) return chat.nameOf(key);
   return conversationOf(key)
     .map((person) => personOf(chat, person))
-    .sort() as [string, string];
+    .sort();
 }
 
 /** Guests and unused invitations are left out. */

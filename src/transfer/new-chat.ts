@@ -240,7 +240,7 @@ export class NewChat {
     const key =
       typeof room === 'string'
         ? (this.rooms.get(this.catalogue.room(origin, room) as RoomEntry) ?? AUDIT_ROOM)
-        : conversationKey(this.keyOf(origin, room[0]), this.keyOf(origin, room[1]));
+        : conversationKey(...room.map((one) => this.keyOf(origin, one)));
     const { roomsByKey, limits } = this.state;
     if (!roomsByKey.has(key) && roomsByKey.size >= limits.rooms) {
       throw badInput(

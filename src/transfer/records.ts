@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
-import { MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
+import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
 import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
@@ -28,12 +28,15 @@ const time = z.iso
   .transform((text) => Date.parse(text))
   .refine((ms) => ms >= 0, 'expected a time since 1970');
 /** With `@bob` a conversation would become a room that everybody can read. */
-const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of two people for a conversation');
+const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
 /** Each by a nick or a key. */
 const people = z.array(name).optional();
 
 const happened = {
-  room: z.union([roomName, z.tuple([name, name])], 'expected a name, or a list of two people'),
+  room: z.union(
+    [roomName, z.array(name).min(2).max(MAX_IN_CONVERSATION)],
+    `expected a name, or a list of 2 to ${MAX_IN_CONVERSATION} people`,
+  ),
   time,
   nick: name,
 };

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import type { LineKind } from '../chat/features/lines';
 import { MAX_EMOJI_UNITS } from '../chat/features/reactions';
+import { MAX_IN_CONVERSATION } from '../chat/limits';
 import { emojiOf } from '../client/text/emoji';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
@@ -86,7 +87,11 @@ export class SlackExport {
     for (const list of LISTS) {
       for (const one of listIn(path.join(folder, `${list}.json`), Channel)) {
         const isOpen = list === 'channels' && !(one.is_private || one.is_group || one.is_mpim || one.is_im);
-        this.channels.set(one.id, { ...one, isOpen, isDirect: list === 'dms' || Boolean(one.is_im) });
+        this.channels.set(one.id, {
+          ...one,
+          isOpen,
+          isDirect: list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim),
+        });
       }
     }
     const team = this.users.find(({ team_id }) => team_id)?.team_id;
@@ -100,12 +105,13 @@ export class SlackExport {
     for (const file of [...days.values()].flat()) for (const one of listIn(file, Signed)) this.authors.learnFrom(one);
     for (const { id } of this.users) yield { type: 'person', nick: id };
     for (const channel of this.channels.values()) {
-      const [one, other = one, third] = channel.isDirect ? (channel.members ?? []) : [];
-      const isConversation = one !== undefined && other !== undefined && third === undefined;
+      const members = channel.isDirect ? (channel.members ?? []) : [];
+      const people = members.length === 1 ? [...members, ...members] : members;
+      const isConversation = people.length > 0 && people.length <= MAX_IN_CONVERSATION;
       if (!isConversation) yield this.roomOf(channel);
       this.threads.clear();
       for (const file of days.get(channel) ?? [])
-        yield* this.linesIn(file, channel, isConversation ? [one, other] : channel.id);
+        yield* this.linesIn(file, channel, isConversation ? people : channel.id);
     }
   }
 

@@ -107,6 +107,8 @@ export const ClientRequest = union(
   typed('cluster', { id: count }),
   /** The last line of a room up to `position`. If that is 0, the first at or after `time`, milliseconds since the epoch. */
   typed('place', { id: count, room: text, time: count, position: count }),
+  /** The person writes in a room, or has stopped. It has no answer, may get lost, and is stored nowhere. */
+  typed('typing', { room: Name, on: flag }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -200,6 +202,7 @@ export type RoomState = Of<typeof RoomState>;
 const Presence = record({ before: text, nick: text, person: count, online: flag, away: text });
 export type Presence = Of<typeof Presence>;
 
+/** With the id 0, nobody has asked: the answer has changed. */
 const QueryAnswer = {
   type: 'answer',
   ...converted(
@@ -291,6 +294,8 @@ export const ServerMessage = union(
   typed('presence', { position: count, people: listOf(Presence) }),
   /** Has no content. The number in its routing frame shows the client whether earlier messages were lost. */
   typed('alive', {}),
+  /** Somebody else writes in one of the person's rooms, or has stopped. `person`: their number. */
+  typed('typing', { room: text, nick: text, person: count, on: flag }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -220,8 +220,15 @@ export type Unborn = Of<typeof Unborn>;
 const Declined = typed('Declined', { isForked: flag });
 export type Declined = Of<typeof Declined>;
 
+/** The most people in one `Typing`. */
+export const MAX_TYPING = 32;
+
+/** Clients of the sender write in these rooms, or have stopped. People and rooms are named by their keys. */
+const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
+export type Typing = Of<typeof Typing>;
+
 /** What servers say to each other. */
-export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | Unborn | Declined;
+export type MessageOfServer = PaxosMessage | RestoreMessage | StateDigest | Unborn | Declined | Typing;
 
 // ---- The payload --------------------------------------------------------------------------------------------------
 
@@ -245,6 +252,7 @@ export const PeerMessage = union(
   Declined,
   RescueRequest,
   RescueReply,
+  Typing,
 );
 
 export const PeerEnvelope = record({

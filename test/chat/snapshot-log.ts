@@ -4,7 +4,7 @@
 
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import { type Batch, type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
+import { type Batch, type Command, type Entry, linesAskedBy, toGroupCommands } from '../../src/chat/commands';
 import type { Applied } from '../../src/chat/events';
 import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
@@ -38,6 +38,9 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
     }),
   },
   { weight: 4, arbitrary: fc.record({ type: fc.constant('join' as const), room }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('edit' as const), room, index: fc.nat(3), text }) },
+  { weight: 2, arbitrary: fc.record({ type: fc.constant('delete' as const), room, index: fc.nat(3) }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {
     weight: 3,
     arbitrary: fc.record({
@@ -109,6 +112,7 @@ const made: fc.Arbitrary<Made> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('detach' as const), session, attachment }) },
   { weight: 2, arbitrary: fc.constant({ type: 'sweep' as const }) },
+  { weight: 1, arbitrary: fc.constant({ type: 'erase' as const }) },
   {
     weight: 1,
     arbitrary: fc
@@ -195,7 +199,14 @@ function nextOf(state: ChatState, { session: first, back, unknown, commands }: E
   const who = standIn(state, first);
   const next = (state.sessions.get(who)?.lastSeq ?? 0) + 1;
   const firstSeq = Math.max(1, next - back);
-  return groupOf(who, firstSeq, unknown, commands);
+  const group = groupOf(who, firstSeq, unknown, commands);
+  // As if the person had written each line that a command is about.
+  const person = state.people.get(state.sessions.get(who)?.person ?? '');
+  const lines = linesAskedBy(group).map(({ room, index }) => {
+    const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
+    return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
+  });
+  return lines.length > 0 ? { type: 'checked', group, lines } : group;
 }
 
 /** The results of a round as plain data. */

@@ -123,6 +123,23 @@ test('a program reacts, hears of it, and a later one finds it on the line', asyn
   expect(await evaluate(code, key)).toBe('fan 1 👍 true emoji is missing fan');
 });
 
+test('a program replies, edits and deletes', async () => {
+  const code = `
+    import { connect } from 'synod';
+    const how = { key: process.argv[1], room: 'changes' };
+    const chat = await connect({ ...how, nick: 'fan' });
+    await chat.post('secret');
+    await chat.post('teh answer', { target: 1 });
+    await chat.send({ type: 'edit', index: 2, text: 'the answer' });
+    await chat.send({ type: 'delete', index: 1 });
+    const later = await connect({ ...how, nick: 'late', history: 2 });
+    const forged = await later.send({ type: 'edit', index: 2, text: 'x' }).catch(({ code }) => code);
+    const [one, two] = later.earlier;
+    console.log(one.deleted, one.text === '', one.replies, two.text, two.edited, two.target, forged);
+    await Promise.all([chat.close(), later.close()]);`;
+  expect(await evaluate(code, key)).toBe('true true [ 2 ] the answer true 1 not-author');
+});
+
 test('every error has a code', async () => {
   const code = `
     import { connect, SynodError } from 'synod';

@@ -1,4 +1,5 @@
 /** The page in a real browser, on a real cluster. With PICTURES=FOLDER it leaves pictures there. */
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -10,6 +11,7 @@ import { freePorts } from '../../bench/lib/ports';
 import { until } from '../transport/until';
 import { ChatWindow } from './chat-window';
 import { Cluster, type ClusterSettings, synod } from './cluster';
+import { filesWith } from './files';
 import { IrcClient } from './irc-client';
 import { Conversation, closeAll, closedLater, irssi, testWith } from './programs';
 
@@ -289,6 +291,54 @@ testPage('a page that slept for longer than its session lives goes on', async ()
   await sees(page, 'before sleep', '.message');
   expect(await shown(page)).toBe('bob during sleep\nbob before sleep');
 });
+
+testPage(
+  'a secret is answered, edited and deleted, and is in no byte anywhere, also on a server that was away',
+  async () => {
+    const SECRET = 'tulip-4711';
+    const [backup, data] = [
+      path.join(cluster.folder, 'backup'),
+      (id: number) => path.join(cluster.folder, `server-${id}`),
+    ];
+    const backUp = async () => expect((await synod(['backup', backup, '--config', cluster.config])).status).toBe(0);
+    const page = await enter(await invite('bob'));
+    const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'ann' });
+    closedLater({ close: () => window.dispose() });
+    await window.until(/up to date/);
+    window.say(`teh password is ${SECRET}`);
+    await window.until(/✓ ann: teh password/);
+    window.say('s/teh/the/');
+    await sees(page, `the password is ${SECRET} (edited)`);
+    await page.hover('.message');
+    await page.getByRole('button', { name: 'Reply' }).click();
+    await page.keyboard.type('delete that');
+    await page.keyboard.press('Enter');
+    await window.until(/┌ ann: the password is tulip/);
+    await page.click('.quote');
+    await sees(page, /a thread in #lobby: 2 lines/);
+    await inspect(page, 'reply');
+    await backUp();
+    await cluster.untilEqual();
+    for (const folder of [backup, ...cluster.serverIds.map(data)]) expect(filesWith(folder, SECRET)).not.toEqual([]);
+
+    const { leader } = await cluster.untilServing();
+    await cluster.signal(`server ${leader}`, 'SIGKILL');
+    window.write('\u001bx\r');
+    await window.until(/erased on 2 of 3 servers/);
+    await sees(page, '(deleted)');
+    expect(filesWith(cluster.folder, SECRET).filter((file) => !file.startsWith(backup))).toEqual(
+      filesWith(data(leader), SECRET),
+    );
+    cluster.startServer(leader);
+    await backUp();
+    await until('the secret is in no file', () => filesWith(cluster.folder, SECRET).length === 0);
+    const inBrowser = JSON.stringify([await page.content(), await page.context().storageState({ indexedDB: true })]);
+    expect(
+      [inBrowser, window.text, (await synod(['export', backup])).stdout].filter((one) => one.includes(SECRET)),
+    ).toEqual([]);
+  },
+  { servers: 3 },
+);
 
 testPage('history loads as one scrolls, and search and links lead to a line', async () => {
   const ann = cluster.client('ann');

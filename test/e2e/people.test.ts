@@ -1,9 +1,11 @@
 /** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what operators do. */
+
 import { cpSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';
+import { filesWith } from './files';
 import { IrcClient } from './irc-client';
 import type { JsonClient } from './json-client';
 
@@ -300,4 +302,17 @@ test('an operator who has lost everything gets back in with the key of a server'
   expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an operator');
   // The configuration still names the lost device as the first operator.
   expect(await attempt('people', 'list')).toMatchObject({ status: 1, stdout: '' });
+});
+
+test('erasing somebody asks first, and then leaves nothing that they wrote', async () => {
+  const erna = await newcomer('erna');
+  await says(erna, 'my home address');
+  await says(erna, 'my diagnosis', '@ann');
+  const asked = await attempt('people', 'erase', 'erna');
+  expect([asked.status, asked.stderr]).toEqual([2, expect.stringMatching(/erna has written 2 lines.*add --yes/)]);
+  expect(await run('history', '--room', 'lobby')).toContain('my home address');
+  expect(await run('people', 'erase', 'erna', '--yes')).toContain('erased on 1 of 1 server');
+  expect(await run('history', '--room', 'lobby')).toContain('<erna> (deleted)');
+  expect(['my home', 'my diagnosis'].flatMap((text) => filesWith(cluster.folder, text))).toEqual([]);
+  expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 lines');
 });

@@ -125,9 +125,11 @@ export class ServerHarness {
 
   /** Commands that come from no client of this server. */
   forward(client: number, firstSeq: number, commands: readonly Command[]): void {
-    this.perform(
-      this.core.onBackup({ type: 'Forward', serial: 0, commands: [groupOf(client, firstSeq, commands)] }, 0),
-    );
+    this.propose(groupOf(client, firstSeq, commands));
+  }
+
+  propose(entry: Uint8Array): void {
+    this.perform(this.core.onBackup({ type: 'Forward', serial: 0, commands: [entry] }, 0));
   }
 
   /** All messages of one type that an attachment got. */

@@ -360,6 +360,21 @@ export const mutants: readonly Mutant[] = [
     from: 'client.live = false;',
     to: 'void client;',
   }),
+  mutant('an-erasure-leaves-the-journal-alone', {
+    path: 'src/storage/server-storage.ts',
+    from: 'await this.inTurn(() => journal.rewrite());',
+    to: '',
+  }),
+  mutant('an-erasure-misses-later-edits', {
+    path: 'src/history/erasing.ts',
+    from: 'indexes.add(hashOf(indexKey(room, index)));',
+    to: 'void [room, index];',
+  }),
+  mutant('anybody-edits', {
+    path: 'src/chat/features/changes.ts',
+    from: 'found.author !== person.number || !found.isText',
+    to: '!found.isText',
+  }),
   mutant('recovering-leaves-sessions-open', {
     path: 'src/chat/features/people.ts',
     from: 'application.end(state.edit(id), refusal);',

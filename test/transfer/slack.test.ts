@@ -26,12 +26,13 @@ test('a Slack export', async () => {
   });
   expect(said).toEqual([
     'café message ann: @bob #café #G1 @here &lt; <@U2>',
-    'café message ann: ↳ this (https://example.org?a&b) 🎉 `:tada:`',
+    'café message ann: this (https://example.org?a&b) 🎉 `:tada:`',
     'café notice Build-Bot: passed',
     'café message visitor: [file: a.png] https://example.org/a',
     'ann,bob action ann: nods',
   ]);
   expect(lines[0]?.time).toBe('2024-05-17T09:30:00.001Z');
+  expect(lines.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
   expect(told).toEqual([
     'stray: left out a folder, as the export lists no such channel, 1 in all',
     'cafe\u0301/2024-05-17.json: left out a coming, a going or another event, 1 in all',

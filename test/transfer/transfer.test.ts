@@ -135,6 +135,29 @@ describe('JSON Lines', () => {
     expect(told).toEqual(['left out 1 event, as the target is no earlier line of the same file']);
   });
 
+  test('replies and edits keep their lines', async () => {
+    const edit = {
+      type: 'event',
+      room: 'lobby',
+      time: '2030-01-01T00:00:00Z',
+      nick: 'ann',
+      kind: 'edit',
+      target: 7,
+      text: 'better',
+    };
+    const { folder } = await imported({
+      all: jsonl(line({ id: 7 }), line({ text: 'answer', target: 7 }), line({ text: 'to nothing', target: 9 }), edit),
+    });
+    const records = (await exported(folder)).slice(-5, -1);
+    expect(records).toMatchObject([
+      { id: 1 },
+      { target: 1 },
+      { text: 'to nothing' },
+      { kind: 'edit', target: 1, text: 'better' },
+    ]);
+    expect(records[2]).not.toHaveProperty('target');
+  });
+
   test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
     const room = { type: 'room', name: 'staff', rules: ['invite-only'], members: ['bob'] };
     const { chat } = await imported({ all: jsonl(room, line({ room: ['ann', 'bob'] })) }, 'ann');

@@ -76,7 +76,7 @@ test('an answer about a round or the servers has no more than there can be of th
   expect(why(16, 22)).not.toHaveProperty('bad');
   expect(why(17, 0)).toEqual({ bad: 'accepted: not a list of at most 16' });
   expect(why(0, 23)).toEqual({ bad: 'steps: not a list of at most 22' });
-  const glance = { id: 1, state: 'leader', committed: 1, lag: 0, clients: 0, silentMs: 0 } as const;
+  const glance = { id: 1, state: 'leader', committed: 1, lag: 0, clients: 0, silentMs: 0, erased: 0 } as const;
   const servers = new Array(17).fill(glance);
   expect(decodeMessage(encodeMessage({ type: 'cluster', id: 1, server: 1, ballot, servers }))).toEqual({
     bad: 'servers: not a list of at most 16',

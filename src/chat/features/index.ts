@@ -1,4 +1,5 @@
 /** All features of the chat. Add new ones at the end: the place gives their commands, events and queries their numbers. */
+import { attention } from './attention';
 import { away } from './away';
 import { changes } from './changes';
 import { devices } from './devices';
@@ -31,4 +32,5 @@ export const FEATURES = [
   people,
   roomLife,
   changes,
+  attention,
 ] as const;

@@ -5,10 +5,10 @@ import type { Application } from '../apply';
 import { noSuchLine, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
 import type { Refusal } from '../events';
 import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
-import { type ChatLimits, MAX_GROUP_COMMANDS } from '../limits';
-import { isConversation } from '../names';
+import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
+import { isConversation, nicksIn } from '../names';
 import type { Person } from '../people';
-import { conversationKey, type EditableRoom, type Room } from '../rooms';
+import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
 import { excerpt, refuseText, textsTo } from '../text';
@@ -18,11 +18,9 @@ export const LINE_KINDS = ['message', 'action', 'notice'] as const;
 export const LineKind = oneOf(LINE_KINDS);
 export type LineKind = Of<typeof LineKind>;
 
-/** As many as IRC allows a client. */
-const MAX_TAGS_BYTES = 4094;
 /** The tags of an IRC client, as it writes them. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
-/** The index of the line that it answers. That line may have been deleted. */
+/** The index of the line that it answers. That line may have been deleted. With `tags`, one that never was is ignored. */
 const target = optional(countFrom(1));
 /** `edited`: only from the history, which has the latest text in place of the first one. */
 const DETAILS = { tags, edited: optional(flag) };
@@ -39,7 +37,7 @@ const Lines = checked(
 );
 export type Lines = Of<typeof Lines>;
 
-/** A message to one person, whether they are here or not. */
+/** A message to one person, or to several: `bob,carol`. They need not be here. */
 const direct = command('direct', { nick: text, text, kind: LineKind, tags, target }, (request, sent): Result => {
   const { state, person } = request;
   const refusal =
@@ -47,10 +45,11 @@ const direct = command('direct', { nick: text, text, kind: LineKind, tags, targe
   if (refusal) return refusal;
   const key = conversationFor(state, person, sent.nick);
   if (typeof key !== 'string') return key;
-  const other = refuseRoom(state, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent.target);
+  const other = refuseRoom(state, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
   if (other) return other;
   state.edit(request.author.session).lines += 1;
-  return request.emit(roomOfKey(state, key, key, person), sent);
+  const room = roomOfKey(state, key, key, person);
+  return request.emit(room, { ...sent, target: targetIn(room, sent) });
 });
 
 /** Tags without a line, for a room or for `@nick`. Only IRC clients get them. */
@@ -104,15 +103,34 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
 }
 
-function refuseTarget(room: Room | undefined, name: string, index = 0): Result {
+type Answering = Pick<Lines, 'tags' | 'target'>;
+
+/** An IRC client may name any id in its tags, and its line matters more than they do. */
+function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: Answering): Result {
   const { lines = 0 } = room ?? {};
-  return index > lines ? noSuchLine({ lines }, name, index) : undefined;
+  return target > lines && tags === undefined ? noSuchLine({ lines }, name, target) : undefined;
 }
 
-/** The key of the conversation with somebody who would read it: not with somebody who was forgotten or removed. */
-function conversationFor(state: ChatState, { key }: Person, nick: string): string | Refusal {
+function targetIn({ lines }: Room, { target }: Answering): number | undefined {
+  return target !== undefined && target <= lines ? target : undefined;
+}
+
+/** The key of the conversation with these people. It begins only if all would read it, and goes on while one of them would. */
+function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
+  const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed';
+  const nicks = nicksIn(`@${named}`);
+  const found = state.conversationWith(key, named);
+  const people = found === undefined ? [] : conversationOf(found);
+  if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION) {
+    return {
+      code: 'too-many-people',
+      message: `a conversation has at most ${MAX_IN_CONVERSATION} people; /create a room`,
+    };
+  }
+  const isGoingOn = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
+  if (found !== undefined && (isGoingOn || people.every(isReading))) return found;
+  const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.people.get(state.nicks.holderOf(nick) ?? '');
-  if (other && other.state !== 'removed') return conversationKey(key, other.key);
   const message = other ? `${other.nick} is no longer in this chat` : `nobody has the nick ${excerpt(nick)}`;
   return { code: 'no-such-nick', message };
 }
@@ -135,14 +153,21 @@ export function applyLines(application: Application, session: EditableSession, l
   const details = lines.tags && JSON.stringify({ tags: lines.tags });
   const post = (from: number, to: number): LinesResult => {
     const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
-    application.addRun(room as EditableRoom, author, kind, texts.slice(from, to), lines.target, details);
+    application.addRun(
+      room as EditableRoom,
+      author,
+      kind,
+      texts.slice(from, to),
+      room && targetIn(room, lines),
+      details,
+    );
     session.lines += to - from;
     return { count: to - from };
   };
   const refuse = () =>
     refuseTags(lines.tags, state.limits) ??
     (room
-      ? (refuseTarget(room, lines.room, lines.target) ?? refuseInRoom(application, person.key, room))
+      ? (refuseTarget(room, lines.room, lines) ?? refuseInRoom(application, person.key, room))
       : notInRoom(lines.room));
   // Fast path: most lines are valid, and then need no check one by one. In slow mode each line counts.
   if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];

@@ -20,7 +20,7 @@ import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
 import type { Person } from '../people';
-import type { Room } from '../rooms';
+import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';
 
@@ -111,29 +111,36 @@ export function personWords({ name, online, away, guest, operator }: PersonRow):
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
-/** The members of a room, in the order of joining. */
+/** The members of a room, in the order of joining; or the people of a conversation. */
 const names = query('names', PERSON_ROW, {
   answer: (asking) => {
     const room = readableRoom(asking);
     if (!room) return noSuchRoom(asking.name);
-    return room.members
+    return listenersOf(room)
+      .filter((key) => asking.state.people.has(key))
       .slice(0, MAX_MEMBER_ROWS)
       .map((key) => personRow(asking.state, key, room.operators.includes(key), room.speakers.includes(key)));
   },
   words: (rows, name) => listed(`in ${roomLabel(name)}`, rows.map(personWords)),
 });
 
-const ROOM_ROW = { name: text, topic: text, members: count };
+const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 
 /** Those of these rooms that the person may see. */
 function roomRows({ state, person, limit }: Asking, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
   return all
     .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && state.canRead(person, key))
     .slice(0, limit)
-    .map((room) => ({ name: room.name, topic: room.topic, members: room.members.length }));
+    .map((room) => ({
+      name: room.name,
+      topic: room.topic,
+      members: room.members.length,
+      private: room.rules.includes('invite-only'),
+    }));
 }
 
-const roomWords = ({ name, members, topic }: ValuesOf<typeof ROOM_ROW>) => withReason(`${name} (${members})`, topic);
+const roomWords = (row: ValuesOf<typeof ROOM_ROW>) =>
+  withReason(`${row.name} (${row.members}${row.private ? ', private' : ''})`, row.topic);
 const isArchived = ({ rules }: Room) => rules.includes('archived');
 
 const archived = query('archived', ROOM_ROW, {

@@ -39,12 +39,12 @@ export type WindowCommand =
   | { readonly type: 'goto'; readonly place: string }
   /** Opens a link of this room, counted from its end. */
   | { readonly type: 'open'; readonly back: number }
-  /** Shows the first unread line. */
-  | { readonly type: 'since' };
+  /** Copies a line, or shows all or less of a long one. `index` 0: the one that is meant. */
+  | { readonly type: 'copy' | 'fold'; readonly index: number };
 
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
-/** Posts a text in a room or, for `@nick`, to one person. @param target the line that it answers; 0: the one that is meant */
+/** Posts a text in a room or, for `@nick` or `@bob,carol`, to these people. @param target the line that it answers; 0: the one that is meant */
 export function say(room: string, text: string, kind: LineKind, target?: number): Action {
   const said = { text, kind, ...(target !== undefined && { target }) };
   if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
@@ -81,12 +81,19 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
 
 /** @param what the thing that a room has and a conversation has not */
 export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
-  return isConversation(room) ? problem(`a conversation of two has no ${what}`) : inRoom(room, action);
+  return isConversation(room) ? problem(`a conversation has no ${what}`) : inRoom(room, action);
 }
 
 /** A nick without the `@` that people may write before it. */
 export function bareNick(nick: string): string {
   return nick.replace(/^@/, '');
+}
+
+/** For a command that `off` takes back. @param typed the word after its other arguments */
+export function onOrOff(name: string, typed: string, action: (on: boolean) => Action): Action {
+  return typed === '' || typed === 'off'
+    ? action(typed === '')
+    : problem(`/${name} takes a NICK, and off to take it back`);
 }
 
 /** A room without the `#` that people may write before it. */

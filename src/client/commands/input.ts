@@ -5,21 +5,28 @@ import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '.
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
-import { COMMANDS, findCommand, helpOf, OPERATORS, unknown } from './table';
+import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './table';
 
 /** Arguments that may be many words. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE)$/;
 
+/** What follows the slash of a path, a pattern or a comment. */
+const NO_COMMAND = /[^a-z?-]|^(bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)$/i;
+
 /** What a typed line asks for. @param room the current room or conversation, '' for none */
 export function parseInput(line: string, room: string, mode: Mode): Action {
-  if (line.startsWith('//')) return say(room, line.slice(1), 'message');
-  if (!line.startsWith('/')) return say(room, line, 'message');
-  const [name, rest] = split(line.slice(1));
+  if (/^\/\/[^\s/]/.test(line)) return say(room, line.slice(1), 'message');
+  const [name, typed] = split(line.slice(1));
+  if (!line.startsWith('/') || NO_COMMAND.test(name)) return say(room, line, 'message');
   const entry = findCommand(name.toLowerCase());
   if (!entry) return unknown(name);
   const missing = absence(entry, mode);
   if (missing !== undefined) return problem(missing);
-  const action = withArguments(entry, rest, room);
+  const [, before] = split(meaningOf(name.toLowerCase()));
+  const [first, rest] = split(typed);
+  if (before.includes('$') && first === '') return needs(name, entry.usage.replace(/\W*(\w+).*/, '$1'));
+  const all = before.includes('$') ? `${before.replace('$', () => first)} ${rest}` : `${before} ${typed}`;
+  const action = withArguments(entry, all.trim(), room);
   const isOfAll = action.type === 'window' && action.command.type === 'search-all';
   return isOfAll && mode !== 'window'
     ? problem('/search -all is for windows: search one room after the other')
@@ -145,7 +152,7 @@ export function helpOn(operators: boolean, mode: Mode): { readonly rows: readonl
     ],
     last: operators
       ? 'Operators of the cluster can also do what those of a room can, in any room that they join.'
-      : 'Anything else is posted in the current room; //text posts "/text".',
+      : 'Anything else is posted in the current room, also a /path/to/a/file; //text posts "/text".',
   };
 }
 

@@ -1,5 +1,5 @@
 /** Commands for the window or the page itself: settings, and which lines are shown. */
-import { bareNick, needs, window } from './actions';
+import { bareNick, needs, onOrOff, window } from './actions';
 import { type CommandEntry, onlyInWindow } from './entry';
 
 const NOT_FOR_SCRIPTS = { missing: { in: ['json'], instead: 'leave out the lines of a nick in your script' } } as const;
@@ -14,25 +14,12 @@ export const LOCAL: readonly CommandEntry[] = [
     action: (key, value) => window({ type: 'set', key, value }),
   },
   {
-    name: 'theme',
-    usage: '[dark|light|16|none]',
-    ...NO_SETTINGS,
-    help: 'set the colour theme',
-    action: (value) => window({ type: 'set', key: 'theme', value }),
-  },
-  {
     name: 'ignore',
-    usage: '[NICK]',
+    usage: '[NICK] [off]',
     ...NOT_FOR_SCRIPTS,
-    help: "hide somebody's lines; without a nick: list whom you ignore",
-    action: (nick) => window({ type: 'ignore', nick: bareNick(nick) }),
-  },
-  {
-    name: 'unignore',
-    usage: 'NICK',
-    ...NOT_FOR_SCRIPTS,
-    help: 'show them again',
-    action: (nick) => window({ type: 'unignore', nick: bareNick(nick) }),
+    help: "hide somebody's lines, or show them again; without a nick: list whom you ignore",
+    action: (nick, off) =>
+      onOrOff('ignore', off, (on) => window({ type: on ? 'ignore' : 'unignore', nick: bareNick(nick) })),
   },
   {
     name: 'clear',
@@ -45,7 +32,7 @@ export const LOCAL: readonly CommandEntry[] = [
     name: 'goto',
     usage: 'PLACE',
     ...onlyInWindow('use /history and /search, or synod history for any part of a room'),
-    help: 'go to a position (1042), a line (#12), 14:05, yesterday, 2026-11-24 14:05, or a synod:// link',
+    help: 'go to unread lines (unread), a position (1042), a line (#12), 14:05, yesterday, 2026-11-24 14:05, or a synod:// link',
     action: (place) => window({ type: 'goto', place }),
   },
   {
@@ -58,12 +45,5 @@ export const LOCAL: readonly CommandEntry[] = [
         ? window({ type: 'open', back: Number(back || 1) })
         : needs('open', 'a number');
     },
-  },
-  {
-    name: 'since',
-    usage: '',
-    ...onlyInWindow('/history shows the last lines'),
-    help: 'go to the first line that you have not read',
-    action: () => window({ type: 'since' }),
   },
 ];

@@ -13,6 +13,13 @@ export const DEFAULT_FOUND = 20;
 
 export const LOOK_UPS: readonly CommandEntry[] = [
   {
+    name: 'inbox',
+    usage: '',
+    help: 'list mentions of you, and unread conversations',
+    action: () => ask({ type: 'inbox' }),
+    json: jsonForm('inbox', {}, () => ask({ type: 'inbox' })),
+  },
+  {
     name: 'names',
     usage: '[ROOM]',
     help: 'list who is in a room',

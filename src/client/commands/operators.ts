@@ -5,14 +5,20 @@ import { AUDIT_ROOM } from '../../chat/names';
 import { bareNick, inRoom, needs, post } from './actions';
 import type { CommandEntry } from './entry';
 import { askHistory } from './look-ups';
-import { ofRule } from './room-rules';
 
 const SECONDS = { s: 1, m: 60, h: 3600 } as const;
 
 export const FOR_OPERATORS: readonly CommandEntry[] = [
-  mute('mute', 'stop somebody from posting anywhere'),
-  mute('unmute', 'let somebody post again'),
-  { ...ofRule('autojoin', 'auto-join', 'let new people start in this room'), operators: true },
+  {
+    name: 'mute',
+    usage: 'NICK [WHY]',
+    operators: true,
+    help: 'stop somebody from posting anywhere; off after the nick takes that back',
+    action: (who, why) => {
+      const text = why.replace(/^off(\s+|$)/, '');
+      return post({ type: 'mute', who: bareNick(who), on: text === why, text });
+    },
+  },
   {
     name: 'slow',
     usage: '10s|5m|1h|off',
@@ -32,11 +38,6 @@ export const FOR_OPERATORS: readonly CommandEntry[] = [
     action: (count) => askHistory('audit', AUDIT_ROOM, count),
   },
 ];
-
-function mute(name: 'mute' | 'unmute', help: string): CommandEntry {
-  const action = (who: string, text: string) => post({ type: 'mute', who: bareNick(who), on: name === 'mute', text });
-  return { name, usage: 'NICK [WHY]', operators: true, help, action };
-}
 
 /** `10s`, `5m`, `1h`, `off`; undefined for anything else. */
 function parseSeconds(text: string): number | undefined {

@@ -1,6 +1,6 @@
 /** Places in the history of a room, as people type them and as links. */
 
-import { fold, isConversation } from '../../chat/names';
+import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
 import { toDate } from '../../lib/format';
 
 /** `position`: a position in the log. `index`: the index of a line in its room. `time`: milliseconds since the epoch. */
@@ -20,19 +20,19 @@ const MAX_QUOTED_CHARS = 60;
 
 /**
  * A link to a line. It is valid for everybody, because rooms and positions are the same for all.
- * @param nick the own one: a link into a conversation names both people, as in `synod://ann+bob/1042`
+ * @param nick the own one: a link into a conversation names its people, as in `synod://ann+bob/1042`
  */
 export function linkTo(room: string, position: number, nick = ''): string {
-  const names = isConversation(room) ? [nick, room.slice(1)] : [room];
+  const names = isConversation(room) ? [nick, ...nicksIn(room)] : [room];
   return `synod://${names.map(encodeURIComponent).join('+')}/${position}`;
 }
 
 /** What the room of a link is called for somebody; undefined: it is a conversation of others. */
 export function linkedRoom(room: string, nick: string): string | undefined {
   const people = room.split('+');
-  if (people.length !== 2) return room.replace(/^#/, '');
+  if (people.length < 2) return room.replace(/^#/, '');
   const own = people.findIndex((each) => fold(each) === fold(nick));
-  return own < 0 ? undefined : `@${people[1 - own]}`;
+  return own < 0 ? undefined : conversationName(people.filter((_, at) => at !== own));
 }
 
 /** @param now milliseconds since the epoch @returns undefined if it is not a place */

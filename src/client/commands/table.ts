@@ -47,21 +47,43 @@ export function lineCommand(title: string): LineCommand {
 /** The topic of `/help` about the commands for operators. No command has this name. */
 export const OPERATORS = 'operators';
 
-/** Other names of commands: short ones, and those that people know from other chats. */
+/** Other names of commands: short ones, and those that people know from other chats. Some stand for a command
+ * with arguments: `$` is the first word that was typed. */
 const ALIASES: Readonly<Record<string, string>> = {
   j: 'join',
   part: 'leave',
   close: 'leave',
-  q: 'query',
+  q: 'msg',
+  query: 'msg',
   w: 'whois',
   list: 'rooms',
   who: 'names',
   lastlog: 'search',
   exit: 'quit',
+  invited: 'invite',
+  theme: 'set theme',
+  since: 'goto unread',
+  private: 'rules private',
+  moderated: 'rules moderated',
+  freetopic: 'rules freetopic',
+  autojoin: 'rules autojoin',
+  archive: 'rules archived on',
+  unarchive: 'rules archived off',
+  unreact: 'react $ off',
+  unignore: 'ignore $ off',
+  devoice: 'voice $ off',
+  deop: 'op $ off',
+  unquiet: 'quiet $ off',
+  unmute: 'mute $ off',
 };
 
 /** The command's own name. @param name a name of it, or any other word, which is returned as it is */
 export function ownName(name: string): string {
+  return meaningOf(name).split(' ')[0] as string;
+}
+
+/** What a name stands for, maybe with arguments. */
+export function meaningOf(name: string): string {
   return (Object.hasOwn(ALIASES, name) && ALIASES[name]) || name;
 }
 
@@ -72,10 +94,10 @@ export function findCommand(name: string): CommandEntry | undefined {
 
 /** What the command does, and which other names it has. */
 export function helpOf({ name, help }: CommandEntry): string {
-  const others = Object.keys(ALIASES).filter((alias) => ALIASES[alias] === name);
+  const others = Object.keys(ALIASES).filter((alias) => ownName(alias) === name);
   return others.length === 0 ? help : `${help}; also ${others.map((alias) => `/${alias}`).join(', ')}`;
 }
 
 export function unknown(name: string): Action {
-  return problem(`there is no command /${name.slice(0, 32)}; /help lists all`);
+  return problem(`there is no command /${name.slice(0, 32)}; /help lists all, and a second / in front posts it`);
 }

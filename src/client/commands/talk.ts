@@ -1,10 +1,11 @@
 /** Everyday commands: go to rooms, say something, and look after own posts. */
 
 import type { Command } from '../../chat/commands';
+import { LEVELS } from '../../chat/levels';
 import { isConversation } from '../../chat/names';
 import { count, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
-import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say } from './actions';
+import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, post, problem, say, window } from './actions';
 import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
 const LINE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
@@ -35,16 +36,15 @@ export const TALK: readonly CommandEntry[] = [
     action: (room) => ({ type: 'switch', room: bareRoom(room) }),
   },
   {
-    name: 'query',
-    usage: 'NICK',
-    help: 'switch to the conversation with one person',
-    action: (nick) => ({ type: 'switch', room: `@${bareNick(nick)}` }),
-  },
-  {
     name: 'msg',
-    usage: 'NICK TEXT',
-    help: 'send a message to one person',
-    action: (nick, text) => post({ type: 'direct', nick: bareNick(nick), text, kind: 'message' }),
+    usage: 'NICK[,NICK…] [TEXT]',
+    help: 'write to one person, or to up to seven together; without a text, switch to that conversation',
+    action: (named, rest) => {
+      // After a comma there may be a space.
+      const [, nicks = '', text = ''] = /^((?:[^\s,]+,\s*)*\S*)\s*(.*)$/s.exec(`${named} ${rest}`) ?? [];
+      const room = `@${nicks.split(/,\s*/).filter(Boolean).map(bareNick).join()}`;
+      return text === '' ? { type: 'switch', room } : say(room, text, 'message');
+    },
   },
   {
     name: 'me',
@@ -57,6 +57,13 @@ export const TALK: readonly CommandEntry[] = [
     usage: 'ROOM TEXT',
     help: 'say something in a room, or to @NICK, that no bot answers by itself',
     action: (to, text) => say(isConversation(to) ? to : bareRoom(to), text, 'notice'),
+  },
+  {
+    name: 'react',
+    usage: 'EMOJI [#INDEX|off]',
+    help: 'react to the line that you picked, or to the last one: /react tada; off takes it back',
+    action: (typed, _, room) => react(typed, room),
+    onLine: { title: 'React', key: 'r', start: () => '/react :', choices: ['👍', '❤️', '🎉', '😄', '👀'] },
   },
   {
     name: 'reply',
@@ -93,17 +100,32 @@ export const TALK: readonly CommandEntry[] = [
     onLine: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
   },
   {
-    name: 'react',
-    usage: 'EMOJI [#INDEX]',
-    help: 'react to the line that you picked, or to the last one: /react tada',
-    action: (emoji, line, room) => react('react', emoji, line, room),
-    onLine: { title: 'React', key: 'r', start: () => '/react :', choices: ['👍', '❤️', '🎉', '😄', '👀'] },
+    name: 'copy',
+    usage: '[#INDEX]',
+    ...onlyInWindow('synod history --json has the exact text'),
+    help: 'copy the code of the line that you picked, or of the last one; without code, all of it',
+    action: (line, _, room) => ofLine('copy', line, room, (_room, index) => window({ type: 'copy', index })),
+    onLine: { title: 'Copy', key: 'w' },
   },
   {
-    name: 'unreact',
-    usage: 'EMOJI [#INDEX]',
-    help: 'take a reaction back',
-    action: (emoji, line, room) => react('unreact', emoji, line, room),
+    name: 'more',
+    usage: '[#INDEX]',
+    ...onlyInWindow('long messages are printed whole'),
+    help: 'show all of a long message, or fold it again',
+    action: (line, _, room) => ofLine('more', line, room, (_room, index) => window({ type: 'fold', index })),
+    onLine: { title: 'More', key: 'm' },
+  },
+  {
+    name: 'level',
+    usage: '[all|mentions|muted]',
+    help: 'choose which lines of this room notify you, on all your devices; without a level: list them',
+    action: (typed, _, room) => {
+      if (typed === '') return ask({ type: 'query', what: 'levels', name: '' });
+      const level = LEVELS.find((one) => one === typed);
+      return level
+        ? inRoom(room, (name) => post({ type: 'level', room: name, level }))
+        : needs('level', 'all, mentions or muted');
+    },
   },
   {
     name: 'nick',
@@ -164,16 +186,18 @@ function ofLine(name: string, line: string, room: string, action: (room: string,
   return inRoom(room, (where) => action(where, Number(line.replace('#', ''))));
 }
 
-/** @param typed an emoji, or its name. A name that is not known needs both its colons */
-function react(name: 'react' | 'unreact', typed: string, line: string, room: string): Action {
-  if (!LINE_NUMBER.test(line)) return needs(name, 'EMOJI, and maybe the number of a line: #12');
+/** The emoji may be given by its name. A name that is not known needs both its colons. */
+function react(words: string, room: string): Action {
+  const [typed = '', ...rest] = words.split(/\s+/);
+  const line = rest.filter((word) => word !== 'off').join(' ');
+  if (typed === '' || !LINE_NUMBER.test(line)) return needs('react', 'EMOJI, and maybe the number of a line: #12');
   const [, short] = /^:?([\w+-]*):?$/.exec(typed) ?? [];
   const emoji = short === undefined ? withEmoji(typed) : emojiOf(`:${short.toLowerCase()}:`);
   if (short !== undefined && emoji.startsWith(':') && (emoji !== typed || short === '')) {
     return problem(`there is no emoji :${short.slice(0, 32)}:; Tab completes their names`);
   }
   const index = Number(line.replace('#', ''));
-  return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: name === 'react' }));
+  return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
 }
 
 /** @param text '' removes the topic */

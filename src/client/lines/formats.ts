@@ -10,6 +10,7 @@ import {
   auditLines,
   erasedText,
   foundLines,
+  inboxLines,
   invitationLines,
   logLine,
   missingText,
@@ -38,8 +39,8 @@ export interface LineFormat {
 
 // ---- --json: one JSON object a line ----------------------------------------------------------------------------
 
-/** Events about the progress of a post. They are not printed, because a script waits only for the outcome. */
-const STEPS: ReadonlySet<ClientEvent['type']> = new Set(['sent', 'cancelled', 'restored']);
+/** Events about the progress of a post are not printed, because a script waits only for the outcome. */
+const STEPS: ReadonlySet<ClientEvent['type']> = new Set(['sent', 'cancelled', 'restored', 'typing']);
 
 export const jsonFormat: LineFormat = {
   errorsAreEvents: true,
@@ -123,6 +124,8 @@ function linesOf(
       return remarks(foundLines(event, ignored));
     case 'thread':
       return remarks(threadLines(event, ignored));
+    case 'inbox':
+      return remarks(inboxLines(event, ignored));
     case 'erased':
       return remarks([erasedText(event)]);
     case 'answer':
@@ -140,6 +143,7 @@ function linesOf(
     case 'restored':
     case 'place': // Nobody can ask for these here.
     case 'markers':
+    case 'typing':
     case 'ended':
       return [];
     case 'invited':

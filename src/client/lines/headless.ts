@@ -1,10 +1,12 @@
 /**
  * A client without a screen: posts the lines that it reads, and prints what happens. `formats.ts` decides how the lines look.
  */
+
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Command } from '../../chat/commands';
+import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
@@ -14,7 +16,7 @@ import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
 import { RecentLines } from '../text/recent';
-import { CALL_PAUSE_MS, concerns } from '../text/relevance';
+import { CALL_PAUSE_MS, calls } from '../text/relevance';
 import type { LineFormat } from './formats';
 import { Output, readLines } from './streams';
 
@@ -55,6 +57,9 @@ const MANY_POSTS = 8192;
 /** How many lines are remembered, for quotations and for commands that name no line. */
 const RECENT_LINES = 1000;
 
+/** The question for the levels, which say when to call the person. Its answer is not printed. */
+const LEVELS: Origin = { id: 'levels', line: 0 };
+
 /** A command that deletes lines, which the person may have to confirm. */
 interface TypedDeletion {
   readonly typed: string;
@@ -83,6 +88,8 @@ class Headless {
   private hasHintedAtCommands = false;
   private hasShownWaiting = false;
   private deleting: TypedDeletion | undefined;
+  /** By folded name. */
+  private levels: ReadonlyMap<string, Level> = new Map();
   private calledAtMs = Number.NEGATIVE_INFINITY;
   /** Ends the wait for confirmations. */
   private patience: NodeJS.Timeout | undefined;
@@ -200,6 +207,12 @@ class Headless {
 
   private onEvent(event: ClientEvent): void {
     this.noteState(event);
+    if (event.type === 'welcome' && this.options.call)
+      this.client.ask({ type: 'query', what: 'levels', name: '' }, LEVELS);
+    if (event.type === 'answer' && event.what === 'levels') {
+      this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
+      if (event.id === LEVELS.id) return this.maybeClose();
+    }
     // A script must not take what was written to its person.
     if (this.options.output.isTTY) this.showToReader(event);
     if (event.type === 'ended') return this.onEnded(event.status);
@@ -358,7 +371,8 @@ class Headless {
   private maybeCall(event: ClientEvent): void {
     const { call, machine, highlights = [] } = this.options;
     if (!call || event.type !== 'message' || event.earlier) return;
-    const isCall = event.nick !== this.nick && concerns(event, { nick: this.nick, highlights });
+    const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
+    const isCall = event.nick !== this.nick && calls(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
     const nowMs = machine.clock.monotonicMs();
     if (!isCall || nowMs - this.calledAtMs < CALL_PAUSE_MS) return;
     this.calledAtMs = nowMs;

@@ -27,9 +27,13 @@ export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
   const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;
-  const { search } = changed;
+  const { search, inbox } = changed;
   const listed = changeRooms(changed, (one) => changeListings(one, event, model));
-  return { ...listed, search: search && { ...search, lines: changeList(search.lines, event) } };
+  return {
+    ...listed,
+    search: search && { ...search, lines: changeList(search.lines, event) },
+    inbox: inbox && { ...inbox, lines: changeList(inbox.lines, event) },
+  };
 }
 
 /** @param later a reaction or a reply */

@@ -2,9 +2,13 @@
  * Completes the word before the cursor: a command, a nick, a room or an emoji. The view shows a menu of the candidates, and the
  * chosen one is in the draft. Pure.
  */
+
+import { LEVELS } from '../../chat/levels';
+import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
-import { COMMANDS, ownName } from '../commands/table';
+import { RULES } from '../commands/room-rules';
+import { COMMANDS, meaningOf } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
 import { setDraft } from './drafts';
@@ -72,14 +76,15 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => re
   [/^\/(leave|room|names) +\S*$/i, ({ rooms }) => rooms],
   [/^\/help +\S*$/i, () => COMMANDS.map(({ name }) => name)],
   [/^\/set +\S*$/i, ({ preferenceNames }) => preferenceNames],
-  [/^\/theme +\S*$/i, () => PREFERENCE_CHOICES.theme],
   ...Object.entries(PREFERENCE_CHOICES).map(
     ([name, choices]) => [new RegExp(`^/set +${name} +\\S*$`, 'i'), () => choices] as const,
   ),
   [/^\/set +\S+ .*$/i, () => []],
-  [/^\/goto +\S*$/i, () => ['today', 'yesterday', 'synod://']],
-  [/^\/(msg|query|whois|ignore) +\S*$/i, ({ people }) => people],
-  [/^\/unignore +\S*$/i, ({ ignored }) => ignored],
+  [/^\/goto +\S*$/i, () => ['unread', 'today', 'yesterday', 'synod://']],
+  [/^\/level +\S*$/i, () => LEVELS],
+  [/^\/rules +\S*$/i, () => [...RULES.keys()]],
+  [/^\/(msg|whois) +\S*$/i, ({ people }) => people],
+  [/^\/ignore +\S*$/i, ({ people, ignored }) => [...new Set([...people, ...ignored])]],
 ];
 
 /** Opens the menu, or chooses its next candidate. @param by -1: the one before */
@@ -178,12 +183,12 @@ function candidatesFor(before: string, words: Words): readonly Candidate[] {
 
 /** A command that has arguments gets its own name. */
 function withOwnName(text: string): string {
-  return text.replace(/^\/(\S+)(?=\s)/, (_, name: string) => `/${ownName(name.toLowerCase())}`);
+  return text.replace(/^\/(\S+)(?=\s)/, (_, name: string) => `/${meaningOf(name.toLowerCase()).replace(/ \$.*/, '')}`);
 }
 
 /** Without an opening bracket or quotation mark; '' for none. */
 function lastWord(text: string): string {
-  return /(?:^|\s)["'“‘«(]*(\S*)$/.exec(text)?.[1] ?? '';
+  return /(?:^|[\s,])["'“‘«(]*([^\s,]*)$/.exec(text.slice(-MAX_NAME_UNITS))?.[1] ?? '';
 }
 
 function candidatesOf(before: string, word: string, words: Words): readonly Candidate[] {
@@ -191,7 +196,10 @@ function candidatesOf(before: string, word: string, words: Words): readonly Cand
   if (word.startsWith('/') && before === word) {
     return COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }));
   }
-  if (isConversation(word)) return withoutNotes(people.map((nick) => `@${nick}`));
+  if (isConversation(word))
+    return withoutNotes(
+      [...people, ...(people.length > 0 && word.length > 1 ? ['here'] : [])].map((nick) => `@${nick}`),
+    );
   if (word.startsWith('#')) {
     return withoutNotes(rooms.filter((name) => !isConversation(name)).map((name) => `#${name}`));
   }

@@ -1,13 +1,15 @@
 /** The state of the connection, and what is asked when it is back. Pure. */
+
 import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
 import { missingText } from '../text/events';
+import { ASK_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchLastLines } from './fetch-lines';
 import { askAbout } from './joining';
 import type { ChatModel } from './model';
 import { askMarkers } from './read-markers';
-import { notice, roomsOf } from './rooms';
+import { errorNotice, roomsOf } from './rooms';
 
 export interface Connection {
   readonly link: StatusEvent;
@@ -62,13 +64,13 @@ export function onStatus(model: ChatModel, link: StatusEvent): Updated {
   return model.connecting ? andThen(asked, fetchLastLines) : asked;
 }
 
-/** People may have come and gone while there was no server, and no event tells that. */
+/** People may have come and gone while there was no server, and levels may have changed. No event tells that. */
 function askAboutRooms(model: ChatModel): Updated {
   const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined && !isConversation(name));
-  return { model, effects: own.flatMap(({ name }) => askAbout(name)) };
+  return { model, effects: [ASK_LEVELS, ...own.flatMap(({ name }) => askAbout(name))] };
 }
 
 /** Shows that lines are missing. */
 export function onAlarm(model: ChatModel, alarm: DiscontinuityEvent): ChatModel {
-  return notice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
+  return errorNotice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
 }

@@ -16,6 +16,8 @@ type SessionEffect =
   | { readonly type: 'ask'; readonly question: Question; readonly id: string }
   /** A room has been read up to an index. */
   | { readonly type: 'read'; readonly room: string; readonly index: number }
+  /** The person writes in a room, or has stopped. */
+  | { readonly type: 'typing'; readonly room: string; readonly on: boolean }
   /** Take back a post that was never sent. */
   | { readonly type: 'cancel'; readonly id: string }
   /** Make a code for a new device. */
@@ -28,6 +30,8 @@ type ViewEffect =
   | { readonly type: 'set-preference'; readonly key: string; readonly text: string }
   /** Ring the bell, or show a notification. Both texts are one line each, and safe to print. */
   | { readonly type: 'notify'; readonly how: Preferences['notify']; readonly title: string; readonly text: string }
+  /** Put a text on the clipboard, and say so. */
+  | { readonly type: 'copy'; readonly text: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
   /** List the commands: those for operators, or all others. */
@@ -68,7 +72,7 @@ export function ask(question: Question, id = ''): Extract<Effect, { readonly typ
   return { type: 'ask', question, id };
 }
 
-export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'ask' | 'invite' | 'close'>;
+export type SessionOfView = Pick<Client, 'post' | 'cancel' | 'markRead' | 'typing' | 'ask' | 'invite' | 'close'>;
 
 /** Does nothing for effects that are not for the session. */
 export function passToSession(session: SessionOfView, effect: Effect): void {
@@ -79,6 +83,8 @@ export function passToSession(session: SessionOfView, effect: Effect): void {
       return session.cancel(effect.id);
     case 'read':
       return session.markRead(effect.room, effect.index);
+    case 'typing':
+      return session.typing(effect.room, effect.on);
     case 'ask':
       return session.ask(effect.question, { id: effect.id, line: 0 });
     case 'invite':

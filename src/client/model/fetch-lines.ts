@@ -2,6 +2,7 @@
  * When lines of the log are fetched: earlier ones before somebody scrolls up to them, the last ones of a room that has none
  * yet, and those of a gap. Pure.
  */
+
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
 import { andThen, ask, noEffects, type Updated } from './effects';
@@ -9,7 +10,17 @@ import { arrive, isArrival } from './goto';
 import { findAfter, firstLogLine, gapBefore, isLogLine, linesBefore, scrollToEnd } from './lines';
 import type { ChatModel } from './model';
 import { afterHistory, earlierId, earlierLines, type RoomModel, type Scrolled } from './room';
-import { changeCurrent, changeRoom, findRoom, NO_ROOM, notice, replaceRoom, roomsOf, viewerOf } from './rooms';
+import {
+  changeCurrent,
+  changeRoom,
+  errorNotice,
+  findRoom,
+  NO_ROOM,
+  notice,
+  replaceRoom,
+  roomsOf,
+  viewerOf,
+} from './rooms';
 
 /** How many lines are fetched at once. */
 const HISTORY_LINES = 100;
@@ -139,11 +150,11 @@ export function onFetchError(model: ChatModel, { id = '', code, message }: Error
     const isNew = code === 'no-such-room';
     const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: isNew ? 'none' : 'unasked' }));
     // A conversation exists only from its first message on. Until then it is no error that the server does not know it.
-    return isNew && isConversation(room.name) ? next : notice(next, `error: ${message}`);
+    return isNew && isConversation(room.name) ? next : errorNotice(next, `error: ${message}`);
   }
   const withGap = roomsOf(model).find(({ name }) => id === GAP + name);
   if (!withGap) return undefined;
-  return notice(
+  return errorNotice(
     changeRoom(model, withGap.name, (same) => ({ ...same, gapAsked: undefined })),
     `error: ${message}`,
   );

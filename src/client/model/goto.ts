@@ -2,6 +2,7 @@
  * `/goto` and similar commands: show a message of a room, wherever it is in the log. The server is asked where a position or a
  * time is, and for the lines around the message if they are not loaded. Pure.
  */
+
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
@@ -10,7 +11,17 @@ import { ask, joinRoom, noEffects, type Updated } from './effects';
 import { findAfter, findMessage, lastLogLine, scrollToEnd } from './lines';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeCurrent, findRoom, NO_ROOM, notice, openRoom, replaceRoom, showRoom, viewerOf } from './rooms';
+import {
+  changeCurrent,
+  errorNotice,
+  findRoom,
+  NO_ROOM,
+  notice,
+  openRoom,
+  replaceRoom,
+  showRoom,
+  viewerOf,
+} from './rooms';
 import { firstUnreadAfter, recountUnread } from './unread';
 
 export interface Destination {
@@ -46,13 +57,14 @@ export function goToFirstUnread(model: ChatModel): Updated {
   return goToIndex(setOut(model), name, firstUnreadAfter(room, after, viewerOf(model)));
 }
 
-/** Shows a place. @param typed a position, an index, a time or a link */
+/** Shows a place. @param typed `unread`, a position, an index, a time or a link */
 export function goToPlace(model: ChatModel, typed: string): Updated {
+  if (typed === 'unread') return goToFirstUnread(model);
   const place = parsePlace(typed, model.time);
-  if (!place) return noEffects(notice(model, placeProblem(typed)));
+  if (!place) return noEffects(errorNotice(model, placeProblem(typed)));
   const room = roomOfPlace(model, place);
   if (room === undefined) return noEffects(notice(model, 'this link leads into a conversation of other people'));
-  if (room === NO_ROOM) return noEffects(notice(model, JOIN_FIRST));
+  if (room === NO_ROOM) return noEffects(errorNotice(model, JOIN_FIRST));
   if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
@@ -106,7 +118,7 @@ export function onGotoError(model: ChatModel, id: string, message: string): Chat
   if (room === undefined) return undefined;
   // The room could not be joined, and the person has read why.
   if (!isConversation(room) && !findRoom(model, room)) return model;
-  return notice(model, `error: ${message}`);
+  return errorNotice(model, `error: ${message}`);
 }
 
 /** What to say if the server found another place than the person asked for. */

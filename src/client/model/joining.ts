@@ -49,7 +49,14 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
   // The page has no nick until the servers name it.
   const told = nick === model.nick || model.nick === '' ? model : notice(model, `your nick here is ${nick}`);
-  const next = { ...told, nick, person, session, position: Math.max(model.position, position) };
+  const next = {
+    ...told,
+    nick,
+    person,
+    session,
+    position: Math.max(model.position, position),
+    onlineAfter: model.onlineAfter ?? position,
+  };
   const wanted = rooms.filter((name) => !isConversation(name) || !isIgnored(model.preferences.ignored, name.slice(1)));
   const opened = wanted.reduce(openOwnRoom, next);
   return orDefaultRoom(model.session === '' ? inJoinedOrder(withoutWrongRooms(opened, rooms), rooms) : opened);

@@ -18,6 +18,7 @@ export interface NoticeLine {
   readonly type: 'notice';
   readonly text: string;
   readonly time: number;
+  readonly isError?: true;
   /** The lines that the text lists. It is written again when one of them changes. */
   readonly listing?: FoundEvent | ThreadEvent;
 }
@@ -57,6 +58,9 @@ export interface PastLine extends Said {
 export const MAX_LINES = 2000;
 /** The most lines that are kept while somebody reads earlier lines. */
 export const MAX_LINES_SCROLLED = 20_000;
+
+/** The lines that are kept may have so many UTF-16 units on average. */
+const UNITS_OF_LINE = 4096;
 
 /** The most notices that a scrolled room shows. */
 const MAX_NOTICES = 8;
@@ -154,9 +158,21 @@ export function scrollToEnd(room: RoomModel): RoomModel {
 export function appendLine(room: RoomModel, line: Line): RoomModel {
   const { scrolled } = room;
   const lines = room.lines.with(line);
-  if (!scrolled) return dropOldest({ ...room, lines }, MAX_LINES);
+  if (!scrolled) return dropOldest({ ...room, lines }, mostLines(lines, MAX_LINES));
   const below = { ...scrolled, below: scrolled.below + 1 };
-  return dropOldest({ ...room, lines, scrolled: below }, MAX_LINES_SCROLLED);
+  return dropOldest({ ...room, lines, scrolled: below }, mostLines(lines, MAX_LINES_SCROLLED));
+}
+
+/** How many lines to keep. After a very long message that may be fewer than usual. */
+function mostLines(lines: List<Line>, usual: number): number {
+  const unitsAt = (at: number) => {
+    const line = lines.at(at);
+    return line && 'text' in line ? line.text.length : 0;
+  };
+  if (unitsAt(-1) <= UNITS_OF_LINE) return usual;
+  let [count, units] = [0, 0];
+  for (; count < lines.length && units < MAX_LINES * UNITS_OF_LINE; count += 1) units += unitsAt(-1 - count);
+  return Math.min(count, usual);
 }
 
 /** Adds a line that the person must see even when they are scrolled up. @param text what they see in that case */

@@ -2,7 +2,9 @@
  * What a person's chat knows, as plain data: the rooms, which one is shown, and the state of the connection. The terminal's window
  * and the page both draw it, so nothing here knows how large a screen is or which key was pressed (ADR 34).
  */
+
 import type { PreferenceName, Preferences } from '../../config/preferences';
+import type { Attention } from './attention';
 import type { Completion } from './completion';
 import type { Connection } from './connection';
 import type { ClosedDrafts } from './drafts';
@@ -14,7 +16,7 @@ import type { Posting } from './run-command';
 import type { SearchInAll } from './search-all';
 
 /** Each part is described in the file that changes it. */
-export interface ChatModel extends Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
+export interface ChatModel extends Attention, Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
   readonly nick: string;
   /** The number of the person; 0 until the servers name it. */
   readonly person: number;

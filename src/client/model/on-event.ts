@@ -1,4 +1,5 @@
 /** What the session reports, and which part of the model takes it. Pure. */
+
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
@@ -12,10 +13,11 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, erasedText, invitationLines, outageText } from '../text/events';
+import { LEVELS_ID, onInbox, onLevels, onTyping, tellLevel } from './attention';
 import { onQuoted, showListing } from './changes';
 import { onAllRooms } from './completion';
 import { onAlarm, onStatus } from './connection';
-import { leaveRoom } from './drafts';
+import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostNews, failEcho, roomOfPost } from './echoes';
 import { ask, joinId, noEffects, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-lines';
@@ -26,7 +28,17 @@ import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-line';
 import { onMarkers, onMarkersError } from './read-markers';
 import { afterAnswer, forgetLog } from './room';
-import { changeCurrent, changeRoom, changeRooms, findRoom, notice, replaceRoom, roomsOf } from './rooms';
+import {
+  changeCurrent,
+  changeRoom,
+  changeRooms,
+  closeRoom,
+  errorNotice,
+  findRoom,
+  notice,
+  replaceRoom,
+  roomsOf,
+} from './rooms';
 import { onFoundInOne } from './search-all';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
@@ -75,6 +87,10 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onFoundInOne(model, event) ?? showListing(model, event));
     case 'thread':
       return noEffects(showListing(model, event));
+    case 'inbox':
+      return noEffects(onInbox(model, event));
+    case 'typing':
+      return noEffects(onTyping(model, event));
     case 'erased':
       return noEffects(notice(model, erasedText(event)));
     case 'why':
@@ -108,6 +124,8 @@ function forgetLogs(model: ChatModel): ChatModel {
     allRooms: [],
     destination: undefined,
     search: undefined,
+    inbox: undefined,
+    onlineAfter: undefined,
   };
 }
 
@@ -121,7 +139,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const refused =
     JOIN_REFUSALS.includes(code) &&
     roomsOf(model).find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
-  if (refused) return notice(leaveRoom(model, refused.name), `error: ${message}`);
+  if (refused) return errorNotice(leaveRoom(model, refused.name), `error: ${message}`);
   const asked =
     onFetchError(model, event) ??
     onGotoError(model, id, message) ??
@@ -133,8 +151,29 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     const told = { ...model, deletion: { ...request, isTold: true } };
     return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
+  if (code === 'no-such-nick' || code === 'too-many-people') {
+    const without = withoutDeadConversation(model, id);
+    if (without) return errorNotice(backInInput(without, id), `not posted: ${message}`);
+  }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? notice(onMarkersError(model, id) ?? model, `error: ${message}`);
+  return failed ?? errorNotice(onMarkersError(model, id) ?? backInInput(model, id), `error: ${message}`);
+}
+
+/** Closes a conversation that was opened by a `/msg` which has failed. @returns undefined if there is none, or the text would be lost */
+function withoutDeadConversation(model: ChatModel, id: string): ChatModel | undefined {
+  const { entered, current } = model;
+  const room = roomsOf(model).find(({ echoes }) => echoes.length === 1 && echoes[0]?.id === id);
+  const isEmpty = room && room !== current && room.lines.length === 0 && room.draft === '';
+  return isEmpty && entered?.id === id && entered.room === current.key && current.draft === ''
+    ? closeRoom(model, room.name)
+    : undefined;
+}
+
+/** Gives the person back what they entered, unless they are writing something else. */
+function backInInput(model: ChatModel, id: string): ChatModel {
+  const { entered } = model;
+  const room = entered?.id === id ? model.rooms.get(entered.room) : undefined;
+  return entered && room?.draft === '' ? setDraft(model, entered.typed, entered.typed.length, room) : model;
 }
 
 /** Keeps a refused post on the screen as a failed line. @returns undefined if the error is not about a post */
@@ -144,13 +183,19 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
     if (!echo) continue;
     const next = replaceRoom(model, room, failEcho(room, echo, reason, model.time));
     // The person does not see the failed line in another room.
-    return room === model.current ? next : notice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
+    return room === model.current ? next : errorNotice(next, `in ${roomLabel(room.name)}, ${reason}: ${echo.text}`);
   }
   return undefined;
 }
 
 /** Answers about open rooms update their topic and people. They are printed only if the person asked. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
+  if (event.what === 'levels') {
+    const next = onLevels(model, event);
+    if (event.id === LEVELS_ID) return next;
+    // The person's own question has the same answer as the news of a change.
+    return event.isNews ? tellLevel(model, next) : notice(next, answerLines(event).join('\n'));
+  }
   const completed = onAllRooms(model, event);
   if (completed) return completed;
   const text = answerLines(event).join('\n');

@@ -1,10 +1,13 @@
 /** A line of the log arrives. Its room is found once, changed, and put back once. Pure. */
+
 import { changesTarget } from '../../chat/kinds';
-import { fold, isConversation, roomLabel } from '../../chat/names';
+import type { Level } from '../../chat/levels';
+import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { inertLine } from '../text/inert';
-import { CALL_PAUSE_MS, concerns, isIgnored, isOfOthers } from '../text/relevance';
+import { CALL_PAUSE_MS, calls, isIgnored, isOfOthers } from '../text/relevance';
+import { onTyping } from './attention';
 import { changeLines, changeTarget } from './changes';
 import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
@@ -45,8 +48,13 @@ export function onMessage(before: ChatModel, event: MessageEvent): Updated {
 function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
   const viewer = viewerOf(before, room);
   const { model: longer, effects } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
-  const model = replaceRoom(before, room, longer);
-  const notification = notificationOf(model, event, viewer);
+  const stopped = before.typists.length > 0 ? onTyping(before, { ...event, on: false }) : before;
+  const changed = replaceRoom(stopped, room, longer);
+  const isOwnInvitation = event.invitation !== undefined && event.session === before.session;
+  const model = isOwnInvitation
+    ? notice(changed, `you invited ${event.room.slice(1)} to #${event.invitation}`)
+    : changed;
+  const notification = notificationOf(model, event, viewer, room.level);
   if (notification) return { model: { ...model, notifiedAt: model.time }, effects: [...effects, notification] };
   return { model, effects };
 }
@@ -77,17 +85,18 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   if (unread === 0) return without;
   const many = counted(unread, 'unread line');
   const partner = name.slice(1);
-  return notice(without, `too many conversations: closed ${name} with ${many}; /query ${partner} opens it again`);
+  return notice(without, `too many conversations: closed ${name} with ${many}; /msg ${partner} opens it again`);
 }
 
-/** The notification for a new message that is for this person or mentions them; undefined if they see it arrive. */
-function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer): Effect | undefined {
+/** The notification for a new message that calls for this person; undefined if they see it arrive. */
+function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
   if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
-  if (!isOfOthers(viewer, event) || !concerns(event, viewer)) return undefined;
+  if (!isOfOthers(viewer, event) || !calls(event, viewer, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < CALL_PAUSE_MS) return undefined;
-  const short = (words: string) => [...inertLine(words)].slice(0, MAX_NOTIFICATION_CHARS).join('');
+  const short = (words: string) =>
+    [...inertLine(words.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }
@@ -127,7 +136,9 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
 }
 
-/** A conversation is named after the other person, who may have another nick now. */
+/** A conversation is named after the others, and one of them may have another nick now. */
 function followNick(model: ChatModel, { nick, text, room }: RoomEvent): ChatModel {
-  return nick === model.nick || text === model.nick ? model : renameRoom(model, `@${nick}`, room);
+  if (nick === model.nick || text === model.nick) return model;
+  const before = isGroup(room) ? nicksIn(room).map((one) => (one === text ? nick : one)) : [nick];
+  return renameRoom(model, conversationName(before), room);
 }

@@ -1,9 +1,10 @@
 /** `/set`. The view stores the preferences; the model has their present values. Pure. */
+
 import type { Preferences } from '../../config/preferences';
 import { ignoredInWords } from '../text/relevance';
 import { noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { changeRooms, notice, viewerOf } from './rooms';
+import { changeRooms, errorNotice, notice, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
 /** Shows all preferences without a key, and one preference without a value. */
@@ -24,7 +25,7 @@ export function onPreferenceSet(
   key: string,
   result: Preferences | { readonly problem: string },
 ): ChatModel {
-  if ('problem' in result) return notice(model, `error: ${result.problem}`);
+  if ('problem' in result) return errorNotice(model, `error: ${result.problem}`);
   const changed = { ...model, preferences: result };
   const text = key === 'ignored' ? ignoredInWords(result.ignored) : preferenceInWords(result, key);
   if (key !== 'ignored' && key !== 'highlights') return notice(changed, text);

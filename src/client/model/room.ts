@@ -1,5 +1,6 @@
 /** One room or conversation: its lines, its people, how far it was read, and its draft. And what each event changes in it. Pure. */
-import { fold } from '../../chat/names';
+import { type Level, usualLevel } from '../../chat/levels';
+import { fold, isConversation, nicksIn } from '../../chat/names';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';
@@ -33,6 +34,11 @@ export interface RoomModel {
   /** Posts that failed, even if their lines were dropped: their text is stored nowhere else. */
   readonly failed: readonly FailedLine[];
   readonly topic: string;
+  /** Whether only people who were invited can read it. */
+  readonly isPrivate: boolean;
+  readonly level: Level;
+  /** The indexes of the long messages that are shown whole. */
+  readonly unfolded: readonly number[];
   /** The people in the room, in the order of joining. */
   readonly people: readonly Person[];
   /** How many messages of others are unread, including those that are not loaded. */
@@ -94,6 +100,9 @@ export interface RoomViewer extends Viewer {
   readonly seesEnd: boolean;
 }
 
+/** No view has more colours for nicks. */
+const MOST_COLOURS = 20;
+
 /** The state of a room when nothing is known of its log yet. */
 const NOTHING_HEARD = {
   unread: 0,
@@ -107,6 +116,7 @@ const NOTHING_HEARD = {
   quoted: new Map(),
   hasReplies: false,
   hasListing: false,
+  unfolded: [],
 } as const;
 
 export function newRoom(name: string, draftId: number): RoomModel {
@@ -118,6 +128,8 @@ export function newRoom(name: string, draftId: number): RoomModel {
     echoes: [],
     failed: [],
     topic: '',
+    isPrivate: false,
+    level: usualLevel(name),
     people: [],
     scrolled: undefined,
     namesAsked: false,
@@ -154,6 +166,7 @@ export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: Room
     // Somebody who was kicked out no longer sees who is in the room.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
     topic: event.event === 'topic' ? event.text : room.topic,
+    isPrivate: 'rule' in event && event.rule === 'invite-only' ? event.event === 'rule' : room.isPrivate,
   };
   if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
   // If this person has never read here, nothing from before the join counts as unread.
@@ -179,7 +192,8 @@ export function afterHistory(room: RoomModel, { id, lines, more }: HistoryEvent,
 
 /** Takes the people or the topic from an answer about this room. */
 export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
-  if (event.what === 'rooms') return { ...room, topic: event.rows[0]?.topic ?? '' };
+  if (event.what === 'rooms')
+    return { ...room, topic: event.rows[0]?.topic ?? '', isPrivate: event.rows[0]?.private ?? false };
   if (event.what !== 'names') return room;
   const people = event.rows.map(({ name: nick, online, away, operator }) => {
     return { nick, away: online && away !== '', offline: !online, operator };
@@ -203,6 +217,11 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
     draft,
     cursor: draft === room.draft ? room.cursor : draft.length,
   };
+}
+
+/** The people who should differ in colour, in the order in which they choose one. @param own the person's nick */
+export function nicksOf({ name, people }: RoomModel, own: string): readonly string[] {
+  return isConversation(name) ? [own, ...nicksIn(name)].sort() : people.slice(0, MOST_COLOURS).map(({ nick }) => nick);
 }
 
 /** The id of the question for earlier lines of a room. */

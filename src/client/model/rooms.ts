@@ -1,6 +1,6 @@
 /** The open rooms: how one is found, changed, opened, closed and shown. Pure. */
 import { fold } from '../../chat/names';
-import { inert } from '../text/inert';
+import { inertWithTabs } from '../text/inert';
 import { appendNotice } from './lines';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
@@ -19,11 +19,17 @@ export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefi
 }
 
 /** A room that is not open yet, with the draft and the read marker that wait for it. `replaceRoom` opens it. */
-export function roomToOpen({ current, drafts, draftIds, readMarkers }: ChatModel, name: string): RoomModel {
+export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: ChatModel, name: string): RoomModel {
   const room = newRoom(name, draftIds);
   if (room.key === current.key) return current;
-  const draft = inert(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
-  return { ...room, draft, cursor: draft.length, readThrough: readMarkers?.get(room.key) };
+  const draft = inertWithTabs(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
+  return {
+    ...room,
+    draft,
+    cursor: draft.length,
+    readThrough: readMarkers?.get(room.key),
+    level: levels.get(room.key) ?? room.level,
+  };
 }
 
 /** Puts a changed room in its place, or opens it. Every change of a room ends here. */
@@ -117,6 +123,13 @@ export function notice(model: ChatModel, ...texts: readonly string[]): ChatModel
   );
 }
 
+/** Adds a notice that something was refused or has failed. Views make it stand out. */
+export function errorNotice(model: ChatModel, text: string): ChatModel {
+  return changeCurrent(model, (room) =>
+    appendNotice(room, { type: 'notice', text, time: model.time, isError: true }, text),
+  );
+}
+
 export function notIn(room: string): string {
   return `you are not in ${room}; /join ${room}`;
 }
@@ -128,8 +141,8 @@ export function isLooking({ focused, covered, connecting }: ChatModel): boolean 
 
 /** The person, as a room sees them. */
 export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
-  const { session, nick, preferences, current } = model;
+  const { session, nick, preferences, current, onlineAfter } = model;
   const { ignored, highlights } = preferences;
   const seesEnd = isLooking(model) && room.key === current.key && !room.scrolled;
-  return { session, nick, ignored, highlights, seesEnd };
+  return { session, nick, ignored, highlights, onlineAfter, seesEnd };
 }

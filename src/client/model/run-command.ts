@@ -1,7 +1,7 @@
 /** Runs the line that the person entered: posts a text, asks the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
-import { fold, isConversation, roomLabel } from '../../chat/names';
+import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
@@ -12,19 +12,21 @@ import type { Question } from '../session/questions';
 import { kindOf } from '../session/rooms';
 import { withEmoji } from '../text/emoji';
 import { eventText } from '../text/events';
+import { folded } from '../text/folding';
 import { linksIn } from '../text/links';
+import { copiedOf } from '../text/markdown';
 import { ignoredAfter, isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { fetchHistory } from './fetch-lines';
-import { goToFirstUnread, goToPlace } from './goto';
-import { findMessage, lastMessageOf, logLineBefore, scrollToEnd } from './lines';
+import { goToPlace } from './goto';
+import { findMessage, type Line, lastMessageOf, logLineBefore, scrollToEnd } from './lines';
 import { List } from './list';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import type { RoomModel } from './room';
-import { changeCurrent, changeRoom, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
+import { changeCurrent, changeRoom, errorNotice, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
 import { searchAll } from './search-all';
 import { markAllRead } from './unread';
 
@@ -39,6 +41,8 @@ export interface Posting {
   readonly joining: { readonly room: string; readonly id: string } | undefined;
   /** The room that the person asked to leave last, with the id of that command. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
+  /** The last command with a text that was entered, the key of its room, and its id. It comes back if it is refused. */
+  readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
@@ -53,24 +57,34 @@ interface Deletion {
   readonly isTold: boolean;
 }
 
+/** How many long messages of a room are shown whole. */
+const MAX_UNFOLDED = 8;
+
 export const NOTHING_POSTED = {
   posts: 0,
   deletion: undefined,
   joining: undefined,
   leaving: undefined,
+  entered: undefined,
   quitting: false,
 } as const;
 
-/** Empties the draft and runs it. A message that is too long for the servers stays, so that it can be shortened. */
+/** Empties the draft and runs it. What is refused stays, so that it can be mended. */
 export function enter(model: ChatModel): Updated {
   const { name, draft } = model.current;
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
-  if (problem !== '') return noEffects(notice(model, problem));
+  if (problem !== '') return noEffects(errorNotice(model, problem));
   const next = setDraft(model, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? askFirst(next, deletes, draft) : run({ ...next, deletion: undefined }, action, draft);
-  return { ...done, model: sayIfWaiting(done, draft) };
+  const last = done.model.current.lines.at(-1);
+  const isRefused = last?.type === 'notice' && last.isError && last !== model.current.lines.at(-1);
+  if (isRefused && done.model.current.key === model.current.key)
+    return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
+  const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
+  const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
+  return { ...done, model: { ...sayIfWaiting(done, draft), entered } };
 }
 
 /** @param most UTF-8 bytes of a message @returns one line that says how much too long a post is; '' if it is not */
@@ -108,7 +122,7 @@ export function run(model: ChatModel, asked: Action, typed = ''): Updated {
     case 'command':
       return runCommand(model, action.command);
     case 'switch':
-      return noEffects(switchTo(model, action.room));
+      return noEffects(switchTo(model, ownNameFor(model, action.room)));
     case 'ask':
       return askServer(model, action.question);
     case 'help':
@@ -124,7 +138,7 @@ export function run(model: ChatModel, asked: Action, typed = ''): Updated {
     case 'quit':
       return quit(model);
     case 'problem':
-      return noEffects(notice(model, action.message));
+      return noEffects(errorNotice(model, action.message));
   }
 }
 
@@ -150,7 +164,7 @@ function runCommand(model: ChatModel, command: Command): Updated {
 /** A command that names no line means the one that was picked, or else the last one in view. */
 function postAboutLine(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
   const index = command.index || lineMeant(model.current);
-  if (!index) return noEffects(notice(model, NO_LINE));
+  if (!index) return noEffects(errorNotice(model, NO_LINE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   return post(pick(model, undefined), { ...command, index, ...text });
 }
@@ -169,7 +183,8 @@ export function beginCommand(model: ChatModel, { start, of, action }: LineComman
   const { current, person } = model;
   if (!start) return run(model, action('', '', current.name));
   if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
-  if (of === 'own' && current.echoes.length > 0 && !current.highlighted) return noEffects(notice(model, UNCONFIRMED));
+  if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
+    return noEffects(errorNotice(model, UNCONFIRMED));
   const index = of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : lineMeant(current);
   const at = findMessage(current.lines, index ?? 0);
   if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no line of yours is in view' : NO_LINE));
@@ -179,12 +194,13 @@ export function beginCommand(model: ChatModel, { start, of, action }: LineComman
 }
 
 /** Posts a command. A message is shown at once, as an echo. */
-function post(model: ChatModel, command: Command): Updated {
+function post(model: ChatModel, asked: Command): Updated {
+  const command = asked.type === 'direct' ? { ...asked, nick: ownNameFor(model, `@${asked.nick}`).slice(1) } : asked;
   const id = String(model.posts + 1);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
-  if (!isConversation(name) && !findRoom(model, name)) return noEffects(notice(model, notIn(name)));
+  if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
   const said = { ...command, text: withEmoji(command.text) };
   const effects: Effect[] = [{ type: 'post', command: said, id }];
   // Whoever says something in the usual room before it is known whether they are there wants to be there.
@@ -197,9 +213,14 @@ function post(model: ChatModel, command: Command): Updated {
   // The person stays in the present room: their next line is not for the other one.
   const partner = name.slice(1);
   const where = isConversation(name)
-    ? `sent to ${partner} only: /query ${partner} opens the conversation`
-    : `sent to ${roomLabel(name)}: /room ${name} shows it`;
+    ? `for ${partner} only: /msg ${partner} opens the conversation`
+    : `for ${roomLabel(name)}: /room ${name} shows it`;
   return { model: notice(echoed, where), effects };
+}
+
+/** People may be named in any order. This is what the servers will call their conversation. */
+function ownNameFor({ nick }: ChatModel, name: string): string {
+  return isGroup(name) ? conversationName(nicksIn(name), nick) : name;
 }
 
 /** Deletes lines only after the person was told how many, and has entered the same command again. */
@@ -229,11 +250,13 @@ function closeConversation(model: ChatModel, name: string): ChatModel {
 
 function switchTo(model: ChatModel, name: string): ChatModel {
   if (findRoom(model, name)) return showRoom(model, name);
-  if (name === '@' || name === '') return notice(model, notIn(name));
+  if (name === '@' || name === '') return errorNotice(model, notIn(name));
   const opened = showRoom(openRoom(model, name), name);
   if (isConversation(name)) return opened;
   // What the person types next is for this room, so it cannot wait until the servers say whether they are in it.
-  return model.session === '' ? { ...opened, assumedRooms: [...model.assumedRooms, name] } : notice(model, notIn(name));
+  return model.session === ''
+    ? { ...opened, assumedRooms: [...model.assumedRooms, name] }
+    : errorNotice(model, notIn(name));
 }
 
 /** Asks the servers. Earlier lines are added to the room; other answers are printed. */
@@ -266,7 +289,8 @@ export function quit(model: ChatModel): Updated {
 function retry(model: ChatModel, which: string): Updated {
   const room = model.current;
   const chosen = choose(room.failed, which);
-  if (typeof chosen === 'string') return noEffects(notice(model, `/retry: ${chosen || 'nothing has failed here'}`));
+  if (typeof chosen === 'string')
+    return noEffects(errorNotice(model, `/retry: ${chosen || 'nothing has failed here'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
     const again = say(room.name, failed.text, kindOf(failed), failed.target);
@@ -281,7 +305,7 @@ function cancel(model: ChatModel, which: string): Updated {
   const chosen = choose(queued, which);
   if (typeof chosen !== 'string') return { model, effects: chosen.map(({ id }) => ({ type: 'cancel', id })) };
   const none = echoes.length > 0 ? 'it was sent already' : 'nothing is waiting to be sent here';
-  return noEffects(notice(model, `/cancel: ${chosen || none}`));
+  return noEffects(errorNotice(model, `/cancel: ${chosen || none}`));
 }
 
 /** @returns the chosen items in order; or a text that says what can be chosen; '' if there is nothing to choose from */
@@ -312,9 +336,40 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return searchAll(model, command.text);
     case 'open':
       return openLink(model, command.back);
-    case 'since':
-      return goToFirstUnread(model);
+    case 'copy':
+      return copy(model, command.index);
+    case 'fold':
+      return noEffects(toggleFold(model, command.index));
   }
+}
+
+function messageAt({ lines }: RoomModel, index = 0): MessageEvent | undefined {
+  return lines.at(findMessage(lines, index) ?? lines.length) as MessageEvent | undefined;
+}
+
+function copy(model: ChatModel, index: number): Updated {
+  const line = messageAt(model.current, index || lineMeant(model.current));
+  if (!line || line.deleted) return noEffects(errorNotice(model, 'there is no such line in view'));
+  return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(line.text) }] };
+}
+
+/** Without a line that is named or picked, it is about the last long one in view. */
+function toggleFold(model: ChatModel, asked: number): ChatModel {
+  const { lines, scrolled, highlighted, unfolded } = model.current;
+  const isLong = (line: Line | undefined): line is MessageEvent =>
+    line?.type === 'message' && folded(line.text) !== undefined;
+  const named = asked || highlighted;
+  const line = named
+    ? messageAt(model.current, named)
+    : [...lines.first(lines.length - (scrolled?.below ?? 0))].findLast(isLong);
+  if (!isLong(line)) return errorNotice(model, 'there is no long message to show more of');
+  const others = unfolded.filter((index) => index !== line.index);
+  const next = others.length < unfolded.length ? others : [...others, line.index].slice(-MAX_UNFOLDED);
+  return changeCurrent(model, (room) => ({
+    ...room,
+    unfolded: next,
+    scrolled: scrolled && { ...scrolled, hidden: 0 },
+  }));
 }
 
 /** @param back 1 for the last link of the room */

@@ -3,15 +3,17 @@
  * reports, `enter` for a line of input, `showRoom`, `scrollTo` and so on. After each it calls `afterChange`, carries out the
  * effects, and draws the new model. Pure.
  */
+
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
+import { NO_ATTENTION, tellTyping } from './attention';
 import { fetchQuoted } from './changes';
 import { NO_COMPLETION } from './completion';
 import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
-import { andThen, joinRoom, type Updated } from './effects';
+import { andThen, joinRoom, noEffects, type Updated } from './effects';
 import { fetchFirstLines } from './fetch-lines';
 import { countAfterArrival, goToPlace } from './goto';
 import type { ChatModel } from './model';
@@ -71,6 +73,7 @@ function emptyModel(how: Opening, time: number): ChatModel {
     ...NOTHING_POSTED,
     ...NO_MARKERS,
     ...NO_COMPLETION,
+    ...NO_ATTENTION,
     nick,
     person: 0,
     session: '',
@@ -114,7 +117,8 @@ export function afterChange(
   // Lines from before a join come one by one. They are marked as read only when the join itself has come.
   const isComing = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
-  return andThen(quoted, (model) =>
+  const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
+  return andThen(typing, (model) =>
     tellRead(isComing ? model : countAfterArrival(model, markVisibleRead(model, visible))),
   );
 }

@@ -121,6 +121,11 @@ export class ChatSession {
     return this.withId((id) => this.client.ask(question, { id, line: 0 }));
   }
 
+  /** Says that the person writes in a room, or has stopped. */
+  typing(room: string, on: boolean): void {
+    this.client.typing(room, on);
+  }
+
   /** Notes how far the person has read, and does not wait for the outcome. */
   markRead(room: string, index: number): void {
     this.marked = this.post({ type: 'read', room, index }).then(() => {});

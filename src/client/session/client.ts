@@ -155,6 +155,11 @@ export class Client {
     this.session.markRead(room, index);
   }
 
+  /** Says that the person writes in a room, or has stopped. */
+  typing(room: string, on: boolean): void {
+    this.perform(this.session.typing(room, on, this.now()));
+  }
+
   /** Asks the server. The answer comes as an event. */
   ask(question: Question, origin = NO_ORIGIN): void {
     this.perform(this.session.ask(question, this.now(), origin));

@@ -41,7 +41,7 @@ export interface MessageEvent extends LineMarks {
   readonly type: 'message';
   /** The line's place in the log, which orders everything that happens in the cluster. */
   readonly position: number;
-  /** For a conversation of two, `@` and the other person's nick. */
+  /** For a conversation, `@` and the nicks of the others: `@bob,carol`. */
   readonly room: string;
   /** Counts the room's lines without a gap. */
   readonly index: number;
@@ -65,7 +65,7 @@ export interface MessageEvent extends LineMarks {
   readonly invitation?: string;
   /** The tags with which an IRC client posted it, as that wrote them. */
   readonly tags?: string;
-  /** Names a conversation of two for both of them, whatever they are called. */
+  /** Names a conversation for all of its people, whatever they are called. */
   readonly conversation?: number;
   /** Posted before this client joined the room. */
   readonly earlier?: true;
@@ -241,6 +241,26 @@ export interface ThreadEvent {
   readonly id?: string;
 }
 
+/** What waits for the person, apart from rooms that they have muted. */
+export interface InboxEvent {
+  readonly type: 'inbox';
+  /** Conversations with lines that they have not read. */
+  readonly conversations: readonly { readonly room: string; readonly unread: number }[];
+  /** The latest lines of their rooms that mention them, oldest first. */
+  readonly lines: readonly (MessageEvent & { readonly unread?: true })[];
+  /** The id of the question. */
+  readonly id?: string;
+}
+
+/** Somebody else writes in a room, or has stopped. Without another such event it is over after `TYPING_MS`. */
+export interface TypingEvent {
+  readonly type: 'typing';
+  readonly room: string;
+  readonly nick: string;
+  readonly author: number;
+  readonly on: boolean;
+}
+
 /** How far it is with all that this client has deleted, up to the command at `position`. */
 export interface ErasedEvent {
   readonly type: 'erased';
@@ -255,6 +275,8 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<Answer, { 
   readonly type: 'answer';
   /** The room or person that was asked about; '' for all. */
   readonly name: string;
+  /** Nobody has asked: the answer has changed. */
+  readonly isNews?: true;
   /** The id of the question. */
   readonly id?: string;
 };
@@ -380,6 +402,8 @@ export type ClientEvent =
   | HistoryEvent
   | FoundEvent
   | ThreadEvent
+  | InboxEvent
+  | TypingEvent
   | ErasedEvent
   | AnswerEvent
   | WhyEvent

@@ -54,3 +54,7 @@ export const READ_MARKERS_AT_ONCE = 64;
 export const MAX_READ_MARKERS = 256;
 /** How long a change may wait to be saved if nothing that is sent depends on it, milliseconds. */
 export const SAVE_MS = 5000;
+
+/** How long somebody counts as typing, and how often they say that they still are. Milliseconds, as in IRCv3. */
+export const TYPING_MS = 6000;
+export const TYPING_AGAIN_MS = 3000;

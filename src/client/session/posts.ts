@@ -9,7 +9,7 @@
 import { Command, type CommandOf } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
 import { isPostedLine } from '../../chat/kinds';
-import { isService } from '../../chat/names';
+import { isService, nicksIn } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
@@ -453,7 +453,7 @@ export function refusalOf(
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
   // It may have a password, and the servers keep even those commands in their log that they refuse.
-  if (command.type === 'direct' && isService(command.nick)) return NO_SERVICES;
+  if (command.type === 'direct' && nicksIn(`@${command.nick}`).some(isService)) return NO_SERVICES;
   for (const text of textsIn(command)) {
     if (isLongerThan(text, textBytes)) {
       const message = `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed`;

@@ -7,6 +7,7 @@
  */
 
 import { eventsOf } from '../../chat/events';
+import type { RowOf } from '../../chat/queries';
 import { utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
@@ -40,7 +41,7 @@ type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
  * A question without its id, which `ask` assigns. `once`: a search asks only once, and so does not reach
  * far into a long room.
  */
-export type Question = SingleQuestion | ThreadQuestion;
+export type Question = SingleQuestion | ThreadQuestion | { readonly type: 'inbox' };
 type SingleQuestion = WithoutId<SentQuestion> & { readonly once?: true };
 /** The thread of the line with this index; 0: of the last line. */
 type ThreadQuestion = { readonly type: 'thread'; readonly room: string; readonly index: number };
@@ -147,6 +148,27 @@ export class Questions {
     else this.ask({ type: 'cluster' }, { onAnswer, onError: () => onServers([]) });
   }
 
+  /** Asks who will not read a mention. Only an answer that names somebody becomes an event. @param name as the query has it */
+  askAbsent(name: string): void {
+    const onAnswer = (answer: Answer) => {
+      if (answer.type === 'answer' && answer.what === 'absent' && answer.rows.length > 0)
+        this.out.emit({ type: 'answer', what: 'absent', name, rows: answer.rows });
+    };
+    this.ask({ type: 'query', what: 'absent', name }, { onAnswer, onError: () => {} });
+  }
+
+  askUnread(asking: Pick<Asking, 'after' | 'origin'>, onRooms: (rooms: readonly RowOf<'unread'>[]) => void): void {
+    const onAnswer = (answer: Answer) =>
+      onRooms(answer.type === 'answer' && answer.what === 'unread' ? answer.rows : []);
+    this.ask({ type: 'query', what: 'unread', name: '' }, { ...asking, onAnswer });
+  }
+
+  /** Searches the last part of a room. @param onLines gets none without an answer */
+  askLines(question: Omit<SearchQuestion, 'type'>, onLines: (lines: readonly MessageEvent[]) => void): void {
+    const onAnswer = (answer: Answer) => onLines(answer.type === 'found' ? foundIn(answer) : []);
+    this.ask({ type: 'search', ...question }, { onAnswer, onError: () => onLines([]) });
+  }
+
   /** Each line names the one that it answers, and those that answer it. So this asks for one after the other, the nearest first. */
   thread({ room, index }: ThreadQuestion, asking: Pick<Asking, 'after' | 'origin'>): void {
     const found: MessageEvent[] = [];
@@ -180,8 +202,7 @@ export class Questions {
     const { room, text, limit } = question;
     const onAnswer = (answer: Answer) => {
       if (answer.type !== 'found') return;
-      const found = eventsOf(answer.runs).map(eventOf);
-      const lines = [...found.filter((event) => event?.type === 'message'), ...later];
+      const lines = [...foundIn(answer), ...later];
       const { before } = answer;
       if (before > 0 && lines.length < limit && !once) this.search({ ...question, before }, asking, lines);
       else this.out.emit({ type: 'found', room, text, lines, before, ...idOf(asking.origin) });
@@ -195,6 +216,9 @@ export class Questions {
   }
 
   onAnswer(answer: Answer): void {
+    if (answer.id === 0 && answer.type === 'answer' && answer.what === 'levels') {
+      return this.out.emit({ type: 'answer', what: 'levels', name: '', rows: answer.rows, isNews: true });
+    }
     const asked = this.settle(answer.id);
     if (!asked) return;
     if (asked.onAnswer) return asked.onAnswer(answer);
@@ -321,6 +345,12 @@ export class Questions {
         return undefined;
     }
   }
+}
+
+function foundIn({ runs }: Extract<Answer, { readonly type: 'found' }>): readonly MessageEvent[] {
+  return eventsOf(runs)
+    .map(eventOf)
+    .filter((event) => event?.type === 'message');
 }
 
 function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' }>): MessageEvent | undefined {

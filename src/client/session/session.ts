@@ -25,8 +25,9 @@ import { Erasures } from './erasures';
 import { isOtherLog, NO_ORIGIN, OTHER_BIRTH, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
-import type { ClientLimits } from './limits';
+import { type ClientLimits, MAX_NAME_UNITS } from './limits';
 import { Link, type PayloadOrder } from './link';
+import { Mentions } from './mentions';
 import { Outages, type Progress } from './outages';
 import { acksIn, Posts } from './posts';
 import { type AskHistory, type Question, Questions } from './questions';
@@ -80,6 +81,7 @@ export class ClientSession {
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
   private readonly erasures: Erasures;
+  private readonly mentions: Mentions;
   private readonly saver: SessionSaver;
 
   constructor(private readonly options: SessionOptions) {
@@ -133,6 +135,7 @@ export class ClientSession {
       (onServers) => this.questions.askServers(onServers),
       (event) => out.emit(event),
     );
+    this.mentions = new Mentions(this.questions, (event) => out.emit(event));
     const { identity, posts, reader, rooms } = this;
     this.saver = new SessionSaver({ identity, posts, reader, rooms }, out, isSaved);
     if (resumed) this.saver.restore(resumed);
@@ -229,6 +232,14 @@ export class ClientSession {
     this.markers.mark(room, index);
   }
 
+  /** Says that the person writes in a room, or has stopped. Without a server, nobody hears it. */
+  typing(room: string, on: boolean, nowMs: number): Effects {
+    this.nowMs = nowMs;
+    const isName = room.length <= MAX_NAME_UNITS && room.isWellFormed();
+    if (this.stage === 'reading' && isName) this.link.request({ type: 'typing', room, on }, nowMs);
+    return this.out.take();
+  }
+
   /** Sends the commands taken since the last call, in one group. */
   flush(nowMs: number): Effects {
     this.nowMs = nowMs;
@@ -244,6 +255,7 @@ export class ClientSession {
     const asking = { after: Math.max(this.posts.lastChange, markers), origin };
     if (question.type === 'search') this.questions.search(question, asking);
     else if (question.type === 'thread') this.questions.thread(question, asking);
+    else if (question.type === 'inbox') this.mentions.inbox(this.nick, asking);
     else this.questions.ask(question, asking);
     return this.out.take();
   }
@@ -539,6 +551,10 @@ export class ClientSession {
         return this.link.emitSlowed(message.perSecond);
       case 'presence':
         return this.onPresence(message);
+      case 'typing': {
+        const { room, nick, person: author, on } = message;
+        return this.out.emit({ type: 'typing', room, nick, author, on });
+      }
       case 'alive':
         return;
     }
@@ -599,6 +615,7 @@ export class ClientSession {
     if (found > 0) this.questions.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
+    if (event.session === identity.session && event.kind === 'message') this.mentions.onOwnLine(event, this.nowMs);
     if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);
     if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }

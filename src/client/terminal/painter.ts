@@ -46,7 +46,11 @@ const NO_CODES = '\u001b[m';
 /** Blessed has no attribute for dim text. It has one for blinking, which the window does not use: the output replaces it. */
 const BLINKING = '\u001b[5m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
-const BLINKING_CODE = /(?<=\u001b\[(?:1;)?)5(?=(?:;\d+)*m)/g;
+const BLINKING_CODE = /(?<=\u001b\[(?:[14];)*)5(?=(?:;\d+)*m)/g;
+/** Likewise, italics take the place of invisible text. */
+const INVISIBLE = '\u001b[8m';
+// biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
+const INVISIBLE_CODE = /(?<=\u001b\[(?:[12457];)*)8(?=(?:;\d+)*m)/g;
 /** The attributes of plain text. */
 const PLAIN = (0x1ff << 9) | 0x1ff;
 const CLEAR = '\u001b[m\u001b[H\u001b[2J';
@@ -205,17 +209,20 @@ export class Painter {
     screen.render = () => this.isGiven || this.bare !== undefined || render();
   }
 
-  /** Makes blessed write what it does not know: dim text and links. */
+  /** Makes blessed write what it does not know: dim text, italics and links. */
   private replaceCodes(): void {
     const { program } = this.screen;
     const write = program._write.bind(program);
     program._write = (text) => {
       let last = '';
-      const linked = text.replace(BLINKING_CODE, '2').replace(LINK_MARKS, (_, number = '') => {
-        const isSame = number === last;
-        last = number;
-        return isSame ? '' : (this.links[number] ?? NO_LINK);
-      });
+      const linked = text
+        .replace(BLINKING_CODE, '2')
+        .replace(INVISIBLE_CODE, '3')
+        .replace(LINK_MARKS, (_, number = '') => {
+          const isSame = number === last;
+          last = number;
+          return isSame ? '' : (this.links[number] ?? NO_LINK);
+        });
       write(linked);
     };
   }
@@ -297,7 +304,11 @@ export class Painter {
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
     // Blessed would take a sequence without codes for a reset.
     if (wanted === NO_CODES) return attributes;
-    return this.screen.attrCode(wanted === SGR.dim ? BLINKING : wanted, attributes, PLAIN);
+    return this.screen.attrCode(
+      wanted === SGR.dim ? BLINKING : wanted === SGR.italic ? INVISIBLE : wanted,
+      attributes,
+      PLAIN,
+    );
   }
 
   /** @returns the column for the next symbol */
@@ -362,6 +373,11 @@ export function takesLinks({ TERM = '', COLORTERM = '', VTE_VERSION, TMUX, STY }
 
 /** The first version of GNOME's terminal library with links that work: 0.50.1. */
 const FIRST_VTE = 5001;
+
+/** The sequence that puts a text on the clipboard of the terminal's machine (OSC 52). */
+export function clipboardSequence(text: string): string {
+  return `\u001b]52;c;${Buffer.from(text).toString('base64')}${BELL}`;
+}
 
 const BELL = '\u0007';
 

@@ -3,15 +3,17 @@
  * chat's model, and what the person does goes to `input/`. `view/` turns the result into rows.
  */
 
+import { fold } from '../../chat/names';
 import type { Preferences } from '../../config/preferences';
 import { answeredBy, changeLines } from '../model/changes';
 import { andThen, noEffects } from '../model/effects';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet } from '../model/preferences';
-import { findRoom } from '../model/rooms';
+import { findRoom, notice, viewerOf } from '../model/rooms';
 import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
+import { isOfOthers } from '../text/relevance';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
@@ -101,6 +103,17 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   if (event.type === 'cluster') {
     const shown = onCluster(state, event);
     return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
+  }
+  if (event.type === 'inbox')
+    return withChat({ ...state, overlay: { type: 'inbox', at: 0, top: 0 } }, onEvent(state.chat, event));
+  if (
+    event.type === 'message' &&
+    event.invitation !== undefined &&
+    isOfOthers(viewerOf(state.chat), event) &&
+    fold(event.room) !== state.chat.current.key
+  ) {
+    const told = notice(state.chat, `${event.nick} invites you to #${event.invitation}: Alt-G joins`);
+    return withChat(state, onEvent(told, event));
   }
   if (event.type === 'invited' && event.link !== undefined) {
     return andThen(withChat(state, onEvent(state.chat, event)), (told) =>

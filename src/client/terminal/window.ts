@@ -18,7 +18,7 @@ import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
-import { notificationSequence, Painter, takesLinks } from './painter';
+import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
 import { openWindow, update, type WindowEvent } from './update';
 import { isTroubled } from './view/status';
@@ -58,6 +58,8 @@ export type WindowOptions = Opening & Personal & Omit<ConnectOptions, 'onEvent' 
 const DRAW_MS = 33;
 /** How long leaving waits for the last posts to be confirmed, milliseconds. */
 const CLOSE_MS = 3000;
+/** A terminal does not say whether it has taken the text. */
+const COPIED = 'copied, if your terminal allows that (tmux: set -g set-clipboard on); F3 lets you select it';
 /** How long leaving waits after a signal, milliseconds. */
 const SIGNAL_MS = 500;
 /** How long to wait after Ctrl-Z. If the process still runs by then, it cannot be stopped. Milliseconds. */
@@ -229,6 +231,10 @@ class ChatWindow {
           break;
         case 'notify':
           this.painter.signal(notificationSequence(effect, process.env));
+          break;
+        case 'copy':
+          this.painter.signal(clipboardSequence(effect.text));
+          this.notice(COPIED);
           break;
         case 'open-link':
           openInBrowser(effect.address, process.env, (text) => this.notice(text));

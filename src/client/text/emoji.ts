@@ -1,5 +1,7 @@
 /** Emoji by their short names: `:smile:`. Pure. */
+
 import { EMOJI_NAMES } from '../../generated/emoji-names';
+import { splitAtCode } from './code';
 
 /** Emoji by name, in alphabetical order. */
 const EMOJI: ReadonlyMap<string, string> = parseTable(EMOJI_NAMES.trim().split(/\s+/));
@@ -10,9 +12,11 @@ const SHORT_NAME = /:([^:]+):(?::skin-tone-([2-6])(?:-([2-6]))?:)?/g;
 /** What takes a skin tone. The hands between two people take none. */
 const SKIN = /(?!(?<=\u200d)🤝)(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
-/** Replaces short names in a text; unknown names stay as they are. */
+/** Replaces short names in a text. Unknown names, and those in code, stay as they are. */
 export function withEmoji(text: string): string {
-  return text.replace(SHORT_NAMES, emojiOf);
+  return splitAtCode(text)
+    .map((part, at) => (at % 2 === 0 ? part.replace(SHORT_NAMES, emojiOf) : part))
+    .join('');
 }
 
 /** @param names nothing but short names: `:tada::clap::skin-tone-3:` */

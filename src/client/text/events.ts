@@ -11,14 +11,17 @@ import type {
   ErasedEvent,
   FoundEvent,
   HistoryEvent,
+  InboxEvent,
   InvitedEvent,
   MessageEvent,
   OutageEvent,
   RoomEvent,
   ThreadEvent,
 } from '../session/events';
+import { hasCodeBlock } from './code';
 import { clockOf, dateOf } from './dates';
-import { inertLine } from './inert';
+import { folded } from './folding';
+import { inertLine, inertWithTabs } from './inert';
 import { badgesFor, isIgnored, withoutIgnored } from './relevance';
 
 /** The longest quotation, in UTF-16 units. */
@@ -41,27 +44,38 @@ export function outageText({ reason, from, to, afterMs, lost, resent, doubled }:
   return `${why}, ${where}; ${[losses, ...again].join(', ')}`;
 }
 
-/** What happened in a room, on one line with the time of day. @param answered the line that it answers, if that is known */
+/** What happened in a room, with the time of day. Only a block of code takes more than one line. @param answered the line that it answers, if that is known */
 export function logLine(
   event: MessageEvent | RoomEvent,
   ignored: readonly string[] = [],
   answered?: MessageEvent,
 ): string {
-  if (event.type === 'message') return messageLine(event, ignored, answered);
+  if (event.type === 'message')
+    return messageLine(event, ignored, answered, hasCodeBlock(event.text) ? withMargin : inertLine);
   return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
+}
+
+/** Further lines get a mark, so that none can pass for another message. */
+function withMargin(text: string): string {
+  return inertWithTabs(text).replaceAll('\n', '\n| ');
 }
 
 function whereOf({ room }: { readonly room: string }): string {
   return isConversation(room) ? `(${inertLine(room)})` : `#${inertLine(room)}`;
 }
 
-function messageLine(line: MessageEvent, ignored: readonly string[] = [], answered?: MessageEvent): string {
+function messageLine(
+  line: MessageEvent,
+  ignored: readonly string[] = [],
+  answered?: MessageEvent,
+  shown = inertLine,
+): string {
   const { time, nick, nickNow = nick, action, notice, target } = line;
   const text =
     target === undefined ? shownText(line) : `[re ${quotation(target, answered, ignored)}] ${shownText(line)}`;
   const who = inertLine(nickNow);
   const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
-  const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${inertLine(text)}`;
+  const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${shown(text)}`;
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
 }
 
@@ -85,13 +99,19 @@ export function erasedText({ erased, servers }: ErasedEvent): string {
   return `what you deleted is erased on ${erased} of ${counted(servers, 'server')}${rest}`;
 }
 
+/** A line for a list of many. */
+function shortened(line: MessageEvent): MessageEvent {
+  const short = folded(line.text);
+  return short ? { ...line, text: `${short.start} … (${short.rest})` } : line;
+}
+
 /** A thread, each line with its number and date. */
 export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
   const head = `a thread in ${roomLabel(room)}: ${counted(lines.length, 'line')}${more ? ', and more' : ''}`;
   const rows = withoutIgnored(ignored, lines).map((line) => {
     const { index, time, nick, nickNow = nick, target } = line;
     const isOfFirst = target === undefined || target === lines[0]?.index;
-    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(line)}`)}`;
+    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(line))}`)}`;
   });
   return [inertLine(head), ...rows];
 }
@@ -140,7 +160,7 @@ export function foundLines(found: FoundEvent, ignored: readonly string[]): reado
   ];
   const head = `${many} in ${roomLabel(room) || 'your rooms'} with ${text}${rest.filter(Boolean).join('')}`;
   // The positions can be used with /goto and /why.
-  return [inertLine(head), ...lines.map((line) => `  ${line.position}: ${datedLine(line)}`)];
+  return [inertLine(head), ...lines.map((line) => `  ${line.position}: ${datedLine(shortened(line))}`)];
 }
 
 export function auditLines({ lines }: HistoryEvent): readonly string[] {
@@ -161,8 +181,40 @@ export function answerLines(answer: AnswerEvent): readonly string[] {
   return answerWords(answer, answer.name, dateOf).map(inertLine);
 }
 
-/** Views choose the colour of a nick by this number. */
-export function hashOfNick(nick: string): number {
+/** What waits for the person. */
+export function inboxLines({ conversations, lines }: InboxEvent, ignored: readonly string[]): readonly string[] {
+  const waiting = conversations.filter(({ room }) => !isIgnored(ignored, room.slice(1)));
+  const rows = [
+    ...waiting.map(({ room, unread }) => `${inertLine(room)}: ${counted(unread, 'unread line')}`),
+    ...withoutIgnored(ignored, lines).map(
+      (line) =>
+        `${line.unread ? 'unread: ' : ''}${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} ${inertLine(quotation(line.index, line))}`,
+    ),
+  ];
+  return rows.length === 0
+    ? ['no mentions, and no unread conversations']
+    : ['mentions and unread conversations', ...rows.map((row) => `  ${row}`)];
+}
+
+/**
+ * Which of so many colours a nick has. That follows from the nick, unless somebody who came earlier has that colour.
+ * @param nicks of the people in the room, in the order of joining
+ */
+export function colourNumber(nick: string, nicks: readonly string[], colours: number): number {
+  const taken = new Set<number>();
+  const freeFor = (one: string) => {
+    let colour = hashOf(one) % colours;
+    while (taken.size < colours && taken.has(colour)) colour = (colour + 1) % colours;
+    return colour;
+  };
+  for (const earlier of nicks.slice(0, colours)) {
+    if (earlier === nick) break;
+    taken.add(freeFor(earlier));
+  }
+  return freeFor(nick);
+}
+
+function hashOf(nick: string): number {
   let hash = 0;
   for (const character of nick.toLowerCase()) hash = (hash * 31 + (character.codePointAt(0) ?? 0)) >>> 0;
   return hash;

@@ -7,14 +7,29 @@
 const SEQUENCES =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences are what it removes
   /(?:\u001b[\]PX^_]|[\u009d\u0090\u0098\u009e\u009f])[^\u0007\u001b\u009c\n]*(?:\u0007|\u001b\\|\u009c)?|(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]?|\u001b[ -/]*[0-~]?/g;
-/** Control characters except the line break, controls of writing direction, and invisible characters. */
+/** Control characters except the tab and the line break, controls of writing direction, and invisible characters. */
 const CONTROLS =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it removes
-  /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\u2028\u2029\ufeff\ufff9-\ufffb]/g;
+  /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\u2028\u2029\ufeff\ufff9-\ufffb]/g;
 
-/** Removes escape sequences, control characters and lone surrogates. Line breaks stay, and tabs become spaces. */
+const TAB_STOP = 4;
+
+/** Removes escape sequences, control characters and lone surrogates. Line breaks and tabs stay. */
+export function inertWithTabs(text: string): string {
+  return text.toWellFormed().replace(SEQUENCES, '').replace(CONTROLS, '');
+}
+
+/** The same, but a tab becomes spaces up to the next stop. */
 export function inert(text: string): string {
-  return text.toWellFormed().replace(SEQUENCES, '').replaceAll('\t', ' ').replace(CONTROLS, '');
+  const harmless = inertWithTabs(text);
+  if (!harmless.includes('\t')) return harmless;
+  const filled = (part: string) => part + ' '.repeat(TAB_STOP - (part.length % TAB_STOP));
+  const expanded = (line: string) =>
+    line
+      .split('\t')
+      .map((part, at, all) => (at < all.length - 1 ? filled(part) : part))
+      .join('');
+  return harmless.split('\n').map(expanded).join('\n');
 }
 
 /** Like `inert`, but on one line: line breaks become ⏎. */

@@ -1,9 +1,12 @@
 /** Which lines matter to a person: those of others, those that mention them, and none of people whom they ignore. */
+
 import type { Badge } from '../../chat/feature';
 import { badgesOf, type LineMarks } from '../../chat/kinds';
+import type { Level } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
 import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
+import { hasWord, isForAllHere } from '../session/mentions';
 
 /** The least time between two notifications, milliseconds. */
 export const CALL_PAUSE_MS = 2000;
@@ -16,6 +19,8 @@ export interface Viewer {
   readonly ignored: readonly string[];
   /** Words that mention the person as their nick does. */
   readonly highlights: readonly string[];
+  /** The position of the log at which they came. `@here` means them in later lines. */
+  readonly onlineAfter?: number | undefined;
 }
 
 /** Whether the viewer posted the line. For their other sessions, the nick decides. */
@@ -28,36 +33,28 @@ export function isOfOthers(viewer: Viewer, line: MessageEvent): boolean {
   return !isOwn(viewer, line) && !isIgnored(viewer.ignored, line.nick);
 }
 
-/** Whether the line is in a conversation of two, or mentions this person. */
-export function concerns(
-  { room, text }: MessageEvent,
-  { nick, highlights }: Pick<Viewer, 'nick' | 'highlights'>,
+type Mentioned = Pick<Viewer, 'nick' | 'highlights' | 'onlineAfter'>;
+
+/** Whether the line is in a conversation, or mentions this person. */
+export function concerns(line: MessageEvent, viewer: Mentioned): boolean {
+  return isConversation(line.room) || mentions(line, viewer);
+}
+
+function mentions(
+  line: MessageEvent,
+  { nick, highlights, onlineAfter = Number.POSITIVE_INFINITY }: Mentioned,
 ): boolean {
-  if (isConversation(room)) return true;
-  const said = comparable(text);
-  return [nick, ...highlights].some((word) => hasWord(said, comparable(word)));
+  return hasWord(line.text, [nick, ...highlights]) || (line.position > onlineAfter && isForAllHere(line));
 }
 
-/** Whether a line of others mentions this person. In a conversation of two every line is for them, so none stands out. */
+/** Whether a line of others mentions this person. In a conversation every line is for them, so none stands out. */
 export function isMention(line: MessageEvent, viewer: Viewer): boolean {
-  return !isConversation(line.room) && isOfOthers(viewer, line) && concerns(line, viewer);
+  return !isConversation(line.room) && isOfOthers(viewer, line) && mentions(line, viewer);
 }
 
-function hasWord(said: string, name: string): boolean {
-  for (let at = said.indexOf(name); at >= 0; at = said.indexOf(name, at + 1)) {
-    // This is slow, but few lines get here: nearly all lines mention nobody, and thousands may be searched.
-    if (!GOES_ON_BEFORE.test(said.slice(0, at)) && !GOES_ON_BEHIND.test(said.slice(at + name.length))) return true;
-  }
-  return false;
-}
-
-/** Match if the word is only part of a longer one: next to it is a letter, a digit, or a dot that does not end a sentence. */
-const GOES_ON_BEFORE = /[\p{L}\p{N}\p{M}_-]\.?$/u;
-const GOES_ON_BEHIND = /^\.?[\p{L}\p{N}\p{M}_-]/u;
-
-/** Makes texts comparable: some keyboards write an accented letter as two characters. */
-function comparable(text: string): string {
-  return text.normalize('NFC').toLowerCase();
+/** Whether a new line of somebody else is worth a notification, in a room with this level. */
+export function calls(line: MessageEvent, viewer: Mentioned, level: Level): boolean {
+  return level === 'all' || (level === 'mentions' && mentions(line, viewer));
 }
 
 // ---- Ignored people ---------------------------------------------------------------------------------------------

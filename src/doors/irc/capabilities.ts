@@ -1,7 +1,7 @@
 /** The IRCv3 capabilities of the door, with their values. */
 
-/** How many lines a multiline message may have. */
-export const MAX_LINES = 32;
+/** How many lines a multiline message may have, and how many a client gets of one message. */
+export const MAX_LINES = 256;
 
 /** @param textBytes the longest message @param hasAccounts whether people can log in with a password */
 export function capabilitiesOf(textBytes: number, hasAccounts: boolean): ReadonlyMap<string, string> {

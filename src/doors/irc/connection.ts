@@ -7,7 +7,7 @@
 
 import type { Command } from '../../chat/commands';
 import type { ChatLimits } from '../../chat/limits';
-import { badNick, fold, isConversation } from '../../chat/names';
+import { badNick, conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type {
   AckEvent,
   ClientEvent,
@@ -16,8 +16,9 @@ import type {
   RoomEvent,
   WelcomeEvent,
 } from '../../client/session/events';
+import { isForAllHere } from '../../client/session/mentions';
 import type { SavedSession } from '../../client/session/saved-session';
-import { erasedText, outageText } from '../../client/text/events';
+import { answerLines, erasedText, outageText } from '../../client/text/events';
 import { RecentLines } from '../../client/text/recent';
 import type { Logger } from '../../lib/log';
 import { type Machine, settledWithin } from '../../lib/machine';
@@ -36,7 +37,16 @@ import { isAboutLine, readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
-import { linesOfEvent, linesOfMessage, type Recipient, Repeats, targetOf, timeText } from './relay';
+import {
+  isOfTwo,
+  lineOfTyping,
+  linesOfEvent,
+  linesOfMessage,
+  type Recipient,
+  Repeats,
+  targetOf,
+  timeText,
+} from './relay';
 import { Reply } from './reply';
 import { type OpenBatch, readState, writeState } from './saved-connection';
 import { tagsOf } from './tag-messages';
@@ -401,7 +411,7 @@ export class Connection implements Handler, Recipient {
     for (const room of [...this.session.snapshot.rooms, ...opened.rooms.filter(isConversation)]) {
       if (this.rooms.has(fold(room))) continue;
       this.held.set(room, []);
-      if (!isConversation(room)) this.enterRoom(room, this.session.time, false);
+      if (!isOfTwo(room)) this.enterRoom(room, this.session.time, false);
     }
     if (this.capabilities.has('draft/chathistory')) this.held.clear();
     await this.showRooms([...this.unshown]);
@@ -411,6 +421,7 @@ export class Connection implements Handler, Recipient {
   private async showRooms(rooms: readonly string[]): Promise<void> {
     for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
     for (const [room, events] of this.held) {
+      if (isGroup(room)) await this.enterGroup(room);
       const { lines, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
       // Later lines are among the events, or will come as events.
@@ -452,7 +463,7 @@ export class Connection implements Handler, Recipient {
    */
   async logIn(session: DoorSession, account: string, confirm: () => void): Promise<void> {
     const { chat: before, isIn } = this;
-    const rooms = [...this.rooms.values()];
+    const rooms = [...this.rooms.values()].filter((room) => !isConversation(room));
     this.wantedNick = this.nick;
     this.chat = session;
     this.account = account;
@@ -523,13 +534,27 @@ export class Connection implements Handler, Recipient {
     const { account, realName } = this.cache.profileOf(this.me);
     const more = this.capabilities.has('extended-join') ? [account || '*', realName] : [];
     const tags = new Map([['time', timeText(time)]]);
-    const answer = { tags, source: this.source, command: 'JOIN', params: [`#${room}`, ...more] };
+    const answer = { tags, source: this.source, command: 'JOIN', params: [targetOf(room), ...more] };
     const asked = this.joining.get(fold(room));
     if (asked) {
       asked.reply.begin();
       asked.reply.send(answer);
       asked.onJoined();
     } else this.write(answer);
+  }
+
+  /** Opens the channel of a conversation of three or more, unless the client has it. */
+  async enterGroup(room: string): Promise<void> {
+    if (this.rooms.has(fold(room))) return;
+    this.enterRoom(room, this.session.time, true);
+    await showRoom(this, room, (answer) => this.write(answer));
+  }
+
+  /** Closes that channel. @returns false if the client does not have it */
+  leaveGroup(room: string, why: string): boolean {
+    if (!this.rooms.delete(fold(room))) return false;
+    this.write({ source: this.source, command: 'PART', params: [targetOf(room), why] });
+    return true;
   }
 
   // ---- What happens in the chat -----------------------------------------------------------------------------------
@@ -553,6 +578,12 @@ export class Connection implements Handler, Recipient {
         return event.session === this.session.id ? this.echo(event, this.newReply('')) : this.tell(event);
       case 'presence':
         return this.onPresence(event);
+      case 'typing':
+        if (isOfTwo(event.room) || this.rooms.has(fold(event.room))) this.write(lineOfTyping(event, this));
+        return;
+      case 'answer':
+        if (event.what === 'absent') for (const line of answerLines(event)) this.notice(line);
+        return;
       case 'erased':
         return this.notice(erasedText(event));
       case 'seam':
@@ -568,7 +599,16 @@ export class Connection implements Handler, Recipient {
 
   /** Sends a line of the chat. */
   private tell(line: MessageEvent): void {
+    if (isGroup(line.room)) void this.enterGroup(line.room);
     for (const answer of linesOfMessage(line, this)) this.write(answer);
+    // Clients ring for their own nick only.
+    if (line.author !== this.me.author && !isOfTwo(line.room) && isForAllHere(line)) {
+      this.write({
+        source: this.server,
+        command: 'NOTICE',
+        params: [targetOf(line.room), `${this.nick}: ${line.nick} asks for all who are here`],
+      });
+    }
     this.onSent(line);
   }
 
@@ -606,6 +646,11 @@ export class Connection implements Handler, Recipient {
     const isOwn = nick === this.nick || (what === 'nick' && event.text === this.nick);
     if (what === 'join' || room === '') this.cache.onPresence(event);
     if (room === '' && what !== 'nick') return this.onPersonChanged(event);
+    if (what === 'nick' && isGroup(room) && !isOwn) {
+      const before = conversationName(nicksIn(room).map((one) => (one === event.text ? nick : one)));
+      if (fold(before) !== fold(room) && this.leaveGroup(before, `it is now called ${targetOf(room)}`))
+        void this.enterGroup(room);
+    }
     this.recent.add(event);
     const isNew = this.repeats.isNew(event);
     // Before the nick changes or is forgotten.

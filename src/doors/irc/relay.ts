@@ -1,16 +1,17 @@
 /** What happens in the chat, as lines for an IRC client. */
 
-import { fold, isConversation } from '../../chat/names';
+import { fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
-import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';
 import type { RecentLines } from '../../client/text/recent';
 import { toDate } from '../../lib/format';
 import type { DoorCache, Who } from './cache';
+import { MAX_LINES } from './capabilities';
 import { idOfEvent, idOfLine } from './ids';
 import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
-import { clientTags, replyTags, tagsOf } from './tag-messages';
+import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
@@ -39,14 +40,20 @@ export function timeText(time: number): string {
   return toDate(time).toISOString();
 }
 
-/** `#lobby`; the nick of the other person for a conversation. */
+/** `#lobby`; the nick of the other person for a conversation of two; `#bob+carol` for one of more, as no room can be called. */
 export function targetOf(room: string): string {
+  if (isGroup(room)) return `#${nicksIn(room).join('+')}`;
   return isConversation(room) ? room.slice(1) : `#${room}`;
+}
+
+/** Whether IRC has it as messages between two nicks, and not as a channel. */
+export function isOfTwo(room: string): boolean {
+  return isConversation(room) && !isGroup(room);
 }
 
 /** To whom a line goes: the room, the recipient, or the one to whom the recipient has written. */
 function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipient): string {
-  return isConversation(room) && author !== me.author ? me.nick : targetOf(room);
+  return isOfTwo(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
 /**
@@ -84,22 +91,34 @@ export function linesOfMessage(
   const overhead = Buffer.byteLength(formatMessage({ source, command, params: params('') }));
   const bytes = LINE_BYTES - 2 - overhead;
   const lines = linesIn(text, text === line.text ? marks.get(JOINTS) : '');
+  const rest = (count: number) => `[… ${count} more lines: the window and the page show all of it]`;
   if (!action && capabilities.has('draft/multiline')) {
     const parts = lines.flatMap(({ part, isConcat }) => {
       const [start = '', ...more] = splitLine(part, bytes, true);
       return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
     });
-    if (parts.length > 1) return batchOf(recipient, { tags: first, source, command, params: [target] }, parts);
+    if (parts.length > 1)
+      return batchOf(
+        recipient,
+        { tags: first, source, command, params: [target] },
+        atMost(parts, (count) => ({ part: rest(count), isConcat: false })),
+      );
   }
   const later = formatTags(tags).length > REPEATED_CHARS ? shared : new Map([...shared, ...tags]);
-  return lines
-    .flatMap(({ part }) => splitLine(part, bytes))
-    .map((part, at) => ({
-      tags: at === 0 ? first : later,
-      source,
-      command,
-      params: params(part),
-    }));
+  return atMost(
+    lines.flatMap(({ part }) => splitLine(part, bytes)),
+    rest,
+  ).map((part, at) => ({
+    tags: at === 0 ? first : later,
+    source,
+    command,
+    params: params(part),
+  }));
+}
+
+/** @param rest stands for those that are left out */
+function atMost<Line>(lines: readonly Line[], rest: (count: number) => Line): readonly Line[] {
+  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest(lines.length - MAX_LINES + 1)];
 }
 
 interface Part {
@@ -154,7 +173,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
   const inWords = (words = eventText(event)): Answer => {
-    const params = [isConversation(room) ? recipient.nick : target, words];
+    const params = [isOfTwo(room) ? recipient.nick : target, words];
     return { tags, source: server, command: 'NOTICE', params };
   };
   const own = tagsOf(event);
@@ -203,6 +222,17 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
     default:
       return [inWords()];
   }
+}
+
+/** Somebody types, or has stopped. */
+export function lineOfTyping({ room, nick, author, on }: TypingEvent, { cache, nick: own }: Recipient): Answer {
+  const tags = new Map([[TYPING, on ? 'active' : 'done']]);
+  return {
+    tags,
+    source: cache.sourceOf({ nick, author }),
+    command: 'TAGMSG',
+    params: [isOfTwo(room) ? own : targetOf(room)],
+  };
 }
 
 /** The modes of a room, by the rules that they mean; `t` means that a rule is off. */

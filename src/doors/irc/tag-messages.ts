@@ -6,6 +6,8 @@ import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { idOfLine, lineOfId } from './ids';
 import { formatTags, parseTags, type Tags } from './message';
 
+/** Never in the log. */
+export const TYPING = '+typing';
 const REACT = '+draft/react';
 const UNREACT = '+draft/unreact';
 /** Clients name the line with either of these. */
@@ -23,10 +25,6 @@ export function commandOf(room: string, tags: Tags): Command {
 /** The index of the line that tags answer; undefined: they name no line of this room. */
 export function targetIn(room: string, tags: Tags): number | undefined {
   return lineOfId(room, REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
-}
-
-export function withoutReply(tags: Tags): Tags {
-  return new Map([...tags].filter(([name]) => !REPLY.includes(name)));
 }
 
 /** The tags that name the target of an event. */

@@ -12,10 +12,12 @@ const COLOURS = /\u0003(?:\d{1,2}(?:,\d{1,2})?)?|\u0004(?:[\da-fA-F]{6}(?:,[\da-
 /** What programs print for terminals: colours and moves of the cursor, links and titles, and the choice of a character set. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const ESCAPES = /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|\u001b[()][0-~]/g;
-/** Bold and monospaced text: each ends with its own mark, or with the one that ends all styles. */
+/** Bold, italic and monospaced text become Markdown. Each ends with its own mark, or with the one that ends all styles. */
 const STYLES: readonly (readonly [RegExp, string])[] = [
   // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
-  [/\u0002([^\u0002\u000f]*)[\u0002\u000f]/g, '*'],
+  [/\u0002([^\u0002\u000f]*)[\u0002\u000f]/g, '**'],
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
+  [/\u001d([^\u001d\u000f]*)[\u001d\u000f]/g, '*'],
   // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
   [/\u0011([^\u0011\u000f]*)[\u0011\u000f]/g, '`'],
 ];
@@ -36,7 +38,9 @@ export function readText(
 export function plain(text: string): string {
   const styled = STYLES.reduce(
     (left, [style, sign]) =>
-      left.replace(style, (_, inner: string) => (inner.replace(CONTROLS, '').trim() ? sign + inner + sign : inner)),
+      left.replace(style, (_, inner: string) =>
+        inner.replace(CONTROLS, '').trim() ? inner.replace(/\S(.*\S)?/s, (words) => sign + words + sign) : inner,
+      ),
     text.replace(ESCAPES, '').replace(COLOURS, ''),
   );
   return styled.replace(CONTROLS, '');

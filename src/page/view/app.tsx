@@ -1,20 +1,26 @@
 /** The frame of the page: rooms, the heading, people, search, and the state of the connection. */
 
 import { Component } from 'preact';
+import { LEVELS, type Level } from '../../chat/levels';
 import { roomLabel } from '../../chat/names';
+import { ask, post } from '../../client/commands/actions';
 import { linkTo } from '../../client/commands/place';
+import { countsOf, type InboxItem, inboxItems, openItem, typingWords } from '../../client/model/attention';
 import type { ChatModel } from '../../client/model/model';
+import { nicksOf } from '../../client/model/room';
 import { NO_ROOM, roomsOf, showNeighbour } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import { searchAll } from '../../client/model/search-all';
 import type { Invitation } from '../../client/session/invitations';
 import { dateOf } from '../../client/text/dates';
+import { quotation } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
 import { withoutIgnored } from '../../client/text/relevance';
+import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
-import { Nick, Text } from './line';
+import { Nick, Nicks, Text } from './line';
 
 /** Trouble that lasts longer gets a sentence. */
 const MOMENT_MS = 5000;
@@ -67,48 +73,54 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
             .join('\n')}
         />
       );
-    const { name, topic } = model.current;
-    const unread = roomsOf(model).reduce((sum, room) => sum + room.unread, 0);
+    const { name, topic, isPrivate } = model.current;
+    const unread = roomsOf(model).reduce((sum, room) => sum + countsOf(room).unread, 0);
     const count = unread > 0 ? ` (${unread})` : '';
     const title = `${roomLabel(name) || 'No room'}${count} – Synod`;
     if (document.title !== title) document.title = title;
     const back = this.button('room', 'Back');
     return (
-      <div class={`app shows-${this.state.pane}`}>
-        <nav id="rooms" aria-label="Rooms">
-          {back}
-          <Rooms chat={chat} open={this.open} onDone={() => this.show('room')} />
-        </nav>
-        <main>
-          <header>
-            {this.button('rooms', `Rooms${count}`)}
-            <h1>
-              <RoomName name={name} />
-            </h1>
-            {this.button('people', 'People, search')}
-            {topic && (
-              <p>
-                <Text text={topic} />
-              </p>
-            )}
-          </header>
-          <Conversation key={name} chat={chat} />
-          <MissingRoom chat={chat} />
-          <p role="status">{statusOf(model)}</p>
-          <Composer chat={chat} />
-          <div class="spoken" role="log" aria-label="New lines">
-            {spoken.map(([key, text]) => (
-              <p key={key}>{text}</p>
-            ))}
-          </div>
-        </main>
-        <aside id="people" aria-label="People and search">
-          {back}
-          <Field label="Search" onEnter={(text) => chat.act((now) => searchAll(now, text))} />
-          <Found chat={chat} onDone={() => this.show('room')} />
-          <People model={model} open={this.open} />
-        </aside>
-      </div>
+      <Nicks.Provider value={nicksOf(model.current, model.nick).join()}>
+        <div class={`app shows-${this.state.pane}`}>
+          <nav id="rooms" aria-label="Rooms">
+            {back}
+            <Rooms chat={chat} open={this.open} onDone={() => this.show('room')} />
+          </nav>
+          <main>
+            <header>
+              {this.button('rooms', `Rooms${count}`)}
+              <h1>
+                <RoomName name={name} isPrivate={isPrivate} />
+              </h1>
+              <Levels chat={chat} />
+              {this.button('people', 'People, search')}
+              {topic && (
+                <p>
+                  <Text text={topic} />
+                </p>
+              )}
+            </header>
+            <Conversation key={name} chat={chat} />
+            <MissingRoom chat={chat} />
+            <div class="below">
+              <p role="status">{statusOf(model)}</p>
+              <p aria-hidden="true">{inert(typingWords(model))}</p>
+            </div>
+            <Composer chat={chat} />
+            <div class="spoken" role="log" aria-label="New lines">
+              {spoken.map(([key, text]) => (
+                <p key={key}>{text}</p>
+              ))}
+            </div>
+          </main>
+          <aside id="people" aria-label="People and search">
+            {back}
+            <Field label="Search" onEnter={(text) => chat.act((now) => searchAll(now, text))} />
+            <Found chat={chat} onDone={() => this.show('room')} />
+            <People model={model} open={this.open} />
+          </aside>
+        </div>
+      </Nicks.Provider>
     );
   }
 }
@@ -119,13 +131,75 @@ function statusOf({ link, troubleSince = 0, time }: ChatModel): string {
   return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;
 }
 
-function RoomName({ name }: { name: string }) {
+function RoomName({ name, isPrivate }: { name: string; isPrivate?: boolean }) {
   const label = roomLabel(name) || 'Synod';
   return (
     <span>
       {label[0]}
       <bdi>{inert(label.slice(1))}</bdi>
+      {isPrivate && (
+        <span role="img" aria-label="private">
+          {' 🔒'}
+        </span>
+      )}
     </span>
+  );
+}
+
+const LEVEL_NAMES = { all: 'Notify: all', mentions: 'Notify: mentions', muted: 'Muted' };
+
+function Levels({ chat }: { chat: Chat }) {
+  const { name: room, level } = chat.model.current;
+  const onChange = (event: Event) => {
+    const chosen = (event.target as HTMLSelectElement).value as Level;
+    chat.act((model) => run(model, post({ type: 'level', room, level: chosen })));
+  };
+  return (
+    room !== NO_ROOM && (
+      <select aria-label="Which lines notify you" value={level} onChange={onChange}>
+        {LEVELS.map((one) => (
+          <option key={one} value={one}>
+            {LEVEL_NAMES[one]}
+          </option>
+        ))}
+      </select>
+    )
+  );
+}
+
+/** Mentions and unread conversations. */
+function Inbox({ chat, onDone }: { chat: Chat; onDone: () => void }) {
+  const isOpen = chat.model.inbox !== undefined;
+  const items = inboxItems(chat.model);
+  const toggle = () =>
+    chat.act((model) => (isOpen ? { ...model, inbox: undefined } : run(model, ask({ type: 'inbox' }))));
+  const go = (item: InboxItem) => {
+    chat.act((model) => openItem(model, item));
+    onDone();
+  };
+  return (
+    <>
+      <button type="button" aria-expanded={isOpen} onClick={toggle}>
+        Inbox
+      </button>
+      {isOpen && items.length === 0 && <small>No mentions, and no unread conversations.</small>}
+      {items.length > 0 && (
+        <ul class="inbox" aria-label="Inbox">
+          {items.map((item) => (
+            <li key={'position' in item ? item.position : item.room}>
+              <button type="button" class={item.unread ? 'unread' : undefined} onClick={() => go(item)}>
+                <small>
+                  <RoomName name={item.room} /> {'position' in item && dateOf(item.time)}
+                </small>
+                <bdi>
+                  {'position' in item ? inert(quotation(item.index, item)) : counted(item.unread, 'unread line')}
+                </bdi>
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+    </>
   );
 }
 
@@ -162,14 +236,16 @@ function Rooms({ chat, open, onDone }: { chat: Chat; open: (room: string) => voi
   const notifies = preferences.notify !== 'off';
   return (
     <>
+      <Inbox chat={chat} onDone={onDone} />
       <h2>Rooms</h2>
       <ul>
         {roomsOf(chat.model)
           .filter(({ name }) => name !== NO_ROOM)
-          .map(({ name, unread, mentions }) => (
+          .map((room) => ({ ...room, ...countsOf(room) }))
+          .map(({ name, unread, mentions, isPrivate, level }) => (
             <li key={name}>
-              <button type="button" aria-current={name === current.name} onClick={() => open(name)}>
-                <RoomName name={name} />
+              <button type="button" class={level} aria-current={name === current.name} onClick={() => open(name)}>
+                <RoomName name={name} isPrivate={isPrivate} />
                 {unread > 0 && (
                   <b class={mentions > 0 ? 'count mention' : 'count'}>
                     {unread}

@@ -9,9 +9,11 @@ import type { Updated } from '../../client/model/effects';
 import { lastMessageOf } from '../../client/model/lines';
 import type { ChatModel } from '../../client/model/model';
 import { beginCommand, enter, pick } from '../../client/model/run-command';
+import { isInCodeBlock } from '../../client/text/code';
 import type { Chat } from '../chat';
 
 const MAX_SHOWN = 6;
+const MAX_WORD_UNITS = 256;
 /** A word that begins like this is completed without Tab, which phones do not have. */
 const INVITING = /^\/\w*$|(?:^|\s)[@#]\S*$/;
 
@@ -45,7 +47,8 @@ export class Composer extends Component<{ chat: Chat }> {
     const { key, shiftKey: shift, ctrlKey, isComposing } = event;
     const { chat } = this.props;
     if (isComposing) return;
-    if (key === 'Enter' && !shift && !matchMedia('(pointer: coarse)').matches) this.onSubmit(event);
+    if (key === 'Enter' && !shift && !isInCodeBlock(this.input.value) && !matchMedia('(pointer: coarse)').matches)
+      this.onSubmit(event);
     if (key === 'y' && ctrlKey && this.input.value === '' && chat.model.orphanedDraft) {
       event.preventDefault();
       this.input.value = chat.model.orphanedDraft.text;
@@ -83,7 +86,8 @@ export class Composer extends Component<{ chat: Chat }> {
 
   render({ chat: { model } }: this['props']) {
     const { name, draft, cursor } = model.current;
-    const menu = model.menu ?? (INVITING.test(draft.slice(0, cursor)) ? menuFor(model) : undefined);
+    const menu =
+      model.menu ?? (INVITING.test(draft.slice(0, cursor).slice(-MAX_WORD_UNITS)) ? menuFor(model) : undefined);
     const first = Math.max(0, (menu?.at ?? 0) + 1 - MAX_SHOWN);
     const label = name ? `Message to ${roomLabel(name)}` : '/join ROOM';
     return (

@@ -171,6 +171,7 @@ export class Conversation extends Component<{ chat: Chat }> {
             ownNick={model.nick}
             line={line}
             answered={message ? answeredBy(room, message) : undefined}
+            isUnfolded={message && room.unfolded.includes(message.index)}
             isOwn={message && isOwn(viewer, message)}
           />
         </div>

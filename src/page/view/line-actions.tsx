@@ -2,10 +2,11 @@
 
 import { Component } from 'preact';
 import type { Command } from '../../chat/commands';
-import { ask, post } from '../../client/commands/actions';
+import { ask, post, window } from '../../client/commands/actions';
 import { LINE_COMMANDS, type LineCommand } from '../../client/commands/table';
 import { beginCommand, pick, run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
+import { folded } from '../../client/text/folding';
 import { inertLine } from '../../client/text/inert';
 import { badgesFor } from '../../client/text/relevance';
 import type { Chat } from '../chat';
@@ -17,6 +18,27 @@ interface Props {
 
 export function showThread(chat: Chat, { index }: MessageEvent): void {
   chat.act((model) => run(model, ask({ type: 'thread', room: model.current.name, index })));
+}
+
+/** The buttons that a message has by what it says: to see all of it, and to take an invitation. */
+export function Below({ chat, line, isOwn, isUnfolded }: Props & { isOwn: boolean; isUnfolded: boolean }) {
+  const { index, invitation } = line;
+  const rest = folded(line.text)?.rest;
+  const [text, onClick] =
+    invitation !== undefined && !isOwn
+      ? [`Join #${invitation}`, () => chat.open(invitation)]
+      : [
+          rest && (isUnfolded ? 'Show less' : `Show ${rest}`),
+          () => chat.act((model) => run(model, window({ type: 'fold', index }))),
+        ];
+  if (!text) return null;
+  return (
+    <span class="badges">
+      <button type="button" onClick={onClick}>
+        {text}
+      </button>
+    </span>
+  );
 }
 
 /** What later events have added to a message. */
@@ -82,9 +104,10 @@ export class Actions extends Component<Props, { open: LineCommand | undefined }>
 }
 
 /** Operators of the room may delete the lines of others, too. */
-function isOffered({ title, of, start }: LineCommand, line: MessageEvent, { model }: Chat): boolean {
-  if (!start) return line.target !== undefined || line.replies !== undefined;
-  if (line.deleted) return false;
+function isOffered({ title, of }: LineCommand, line: MessageEvent, { model }: Chat): boolean {
+  if (title === 'Thread') return line.target !== undefined || line.replies !== undefined;
+  // A long message has a button of its own.
+  if (line.deleted || title === 'More') return false;
   const isOperator = () => model.current.people.some(({ nick, operator }) => operator && nick === model.nick);
   return of !== 'own' || line.author === model.person || (title === 'Delete' && isOperator());
 }

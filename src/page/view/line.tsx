@@ -1,25 +1,31 @@
-/** One line of a room. Text of others only ever becomes text nodes, and links with a harmless scheme. */
+/** One line of a room. */
 
-import { Component } from 'preact';
+import { Component, createContext } from 'preact';
 import { linkTo } from '../../client/commands/place';
 import type { Echo } from '../../client/model/echoes';
 import type { Line, Said } from '../../client/model/lines';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
-import { eventText, hashOfNick, outageText, quotation } from '../../client/text/events';
+import { colourNumber, eventText, outageText, quotation } from '../../client/text/events';
+import { folded } from '../../client/text/folding';
 import { inert, inertLine } from '../../client/text/inert';
-import { splitAtLinks } from '../../client/text/links';
+import { blocksOf } from '../../client/text/markdown';
 import type { Chat } from '../chat';
-import { Actions, Badges, showThread } from './line-actions';
+import { Actions, Badges, Below, showThread } from './line-actions';
+import { Blocks, withLinks } from './markdown';
 
 const MARKS = { queued: '○', sent: '◐', agreed: '✓', failed: '✗' };
 /** As many as the style sheet has. */
-const COLOURS = 6;
+const COLOURS = 12;
+
+/** The people of the room, who get different colours. With commas between them, so that the same people cause no drawing. */
+export const Nicks = createContext('');
 
 interface LineProps {
   readonly chat: Chat;
   readonly line: Line;
   readonly isOwn: boolean;
+  readonly isUnfolded: boolean;
   readonly ownNick: string;
   readonly ignored: readonly string[];
   /** The line that it answers, if that is at hand. */
@@ -28,13 +34,15 @@ interface LineProps {
 
 export class LineView extends Component<LineProps> {
   override shouldComponentUpdate(next: LineProps): boolean {
-    return (['line', 'ownNick', 'ignored', 'answered'] as const).some((name) => next[name] !== this.props[name]);
+    return (['line', 'ownNick', 'ignored', 'answered', 'isUnfolded'] as const).some(
+      (name) => next[name] !== this.props[name],
+    );
   }
 
-  render({ chat, line, isOwn, ownNick, ignored, answered }: LineProps) {
+  render({ chat, line, isOwn, ownNick, ignored, answered, isUnfolded }: LineProps) {
     const time = clockOf(line.time);
     return (
-      <div class={`line ${line.type}`}>
+      <div class={`line ${line.type}${'isError' in line ? ' error' : ''}`}>
         {line.type === 'message' ? (
           <a class="time" tabIndex={-1} href={`#${linkTo(line.room, line.position, ownNick)}`}>
             {time}
@@ -42,7 +50,7 @@ export class LineView extends Component<LineProps> {
         ) : (
           <span class="time">{time}</span>
         )}
-        <p>
+        <div class="text">
           {line.type === 'message' && line.target && (
             <button
               type="button"
@@ -54,9 +62,10 @@ export class LineView extends Component<LineProps> {
               <bdi>{inertLine(quotation(line.target, answered, ignored))}</bdi>
             </button>
           )}
-          {contentOf(line)}
+          {contentOf(line, isUnfolded)}
+          {line.type === 'message' && <Below chat={chat} line={line} isOwn={isOwn} isUnfolded={isUnfolded} />}
           {line.type === 'message' && <Badges chat={chat} line={line} />}
-        </p>
+        </div>
         {line.type === 'message' && <Actions chat={chat} line={line} />}
         {line.type === 'failed' ? <Mark state="failed" /> : isOwn && <Mark state="agreed" />}
       </div>
@@ -64,7 +73,7 @@ export class LineView extends Component<LineProps> {
   }
 }
 
-function contentOf(line: Line) {
+function contentOf(line: Line, isUnfolded: boolean) {
   switch (line.type) {
     case 'notice':
       return withLinks(line.text);
@@ -84,7 +93,7 @@ function contentOf(line: Line) {
         </>
       );
     default:
-      return <Post {...line} />;
+      return <Post {...line} isUnfolded={isUnfolded} />;
   }
 }
 
@@ -92,20 +101,30 @@ export function EchoView({ echo }: { echo: Echo }) {
   return (
     <div class="line echo">
       <span class="time" />
-      <p>
+      <div class="text">
         <Post {...echo} />
-      </p>
+      </div>
       <Mark state={echo.state === 'committed' ? 'agreed' : echo.state} />
     </div>
   );
 }
 
-function Post({ nick, nickNow = nick, text, action, notice, edited, deleted }: Said) {
+function Post({
+  nick,
+  nickNow = nick,
+  text,
+  action,
+  notice,
+  edited,
+  deleted,
+  isUnfolded,
+}: Said & { isUnfolded?: boolean }) {
+  const shown = (isUnfolded ? undefined : folded(text)?.start) ?? text;
   return (
     <>
       {action && '* '}
       {notice && '– '}
-      <Nick nick={nickNow} /> <Text text={text} />
+      <Nick nick={nickNow} /> <Blocks blocks={blocksOf(shown)} inline />
       {(deleted || edited) && <small class="changed">{deleted ? '(deleted)' : ' (edited)'}</small>}
     </>
   );
@@ -120,21 +139,15 @@ function Mark({ state }: { state: keyof typeof MARKS }) {
 }
 
 export function Nick({ nick }: { nick: string }) {
-  return <bdi class={`nick colour-${hashOfNick(nick) % COLOURS}`}>{inert(nick)}</bdi>;
+  return (
+    <Nicks.Consumer>
+      {(nicks) => (
+        <bdi class={`nick colour-${colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS)}`}>{inert(nick)}</bdi>
+      )}
+    </Nicks.Consumer>
+  );
 }
 
 export function Text({ text }: { text: string }) {
   return <bdi>{withLinks(text)}</bdi>;
-}
-
-function withLinks(text: string) {
-  return splitAtLinks(text).map((part, at) => {
-    if (at % 2 === 0) return part;
-    const isPlace = /^synod:/i.test(part);
-    return (
-      <a key={at} dir="ltr" href={isPlace ? `#${part}` : part} target={isPlace ? '_self' : '_blank'} rel="noreferrer">
-        {part}
-      </a>
-    );
-  });
 }

@@ -40,6 +40,7 @@ import { type AttachedClient, address } from './attached';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { LineChecks } from './line-checks';
 import { Openings } from './openings';
+import type { TypingNews } from './typing-news';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
@@ -63,7 +64,10 @@ export class ClientRequests {
   private readonly openings: Openings;
   private readonly checks: LineChecks;
 
-  constructor(private readonly parts: ServerParts) {
+  constructor(
+    private readonly parts: ServerParts,
+    private readonly typing: TypingNews,
+  ) {
     this.openings = new Openings(parts);
     this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
   }
@@ -126,6 +130,7 @@ export class ClientRequests {
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
+    if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
     const isTaken = this.parts.questions.ask(session, start, person);

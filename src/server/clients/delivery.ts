@@ -41,7 +41,7 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** An event as this reader sees it: a room has the name that it had then, a conversation the nick of the other person. */
+/** An event as this reader sees it: a room has the name that it had then, a conversation the nicks of the others. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
   // Most names equal their lookup key. Then the run needs no change.
@@ -80,7 +80,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Attache
   const groups = new Map<string, { members: AttachedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {
     const own = numbers.map((number) => stretches[number] as Stretch);
-    // The two people in a conversation see it under different names.
+    // The people in a conversation see it under different names.
     const personal = own.some(({ from }) => isConversation((runs[from] as EventRun).room));
     const same = `${personal ? client.person : ''}:${numbers.join()}`;
     const group = groups.get(same);

@@ -21,7 +21,7 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, retain, names, rooms, whois, history, search, why, cluster, invite, quit, people, accounts, account, invite-person, recover, place`;
+const TYPES = `post, command, ${OF_FEATURES}, thread, retain, names, rooms, whois, history, search, why, cluster, invite, quit, people, accounts, account, invite-person, recover, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -98,7 +98,7 @@ describe('a line typed in #lobby', () => {
     ['/people remove', problem('/people remove needs NICK')],
     ['/people role bob operator', command({ type: 'role', who: 'bob', role: 'operator' })],
     ['/people role bob king', problem('/people role needs NICK, and operator or member')],
-    ['/people ban bob', problem('/people needs a MASK; or invite, list, show, role, recover or remove')],
+    ['/people ban bob', problem('/people needs a MASK; or invite, list, show, role, recover, remove or erase')],
     ['/devices password', { type: 'invite', invitation: { type: 'add-password', name: '' } }],
     ['/devices password my phone', { type: 'invite', invitation: { type: 'add-password', name: 'my phone' } }],
     ['/create #dev', command({ type: 'join', room: 'dev', create: true })],
@@ -329,12 +329,12 @@ describe('a JSON line', () => {
     [
       { type: 'post', text: 'hi', rooom: 'x' },
       '',
-      'unknown field rooom; allowed: type, id, text, room, action, notice',
+      'unknown field rooom; allowed: type, id, text, room, action, notice, target',
     ],
     [
       { type: 'post', text: 'hi', toString: 'x' },
       '',
-      'unknown field toString; allowed: type, id, text, room, action, notice',
+      'unknown field toString; allowed: type, id, text, room, action, notice, target',
     ],
     [{ type: 'post', text: 'hi', id: {} }, '', 'id is neither a text nor a number'],
     [{ type: 'post', text: 'hi', id: 'x'.repeat(MAX_ID_UNITS + 1) }, '', `id has more than ${MAX_ID_UNITS} characters`],

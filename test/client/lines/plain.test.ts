@@ -73,9 +73,18 @@ test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
     ['in #lobby', '  bob', '  zoe: tea'],
   ],
   [{ what: 'names', name: '@bob', rows: [] }, ['in @bob: none']],
-  [{ what: 'rooms', name: '', rows: [{ name: 'dev', topic: 'tools', members: 3 }] }, ['rooms', '  dev (3): tools']],
-  [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: 'tools', members: 3 }] }, ['the topic of #dev: tools']],
-  [{ what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: '', members: 3 }] }, ['#dev has no topic']],
+  [
+    { what: 'rooms', name: '', rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
+    ['rooms', '  dev (3): tools'],
+  ],
+  [
+    { what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
+    ['the topic of #dev: tools'],
+  ],
+  [
+    { what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: '', members: 3, private: false }] },
+    ['#dev has no topic'],
+  ],
   [
     { what: 'whois', name: 'bob', rows: [whoisRow('bob')] },
     ['whois bob', '  nick: bob', '  key: key', '  operator: no', '  state: here', '  rooms'],
@@ -98,7 +107,7 @@ test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001b
 
 test('text of others cannot control a terminal or break a line', () => {
   const evil = '\u001b[2J\u202e\u0007x\n\u001b]0;t\u0007y\ud800';
-  const rows = [{ ...whoisRow(evil, { away: evil, rooms: [evil] }), topic: evil, members: 1 }];
+  const rows = [{ ...whoisRow(evil, { away: evil, rooms: [evil] }), topic: evil, members: 1, private: false }];
   const events: readonly ClientEvent[] = [
     message({ nick: evil, room: evil, text: evil }),
     message({ nick: evil, room: `@${evil}`, text: evil, action: true }),

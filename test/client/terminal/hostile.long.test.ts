@@ -67,7 +67,7 @@ const PLACES: Readonly<Record<string, Place>> = {
   'an answer': {
     isSaid: true,
     tell: (story, name) =>
-      story.hear({ type: 'answer', what: 'rooms', name: '', rows: [{ name, topic: '', members: 2 }] }),
+      story.hear({ type: 'answer', what: 'rooms', name: '', rows: [{ name, topic: '', members: 2, private: false }] }),
   },
   'what was found': {
     isSaid: true,

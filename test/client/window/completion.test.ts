@@ -108,7 +108,7 @@ test('Esc restores the draft, any other key accepts the candidate', () => {
 
 describe('rooms that are not open', () => {
   const ROOMS = { type: 'query', what: 'rooms', name: '' } as const;
-  const rows = ['lobby', 'dev', 'ops', 'ops-2'].map((name) => ({ name, topic: '', members: 1 }));
+  const rows = ['lobby', 'dev', 'ops', 'ops-2'].map((name) => ({ name, topic: '', members: 1, private: false }));
 
   test('are fetched, and offered together with the open ones', () => {
     const story = among().effects() && among().type('/join o').press('tab');

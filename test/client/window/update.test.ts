@@ -70,7 +70,7 @@ test('after a join it asks for people and topic, and prints neither answer', () 
     { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
     { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
   ]);
-  const about = [{ name: 'lobby', topic: 'the log', members: 1 }];
+  const about = [{ name: 'lobby', topic: 'the log', members: 1, private: false }];
   story.hear({ type: 'answer', what: 'rooms', name: 'lobby', rows: about, id: 'topic' });
   expect(room(story).topic).toBe('the log');
   const rows = ['bob', 'alice'].map((name) => personRow(name));
@@ -650,7 +650,12 @@ test('a message of another session with the same nick is not taken for an own po
 
 describe('the topic', () => {
   const answer = (topic: string) =>
-    ({ type: 'answer', what: 'rooms', name: 'lobby', rows: [{ name: 'lobby', topic, members: 2 }] }) as const;
+    ({
+      type: 'answer',
+      what: 'rooms',
+      name: 'lobby',
+      rows: [{ name: 'lobby', topic, members: 2, private: false }],
+    }) as const;
   const lastWords = (story: Story) => [...room(story).lines].at(-1);
 
   test('is printed on request, with who set it and when, if that line is loaded', () => {

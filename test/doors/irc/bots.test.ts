@@ -88,6 +88,34 @@ test('a reaction names its line by the id that each client has of it, live and i
     }
   }));
 
+test('replies, edits and deletions reach each client in a form that it knows, live and in the past', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, old] = [door.client(), door.client()];
+    await ann.does(
+      ...caps('batch echo-message message-tags draft/chathistory draft/message-redaction'),
+      ...enter('ann'),
+    );
+    await old.does(...enter('old'));
+    const id = tagOf('msgid', withText(await ann.does(`PRIVMSG ${room} :teh secret`), 'teh secret'));
+    const reply = withText(await ann.does(`@+draft/reply=${id} PRIVMSG ${room} :oops`), 'oops');
+    expect(['\\+reply', '\\+draft/reply'].map((tag) => tagOf(tag, reply))).toEqual([id, id]);
+    await old.gets(`:[re ann${runs}: teh secret] oops`);
+    await ann.does(`PRIVMSG ${room} :s/oops/sorry/`);
+    await old.gets(`NOTICE ${room} :(edited) sorry`);
+    expect(withText(await old.does(`REDACT ${room} ${id}`), 'FAIL REDACT REDACT_FORBIDDEN')).toBeDefined();
+    expect(withText(await ann.does(`REDACT ${room} ${id}`), ` REDACT ${room} `)).toContain(id);
+    await old.gets(`ann${runs} deleted a line`);
+    expect(withText(await ann.does(`REDACT ${room} ${id}`), 'FAIL REDACT UNKNOWN_MSGID')).toBeDefined();
+    const past = await ann.does(`CHATHISTORY LATEST ${room} * 9`);
+    expect(
+      commandsIn(past)
+        .filter((one) => one !== 'NOTICE')
+        .join(' '),
+    ).toBe('BATCH PRIVMSG REDACT BATCH');
+    expect(tagOf('\\+reply', withText(past, ' sorry (edited)'))).toBe(id);
+    await ann.gets('erased on 1 of 1 server');
+  }));
+
 test('the past has the tags of its first line, and no away text of today', () =>
   withDoor([], async (door, enter, room) => {
     const [ann, bob] = [door.client(), door.client()];

@@ -1,4 +1,5 @@
 /** Snapshots and volumes follow from the log alone, however late a server writes them. */
+
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { SnapshotReader } from '../../../src/chat/snapshot';
@@ -7,11 +8,12 @@ import type { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerLimits } from '../../../src/server/limits';
 import type { Restoring } from '../../../src/server/peers/restoring';
 import { StorageError } from '../../../src/storage/storage';
+import { encodeEntry } from '../../../src/wire/batch';
 import { personKey } from '../../people';
 import { ServerHarness, say } from '../harness';
 
 const ROOMS = ['lobby', 'yard', 'attic'];
-const LIMITS = { snapshotBytes: 3000, touchMs: 100 };
+const LIMITS = { snapshotBytes: 3000, touchMs: 100, erasePauseMs: 1e9 };
 
 /** A server that has rooms of which only a few lines are kept. */
 class Server extends ServerHarness {
@@ -35,9 +37,11 @@ class Server extends ServerHarness {
 
   /** Does so many tasks for its files. */
   async write(tasks: number): Promise<void> {
-    await this.work(tasks);
-    for (const { name } of await this.storage.list('snapshots')) {
-      this.snapshots.set(name.slice(0, name.indexOf('-')), name);
+    for (let done = 0; done < tasks && this.files.length > 0; done += 1) {
+      await this.work(1);
+      for (const { name } of await this.storage.list('snapshots')) {
+        this.snapshots.set(name.slice(0, name.indexOf('-')), name);
+      }
     }
   }
 }
@@ -62,6 +66,8 @@ test('a server that writes its files late writes the same ones, though rooms hav
         for (const server of [prompt, late]) {
           for (let line = 0; line < lines; line += 1) server.post(say('x'.repeat(100), ROOMS[room]));
           server.pass(200);
+          // A leader that is late would propose it later.
+          if (lines % 3 === 0) server.propose(encodeEntry({ type: 'erase' }));
         }
         await prompt.write(Number.POSITIVE_INFINITY);
         await late.write(tasks);

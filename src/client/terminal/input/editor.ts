@@ -2,7 +2,7 @@
  * The input line of a room: the draft, its undo steps, the lines entered before, and what keys do to them. Pure: takes a key
  * and returns a new state. The keys are those of Emacs, as in shells.
  */
-import { inert } from '../../text/inert';
+import { inertWithTabs } from '../../text/inert';
 import {
   changeWord,
   cutTo,
@@ -366,11 +366,10 @@ export const MAX_PASTED_MESSAGES = 200;
 /** The longest search query, in UTF-16 units. */
 const MAX_QUERY_UNITS = 256;
 /** A pasted tab becomes spaces: servers and terminals disagree about tabs. */
-const TAB = '    ';
 
 /** Text from elsewhere, ready for the draft: without colours and other control characters. */
 export function cleanText(text: string): string {
-  return inert(text.replace(/\r\n?/g, '\n').replaceAll('\t', TAB));
+  return inertWithTabs(text.replace(/\r\n?/g, '\n'));
 }
 
 /** The draft that another program wrote to a file. Files end with a line break, messages do not. */

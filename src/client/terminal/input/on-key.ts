@@ -1,9 +1,11 @@
 /** What the person does: press keys, paste text, edit a draft in their own editor. Pure. */
 
+import { fold, isConversation } from '../../../chat/names';
 import type { Preferences } from '../../../config/preferences';
-import { type Action, say } from '../../commands/actions';
+import { type Action, ask, post as postCommand, say } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { LINE_COMMANDS, lineCommand } from '../../commands/table';
+import { countsOf } from '../../model/attention';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
 import { andThen, noEffects, type Updated } from '../../model/effects';
@@ -11,8 +13,11 @@ import { fetchNearestGap } from '../../model/fetch-lines';
 import { goToFirstUnread } from '../../model/goto';
 import { lastMessageOf } from '../../model/lines';
 import type { ChatModel } from '../../model/model';
-import { findRoom, notice, roomsOf, showNeighbour, showRoom } from '../../model/rooms';
+import { findRoom, notice, roomsOf, showNeighbour, showRoom, viewerOf } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
+import type { MessageEvent } from '../../session/events';
+import { isInCodeBlock } from '../../text/code';
+import { isOfOthers } from '../../text/relevance';
 import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { pickNext, scroll, withChat, withNotice } from '../to-model';
 import { inputWidth } from '../view/input-view';
@@ -171,6 +176,8 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return withChat(state, showRoom(chat, chat.previous));
     case 'M-a':
       return withChat(state, showNextUnread(chat));
+    case 'M-g':
+      return withChat(state, takeInvitation(chat));
     case 'M-n':
       return withChat(state, goToFirstUnread(chat));
     case 'M-t':
@@ -202,6 +209,8 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return withChat(state, run(chat, { type: 'help', about: '' }));
     case 'f2':
       return openCluster(state);
+    case 'f4':
+      return withChat(state, run(chat, ask({ type: 'inbox' })));
     case 'f3':
       return noEffects(showBare(state));
     default:
@@ -226,6 +235,7 @@ function onEnter(state: WindowState): WindowUpdated {
   // A paste still waits for its answer.
   if (editor.question) return noEffects(state);
   const { draft, draftId } = state.chat.current;
+  if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
   const entered = withEditor(state, enterLine(editor));
   if (draft.trim() === '') return withChat(entered, fetchNearestGap(entered.chat) ?? entered.chat);
   const done = enter(state.chat);
@@ -244,11 +254,30 @@ function showNextUnread(chat: ChatModel): Updated {
   const rooms = roomsOf(chat);
   const at = rooms.indexOf(chat.current);
   const all = [...rooms.slice(at + 1), ...rooms.slice(0, at + 1)];
-  const next = all.find(({ mentions }) => mentions > 0) ?? all.find(({ unread }) => unread > 0);
+  const next = all.find((room) => countsOf(room).mentions > 0) ?? all.find((room) => countsOf(room).unread > 0);
   if (!next) return noEffects(chat);
   const shown = showRoom(chat, next.key);
   // In a scrolled room the unread lines are out of sight.
   return next.scrolled ? goToFirstUnread(shown) : noEffects(shown);
+}
+
+/** Joins the room of the picked invitation, or else of the latest one that the person has not taken. */
+function takeInvitation(chat: ChatModel): Updated {
+  const viewer = viewerOf(chat);
+  const all = roomsOf(chat)
+    .filter(({ name }) => isConversation(name))
+    .flatMap(({ lines }) =>
+      [...lines].filter(
+        (line): line is MessageEvent =>
+          line.type === 'message' && line.invitation !== undefined && isOfOthers(viewer, line),
+      ),
+    )
+    .sort((a, b) => b.position - a.position);
+  const picked = all.find(({ room, index }) => fold(room) === chat.current.key && index === chat.current.highlighted);
+  const room = (picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation)))?.invitation;
+  return room === undefined
+    ? noEffects(notice(chat, 'no invitation waits for you'))
+    : run(chat, postCommand({ type: 'join', room }));
 }
 
 /** Shows other timestamps, in this window only. */

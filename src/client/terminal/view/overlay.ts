@@ -1,19 +1,30 @@
 /**
- * The panes that cover the conversation: help on F1, servers on F2. Their rows, and the keys that scroll and close them. Pure.
+ * The panes that cover the conversation: help on F1, servers on F2, the inbox on F4. Their rows, and the keys that scroll and close them. Pure.
  */
-import { formatDuration } from '../../../lib/format';
+import { roomLabel } from '../../../chat/names';
+import { counted, formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
+import { inboxItems, openItem } from '../../model/attention';
 import { ask, noEffects } from '../../model/effects';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
-import { clockOf } from '../../text/dates';
+import { clockOf, dateOf } from '../../text/dates';
+import { quotation } from '../../text/events';
 import { KEYS, type Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
-import { printableLine, truncate, wrap } from './cells';
+import { withChat } from '../to-model';
+import { padTo, printableLine, truncate, wrap } from './cells';
 import { type Layout, layoutOf } from './layout';
 import { SGR } from './style';
 
-export type Overlay = HelpOverlay | ClusterOverlay;
+export type Overlay = HelpOverlay | ClusterOverlay | InboxOverlay;
+
+export interface InboxOverlay {
+  readonly type: 'inbox';
+  /** The index of the chosen item. */
+  readonly at: number;
+  readonly top: number;
+}
 
 export interface HelpOverlay {
   readonly type: 'help';
@@ -32,9 +43,15 @@ export interface ClusterOverlay {
 
 /** Stands before the further rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);
-const CLOSES = { help: 'Esc or F1 closes', cluster: 'Esc or F2 closes' };
+/** The cells for the name of a room in the inbox. */
+const NAME_CELLS = 16;
+const CLOSES = {
+  help: 'Esc or F1 closes',
+  cluster: 'Esc or F2 closes',
+  inbox: 'Up and Down choose, Enter goes there, Esc closes',
+};
 
-const CLOSING_KEYS = new Set(['escape', 'f1', 'f2']);
+const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
 /** Keys that leave the overlay open when pressed with Ctrl: repaint, and suspend. */
 const KEEPING_KEYS = new Set(['l', 'z']);
 
@@ -75,6 +92,10 @@ export function onOverlayKey(
 ): WindowUpdated | undefined {
   if (ctrl || meta) return undefined;
   if (CLOSING_KEYS.has(name)) return noEffects({ ...state, overlay: undefined });
+  const item = overlay.type === 'inbox' && inboxItems(state.chat)[overlay.at];
+  if (item && (name === 'return' || name === 'enter') && state.chat.current.draft === '') {
+    return withChat({ ...state, overlay: undefined }, openItem(state.chat, item));
+  }
   const by = rowsBy(name, Math.max(1, layoutOf(state).height - 2));
   return by === 0 ? undefined : noEffects(scrollOverlay(state, overlay, by));
 }
@@ -82,6 +103,10 @@ export function onOverlayKey(
 /** @param by how many rows; positive: down */
 export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowState {
   const layout = layoutOf(state);
+  if (overlay.type === 'inbox') {
+    const at = Math.max(0, Math.min(overlay.at + by, inboxItems(state.chat).length - 1));
+    return { ...state, overlay: { ...overlay, at, top: Math.min(at, Math.max(overlay.top, at - layout.height + 2)) } };
+  }
   const top = topOf(overlay.top + by, rowsOf(overlay, state, layout), layout);
   return { ...state, overlay: { ...overlay, top } };
 }
@@ -131,13 +156,28 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 
 function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
   if (overlay.type === 'help') return overlay.operators ? 'Help for operators' : 'Help';
+  if (overlay.type === 'inbox') return 'Inbox';
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
   return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
 }
 
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.operators, width);
+  if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
+}
+
+/** One row for each item. What is unread is bold. */
+function inboxRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
+  const rows = inboxItems(chat).map((item, at) => {
+    const what =
+      'position' in item
+        ? `${dateOf(item.time)} ${clockOf(item.time)}  ${quotation(item.index, item)}`
+        : counted(item.unread, 'unread line');
+    const row = `${at === chosen ? '>' : ' '} ${item.unread ? 'new' : '   '} ${padTo(printableLine(roomLabel(item.room)), NAME_CELLS)} ${printableLine(what)}`;
+    return `${item.unread ? SGR.bold : ''}${truncate(row, width)}${SGR.reset}`;
+  });
+  return rows.length > 0 ? rows : [truncate(' no mentions, and no unread conversations', width)];
 }
 
 /** The latest report on the servers. Above it stands what is wrong with the connection to them. */

@@ -25,17 +25,20 @@ import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
 import { eventText, outageText, quotation, shownText } from '../../text/events';
-import { inert, inertLine } from '../../text/inert';
+import { inert, inertLine, inertWithTabs } from '../../text/inert';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
 import { withLinks } from './links';
+import { messageRows, withStyles } from './message-rows';
 import { ASCII_GLYPHS, colourOf, type Glyphs, SGR } from './style';
 
 export interface Appearance {
   readonly glyphs: Glyphs;
   readonly theme: ThemeName;
+  /** The people of the room, who get different colours. */
+  readonly nicks?: readonly string[];
 }
 
 /** The pane of the conversation, and everything that decides how many rows its lines take. */
@@ -58,6 +61,7 @@ export interface Pane extends Viewer {
 const POSITION_WIDTH = 4;
 /** Stands before the window's own notices. */
 const NOTICE_MARK = '-- ';
+const ERROR_MARK = '!! ';
 /** The cells of the mark before a message, and of the space after it. */
 const MARK_WIDTH = 2;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
@@ -76,7 +80,9 @@ export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane)
   const end = lines.length - 1 - (scrolled?.below ?? 0);
   for (let index = end; index >= 0 && rows.length < wanted; index -= 1) {
     const all = rowsOf(room, index, appearance, pane);
-    rows.unshift(...(index === end && scrolled ? all.slice(0, Math.max(1, all.length - scrolled.hidden)) : all));
+    rows.unshift(
+      ...(index === end && scrolled ? all.slice(0, Math.max(1, all.length - scrolled.hidden)) : all).slice(-height),
+    );
   }
   if (rows.length < wanted) rows.unshift(`${SGR.dim}${truncate(` -- ${aboveInWords(room)}`, width)}${SGR.reset}`);
   const visible = rows.slice(Math.max(0, rows.length - wanted));
@@ -95,8 +101,7 @@ export function bareLines({ lines, scrolled }: RoomModel, pane: Pane, { columns,
   let left = rows;
   for (let at = lines.length - 1 - (scrolled?.below ?? 0); at >= 0; at -= 1) {
     const texts = bareLine(lines.at(at) as Line, pane);
-    for (const text of texts)
-      left -= Math.max(1, Math.ceil(cellsOf(normalizeWidth(text.replace(STYLES, ''))) / columns));
+    for (const text of texts) left -= Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / columns));
     if (left < 0 && shown.length > 0) break;
     shown.unshift(...texts);
   }
@@ -115,7 +120,9 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
   if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
   const who = `${start}${inertLine(shownNick(line))}${end}`;
-  return `${SGR.bold}${before}${who}${SGR.reset} ${inert(line.deleted ? shownText(line) : line.text)}`.split('\n');
+  return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted ? shownText(line) : line.text)}`.split(
+    '\n',
+  );
 }
 
 /** Says what comes before the first line, and how to see it. */
@@ -261,7 +268,9 @@ function heightOf(room: RoomModel, index: number, pane: Pane): number {
 function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pane): readonly string[] {
   const line = room.lines.at(index) as Line;
   const isHighlighted = line.type === 'message' && line.index === room.highlighted;
-  const rows = isHidden(line, pane) ? [] : lineRows(line, appearance, pane, isHighlighted);
+  const rows = isHidden(line, pane)
+    ? []
+    : lineRows(line, appearance, pane, isHighlighted, line.type === 'message' && room.unfolded.includes(line.index));
   return [
     ...separators(room, index, pane),
     ...(rows.length > 0 ? quoteRows(room, line, appearance, pane) : []),
@@ -299,13 +308,25 @@ function gapInWords(gap: number, { gapAsked }: RoomModel, isDeleted: boolean): s
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
 }
 
-function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted: boolean): readonly string[] {
+function lineRows(
+  line: Line,
+  appearance: Appearance,
+  pane: Pane,
+  isHighlighted: boolean,
+  isUnfolded: boolean,
+): readonly string[] {
   const { width } = pane;
   const { glyphs } = appearance;
   const before = timestampOf(line, pane);
   switch (line.type) {
     case 'notice':
-      return textRows(`${before}${NOTICE_MARK}`, printable(line.text), appearance, width, '');
+      return textRows(
+        before + (line.isError ? ERROR_MARK : NOTICE_MARK),
+        printable(line.text),
+        appearance,
+        width,
+        line.isError ? SGR.red : '',
+      );
     case 'outage':
       return textRows(`${before}${NOTICE_MARK}`, outageText(line.outage), appearance, width, outageStyle(line.outage));
     case 'presence':
@@ -314,11 +335,19 @@ function lineRows(line: Line, appearance: Appearance, pane: Pane, isHighlighted:
       const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;
       // Marks of own messages are brighter, because people look for them.
       const markStyle = isHighlighted || isOwn(pane, line) ? '' : SGR.dim;
-      const post = postRows({ before, mark, markStyle }, line, appearance, pane, {
+      const post = postRows({ before, mark, markStyle, isUnfolded }, line, appearance, pane, {
         row: isHighlighted ? SGR.bold : line.deleted ? SGR.dim : '',
         nick: isMention(line, pane) ? SGR.reverse : '',
       });
-      return [...post, ...badgeRows(badgesFor(line, pane.ignored, pane.person), appearance, pane, isHighlighted)];
+      const hint =
+        line.invitation !== undefined && !isOwn(pane, line)
+          ? wrapContinued('Alt-G joins', width, marginOf(appearance, pane))
+          : [];
+      return [
+        ...post,
+        ...hint.map((row) => `${SGR.dim}${row}${SGR.reset}`),
+        ...badgeRows(badgesFor(line, pane.ignored, pane.person), appearance, pane, isHighlighted),
+      ];
     }
     case 'past':
       return postRows({ before, mark: ' ' }, line, appearance, pane);
@@ -354,31 +383,34 @@ interface Head {
   readonly before: string;
   readonly mark: string;
   readonly markStyle?: string;
+  readonly isUnfolded?: boolean;
 }
 
 /**
  * The rows of a post, with the nick in its colour. Further rows start with a mark, so that they cannot pass for another post.
  */
 function postRows(
-  { before, mark, markStyle = '' }: Head,
+  { before, mark, markStyle = '', isUnfolded = false }: Head,
   said: Said,
   appearance: Appearance,
   pane: Pane,
   style: { readonly row: string; readonly nick: string } = { row: '', nick: '' },
 ): readonly string[] {
-  const [nick, text] = [shownNick(said), shownText(said)];
+  const nick = shownNick(said);
   const { width } = pane;
   const margin = marginOf(appearance, pane);
   const [start, end] = aroundNick(said);
   const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
-  const [first = '', ...rest] = markLinks(printable(text)).split('\n');
   const head = `${before}${mark} ${start}${who}`;
-  const [top = '', ...others] = withLinks([
-    ...wrap(`${head}${end} ${first}`, width, margin),
-    ...rest.flatMap((part) => wrapContinued(part, width, margin)),
-  ]);
+  const [top = '', ...others] = messageRows(said, {
+    head: head + end,
+    margin,
+    width,
+    glyphs: appearance.glyphs,
+    isUnfolded,
+  });
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${style.row}`);
-  const nickStyle = colourOf(nick, appearance.theme) + style.nick;
+  const nickStyle = colourOf(nick, appearance.theme, appearance.nicks) + style.nick;
   const colouredHead = `${before}${styled(markStyle, mark)} ${start}${styled(nickStyle, who)}`;
   // In a very narrow pane the nick may be broken. Then it has no colour.
   const colouredTop = top.startsWith(head) ? colouredHead + top.slice(head.length) : top;
@@ -388,7 +420,9 @@ function postRows(
     const at = row.length - row.trimStart().length;
     return row.startsWith(continued, at) ? row.slice(0, at) + dimMark + row.slice(at + continued.length) : row;
   });
-  return [colouredTop, ...parts].map((row) => (style.row === '' ? row : `${style.row}${row}${SGR.reset}`));
+  return [colouredTop, ...parts]
+    .map((row) => withStyles(row, appearance.theme, style.row))
+    .map((row) => (style.row === '' ? row : `${style.row}${row}${SGR.reset}`));
 }
 
 /** What stands before and after the nick: `* bob waves`, `-bob- done`, `bob: hi`. */

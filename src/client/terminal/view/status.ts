@@ -2,7 +2,9 @@
  * What the banner and the status line say: what is wrong with the connection or the history, or else that the window is up to
  * date. Pure.
  */
+
 import { counted, formatDuration } from '../../../lib/format';
+import { typingWords } from '../../model/attention';
 import { isLogLine, type Line, linesBefore } from '../../model/lines';
 import type { List } from '../../model/list';
 import type { ChatModel } from '../../model/model';
@@ -21,6 +23,8 @@ const HEADLINES: Readonly<Record<ChatModel['link']['state'], string>> = {
   'no-majority': 'NO MAJORITY',
   slowed: 'SLOWED DOWN',
 };
+
+const HINT = 'F1 help';
 
 /** Windows with fewer rows have no banner. The status line shows its text instead. */
 export const BANNER_FROM_ROWS = 8;
@@ -85,7 +89,13 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const served = server === 0 ? 'no server' : `server ${server}`;
   const completeness = completenessOf(chat);
   const line = ` ${where} | ${served}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
-  return row(SGR.reverse, cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line);
+  const shown = cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line;
+  const typing = printableLine(typingWords(chat));
+  // The right end is never blank: some terminals and recordings drop blanks at the end of a row, and their colour with them.
+  const right = typing || HINT;
+  const left = columns - cellsOf(right) - 1;
+  if (typing === '' && cellsOf(shown) >= left) return row(SGR.reverse, shown);
+  return row(SGR.reverse, `${padTo(shown, Math.max(0, left))} ${right}`);
 }
 
 /** Whether the window has every line of the log that is for this person, in few words; '' if the banner says it. */

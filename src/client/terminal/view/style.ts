@@ -1,11 +1,12 @@
 /** Colours and glyphs. */
 import type { ThemeName } from '../../../config/preferences';
-import { hashOfNick } from '../../text/events';
+import { colourNumber } from '../../text/events';
 
 export const SGR = {
   reset: '\u001b[0m',
   bold: '\u001b[1m',
   dim: '\u001b[2m',
+  italic: '\u001b[3m',
   reverse: '\u001b[7m',
   red: '\u001b[31m',
   /** White on red, for what must not be overlooked. */
@@ -34,6 +35,12 @@ export interface Glyphs {
   readonly continued: string;
   /** Stands before the quotation above a reply. */
   readonly quoted: string;
+  /** Stand before a line of code, a quotation, and an item of a list. */
+  readonly code: string;
+  readonly quotation: string;
+  readonly bullet: string;
+  /** Stands behind the name of a private room. */
+  readonly private: string;
   /** Marks the message that was picked, or that `/goto` found. */
   readonly highlighted: string;
   /** Marks a room with an unsent draft. */
@@ -57,6 +64,10 @@ export const UNICODE_GLYPHS: Glyphs = {
   failed: '✗',
   continued: '┊',
   quoted: '┌',
+  code: '│',
+  quotation: '▎',
+  bullet: '•',
+  private: '🔒',
   highlighted: '▸',
   draft: '✎',
   moreAbove: '↑',
@@ -70,6 +81,10 @@ export const ASCII_GLYPHS: Glyphs = {
   failed: 'x',
   continued: '|',
   quoted: '/',
+  code: ':',
+  quotation: '>',
+  bullet: '-',
+  private: '(p)',
   highlighted: '>',
   draft: '*',
   moreAbove: '^',
@@ -85,13 +100,20 @@ const NICK_COLOURS: Readonly<Record<ThemeName, readonly string[]>> = {
   none: [''],
 };
 
+export const CODE_STYLES: Readonly<Record<ThemeName, string>> = {
+  dark: '\u001b[38;5;180m',
+  light: '\u001b[38;5;94m',
+  '16': '\u001b[36m',
+  none: '\u001b[4m',
+};
+
 /** Colours by their number among the terminal's 256. */
 function indexed(...colours: readonly number[]): readonly string[] {
   return colours.map((colour) => `\u001b[38;5;${colour}m`);
 }
 
-/** A nick has the same colour on every screen with the same theme. */
-export function colourOf(nick: string, theme: ThemeName): string {
+/** A nick has the same colour on every screen with the same theme. @param nicks as for `colourNumber` */
+export function colourOf(nick: string, theme: ThemeName, nicks: readonly string[] = []): string {
   const colours = NICK_COLOURS[theme];
-  return colours[hashOfNick(nick) % colours.length] ?? '';
+  return colours[colourNumber(nick, nicks, colours.length)] ?? '';
 }

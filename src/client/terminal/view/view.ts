@@ -1,8 +1,10 @@
 /** The window's state as rows of text for each pane. Pure. Only the window adds colours; text of others is made safe. */
+
 import { isConversation, roomLabel } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
+import { countsOf } from '../../model/attention';
 import type { ChatModel } from '../../model/model';
-import type { Person, RoomModel } from '../../model/room';
+import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
 import type { Place } from '../input/draft';
 import type { WindowState } from '../state';
@@ -52,7 +54,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     banner: layout.banner > 0 ? [bannerRow(state)] : [],
     status: statusRow(state, whereabouts(chat, layout), layout.banner > 0),
     conversation: conversationRows(state, layout, glyphs),
-    title: `${SGR.bold}${padTo(titleOf(chat), size.columns)}${SGR.reset}`,
+    title: `${SGR.bold}${padTo(titleOf(chat, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
     people: peopleRows(chat.current, layout, theme),
     input,
@@ -65,15 +67,16 @@ export function view(state: WindowState, glyphs: Glyphs): View {
 }
 
 /** The room and its topic; or the other person of a conversation, and whether they are here, if a room has them both. */
-function titleOf(chat: ChatModel): string {
-  const { name, topic } = chat.current;
+function titleOf(chat: ChatModel, glyphs: Glyphs): string {
+  const { name, topic, isPrivate, level } = chat.current;
   const partner =
     isConversation(name) &&
     roomsOf(chat)
       .flatMap(({ people }) => people)
       .find(({ nick }) => `@${nick}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
-  return ` ${printableLine(roomLabel(name))}${about === '' ? '' : ` · ${about}`}`;
+  const remarks = [isPrivate && 'private', level === 'muted' && level, about].filter(Boolean);
+  return ` ${[printableLine(roomLabel(name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
 }
 
 /** The rows of the room, or of the overlay that covers it. The menu of a completion takes the last rows. */
@@ -82,7 +85,11 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
   const { menu, preferences, current } = chat;
   const rows = overlay
     ? overlayRows(overlay, state, layout)
-    : visibleRows(current, { glyphs, theme: preferences.theme }, paneOf(state, layout));
+    : visibleRows(
+        current,
+        { glyphs, theme: preferences.theme, nicks: nicksOf(current, chat.nick) },
+        paneOf(state, layout),
+      );
   if (!menu) return rows;
   const last = menuRows(menu, layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
@@ -93,7 +100,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
 
 /** The room's name, and how many rooms have mentions. */
 function windowTitleOf(chat: ChatModel): string {
-  const withMentions = roomsOf(chat).filter(({ mentions }) => mentions > 0).length;
+  const withMentions = roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length;
   const where = truncate(printableLine(roomLabel(chat.current.name)), MAX_TITLE_CELLS);
   return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}synod`;
 }
@@ -113,26 +120,41 @@ export function firstListedRoom(chat: ChatModel, height: number): number {
 }
 
 function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: number, glyphs: Glyphs): string {
-  const { name, unread, mentions } = room;
+  const { name, isPrivate, level } = room;
+  const { unread, mentions } = countsOf(room);
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = draft + (unread > 0 ? ` ${unread}` : '') + (mentions > 0 ? ` !${mentions}` : '');
-  const label = padTo(`${index + 1} ${printableLine(roomLabel(name))}`, Math.max(0, width - cellsOf(count))) + count;
-  const style = isCurrent ? SGR.reverse : mentions > 0 ? SGR.bold + SGR.red : unread > 0 ? SGR.bold : '';
+  const lock = isPrivate ? ` ${glyphs.private}` : '';
+  const named =
+    truncate(`${index + 1} ${printableLine(roomLabel(name))}`, Math.max(0, width - cellsOf(lock + count))) + lock;
+  const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
+  const style = isCurrent
+    ? SGR.reverse
+    : mentions > 0
+      ? SGR.bold + SGR.red
+      : unread > 0
+        ? SGR.bold
+        : level === 'muted'
+          ? SGR.dim
+          : '';
   return `${style}${truncate(label, width)}${SGR.reset}`;
 }
 
 /** The list of people: as many as fit, and how many more there are. */
-function peopleRows({ people }: RoomModel, { people: width, height }: Layout, theme: ThemeName): readonly string[] {
+function peopleRows(room: RoomModel, { people: width, height }: Layout, theme: ThemeName): readonly string[] {
   // People who are not away or offline come first, because the end may be cut off.
-  const rows = [...people]
-    .sort((a, b) => Number(isAbsent(a)) - Number(isAbsent(b)) || (a.nick < b.nick ? -1 : 1))
-    .map((person) => personRow(person, width, theme));
-  return rows.length <= height ? rows : [...rows.slice(0, height - 1), `and ${rows.length - height + 1} more`];
+  const sorted = [...room.people].sort(
+    (a, b) => Number(isAbsent(a)) - Number(isAbsent(b)) || (a.nick < b.nick ? -1 : 1),
+  );
+  const rows = sorted
+    .slice(0, height)
+    .map((person) => personRow(person, width, colourOf(person.nick, theme, nicksOf(room, ''))));
+  return sorted.length <= height ? rows : [...rows.slice(0, height - 1), `and ${sorted.length - height + 1} more`];
 }
 
-function personRow(person: Person, width: number, theme: ThemeName): string {
+function personRow(person: Person, width: number, colour: string): string {
   const nick = (person.operator ? '@' : '') + printableLine(person.nick);
-  if (!isAbsent(person)) return colourOf(person.nick, theme) + padTo(nick, width) + SGR.reset;
+  if (!isAbsent(person)) return colour + padTo(nick, width) + SGR.reset;
   const why = ` ${absence(person)}`;
   return SGR.dim + padTo(truncate(nick, Math.max(1, width - why.length)) + why, width) + SGR.reset;
 }
@@ -156,9 +178,10 @@ function whereabouts(chat: ChatModel, layout: Layout): string {
 /** The numbers of rooms with unread lines that are not in the visible list of rooms. Those with mentions come first. */
 function unlistedUnread(chat: ChatModel, { rooms: width, height }: Layout): string {
   const first = width > 0 ? firstListedRoom(chat, height) : chat.rooms.size;
-  const unlisted = roomsOf(chat).flatMap(({ key, unread, mentions }, at) => {
+  const unlisted = roomsOf(chat).flatMap((room, at) => {
+    const { unread, mentions } = countsOf(room);
     const isListed = at >= first && at < first + height;
-    return unread > 0 && key !== chat.current.key && !isListed ? [{ number: at + 1, mentions }] : [];
+    return unread > 0 && room.key !== chat.current.key && !isListed ? [{ number: at + 1, mentions }] : [];
   });
   const withMentions = unlisted.filter(({ mentions }) => mentions > 0).map(({ number }) => `${number}!`);
   const others = unlisted.filter(({ mentions }) => mentions === 0).map(({ number }) => `${number}`);

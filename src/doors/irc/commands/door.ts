@@ -94,8 +94,6 @@ function supportOf({ door }: Connection): readonly string[] {
     `MONITOR=${MAX_MONITORED}`,
     `CHATHISTORY=${MAX_LINES}`,
     'MSGREFTYPES=msgid,timestamp',
-    // Who is typing is no event for the log.
-    'CLIENTTAGDENY=typing',
   ];
 }
 

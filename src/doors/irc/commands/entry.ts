@@ -1,5 +1,7 @@
 /** What a command of IRC is. */
+
 import type { Refusal } from '../../../chat/events';
+import { conversationName } from '../../../chat/names';
 import type { Connection } from '../connection';
 import type { Answer, Tags } from '../message';
 import { ERR } from '../numerics';
@@ -71,7 +73,8 @@ export function targetsIn(connection: Connection, reply: Reply, text: string, mo
   return all.slice(0, most);
 }
 
-/** The room that a client names, without the `#`; undefined: the name is none of a room. */
+/** The room that a client names, without the `#`; `@bob,carol` for `#bob+carol`; undefined: the name is no channel. */
 export function roomIn(target: string): string | undefined {
+  if (/^#[^+]+(\+[^+]+)+$/.test(target)) return conversationName(target.slice(1).split('+'));
   return target.startsWith('#') && target.length > 1 ? target.slice(1) : undefined;
 }

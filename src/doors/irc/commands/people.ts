@@ -7,6 +7,7 @@ import { hostOf, type Who, whoOf } from '../cache';
 import type { Connection } from '../connection';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
+import { targetOf } from '../relay';
 import { plain } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn } from './entry';
 import { prefixOf } from './rooms';
@@ -63,7 +64,7 @@ function describe(connection: Connection, row: PersonRow, room: string | undefin
   const isOfCluster = isOperator || (room === undefined && operator);
   const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
   const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
-  const shown = room === undefined ? '*' : `#${connection.rooms.get(fold(room)) ?? room}`;
+  const shown = room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room);
   return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
 }
 

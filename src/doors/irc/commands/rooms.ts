@@ -2,12 +2,21 @@
 
 import type { Command } from '../../../chat/commands';
 import type { PersonRow } from '../../../chat/features/membership';
-import { badRoom, fold, matches, roomName } from '../../../chat/names';
+import {
+  badRoom,
+  conversationName,
+  fold,
+  isConversation,
+  isGroup,
+  matches,
+  nicksIn,
+  roomName,
+} from '../../../chat/names';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
-import { MODES } from '../relay';
+import { MODES, targetOf } from '../relay';
 import { plain } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 import { tellReadMarker } from './history';
@@ -35,16 +44,19 @@ export const ROOM_COMMANDS: Commands = {
 /** The topic of a room and who is there, as a client gets it when it joins. */
 export async function showRoom(connection: Connection, room: string, send: (answer: Answer) => void): Promise<void> {
   const [found, rows] = await Promise.all([connection.session.query('rooms', room), learnMembers(connection, room)]);
+  const target = targetOf(room);
   const text = found?.[0]?.topic ?? '';
-  if (text !== '') sendTopic(connection, `#${room}`, text, send);
-  sendNames(connection, `#${room}`, rows, send);
-  if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, `#${room}`, send);
-  send(connection.numeric(RPL.ENDOFNAMES, `#${room}`, 'End of /NAMES'));
+  if (text !== '') sendTopic(connection, target, text, send);
+  sendNames(connection, target, rows, send);
+  if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, target, send);
+  send(connection.numeric(RPL.ENDOFNAMES, target, 'End of /NAMES'));
   connection.unshown.delete(room);
 }
 
 /** Asks who is in a room, and notes it for all connections. */
 export async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly PersonRow[]> {
+  // Others have other names for a conversation, and the same name for other ones.
+  if (isConversation(room)) return (await session.query('names', room)) ?? [];
   // So that other connections know that somebody asks.
   if (!cache.knowsMembers(room)) cache.setMembers(room, []);
   const rows = await session.query('names', room);
@@ -88,6 +100,11 @@ export function prefixOf({ operator, speaker }: PersonRow, all: boolean): string
 
 async function join(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
   for (const target of targetsIn(connection, reply, targets, MAX_ROOMS)) {
+    const group = isGroup(roomIn(target) ?? '') ? conversationName(nicksIn(roomIn(target) ?? ''), connection.nick) : '';
+    if (isGroup(group)) {
+      await connection.enterGroup(group);
+      continue;
+    }
     const room = roomIn(target) && roomName(target, connection.door.names);
     if (!room) {
       const why = target.startsWith('#') ? badRoom(target, connection.door.names).message : `rooms begin with #`;
@@ -115,6 +132,8 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
 
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
   for (const target of targetsIn(connection, reply, targets, MAX_ROOMS)) {
+    // Nobody leaves a conversation. Its next line opens the channel again.
+    if (isGroup(roomIn(target) ?? '') && connection.leaveGroup(roomIn(target) ?? '', text)) continue;
     const outcome = await connection.postExpecting(
       { type: 'leave', room: roomIn(target) ?? target, text: plain(text) },
       reply,

@@ -1,6 +1,8 @@
 /** All commands of IRC that the door knows. */
+
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
+import { ATTENTION_COMMANDS } from './attention';
 import { DOOR_COMMANDS } from './door';
 import type { Call, CommandEntry, Commands } from './entry';
 import { HISTORY_COMMANDS } from './history';
@@ -15,6 +17,7 @@ const COMMANDS: Commands = {
   ...ROOM_COMMANDS,
   ...PEOPLE_COMMANDS,
   ...HISTORY_COMMANDS,
+  ...ATTENTION_COMMANDS,
   ...DOOR_COMMANDS,
   HELP: { help: 'HELP [command]: the commands, or one of them', run: help },
   HELPOP: { help: 'HELPOP [command]: the same as HELP', run: help },

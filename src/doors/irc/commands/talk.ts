@@ -3,7 +3,7 @@
 import type { Command } from '../../../chat/commands';
 import type { LineKind } from '../../../chat/features/lines';
 import { refuseTags } from '../../../chat/features/lines';
-import { fold, isService } from '../../../chat/names';
+import { fold, isConversation, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
 import { MAX_LINES } from '../capabilities';
@@ -12,7 +12,7 @@ import { lineOfId } from '../ids';
 import { type Answer, formatTags, parseTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { JOINTS } from '../relay';
-import { clientTags, commandOf, targetIn, withoutReply } from '../tag-messages';
+import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 import { HOW_TO_LOG_IN } from './login';
@@ -75,6 +75,9 @@ function post(
   { text, kind }: { readonly text: string; readonly kind: LineKind },
 ): void {
   const own = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
+  const marks = formatTags(own);
+  // The line matters more than its tags.
+  const unfit = marks === '' ? undefined : refuseTags(marks, connection.door);
   if (targets.length > 1) reply.begin();
   const outcomes = targets.map(async (target) => {
     const room = roomIn(target);
@@ -82,13 +85,10 @@ function post(
     const correction =
       kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
     if (correction) return change(connection, correction, reply, target);
-    const answered = targetIn(name, own);
-    const marks = formatTags(answered === undefined ? own : withoutReply(own));
-    // The line matters more than its tags.
-    const unfit = marks === '' ? undefined : refuseTags(marks, connection.door);
-    const line = { text, kind, tags: unfit ? undefined : marks || undefined, target: answered };
-    const command: Command =
-      room === undefined ? { type: 'direct', nick: target, ...line } : { type: 'say', room, ...line };
+    const line = { text, kind, ...(marks !== '' && !unfit && { tags: marks, target: targetIn(name, own) }) };
+    const command: Command = isConversation(name)
+      ? { type: 'direct', nick: name.slice(1), ...line }
+      : { type: 'say', room: name, ...line };
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
     if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
     if (unfit) {
@@ -126,8 +126,9 @@ function refusedLine(connection: Connection, target: string, error: ErrorEvent):
 }
 
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
-  // Who is typing is no event for the log. ISUPPORT says so.
-  const marks = new Map([...clientTags(tags)].filter(([name]) => name !== '+typing'));
+  const marks = new Map([...clientTags(tags)].filter(([name]) => name !== TYPING));
+  const [first = ''] = listOf(targets);
+  if (tags.has(TYPING)) connection.session.typing(roomIn(first) ?? `@${first}`, tags.get(TYPING) === 'active');
   if (marks.size === 0) return reply.end();
   const outcomes = targetsIn(connection, reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomIn(target) ?? `@${target}`;

@@ -1,0 +1,100 @@
+/** What calls for a person: the level of each room, what they have not read, and whether those whom they mention will read it. */
+import { count, flag, oneOf, text } from '../../lib/schema';
+import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../checks';
+import { command, feature, listed, query, type Result } from '../feature';
+import { Level, MAX_LEVELS, usualLevel } from '../levels';
+import { MAX_IN_CONVERSATION } from '../limits';
+import { isConversation, roomLabel } from '../names';
+import type { Person } from '../people';
+import { listenersOf } from '../rooms';
+import type { ChatState } from '../state';
+import { withReason } from '../text';
+import { listOwnRooms } from './read-markers';
+
+/** Nobody else sees it. */
+const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
+  const { application, state, person } = request;
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  const others = levelsOf(state, person).filter((one) => one.room !== room.key);
+  const isUsual = level === usualLevel(room.key);
+  if (!isUsual && others.length >= MAX_LEVELS) {
+    return { code: 'list-full', message: `${MAX_LEVELS} of your rooms have an unusual level, the most allowed` };
+  }
+  person.levels = isUsual ? others : [...others, { room: room.key, level }];
+  application.newLevels.add(person.key);
+  application.work.addOutcomes(person.levels.length);
+});
+
+/** Without those of rooms that the person has left. */
+function levelsOf({ roomsByKey }: ChatState, { levels, rooms }: Person): Person['levels'] {
+  return levels.filter(({ room }) => (isConversation(room) ? roomsByKey : rooms).has(room));
+}
+
+/** The rows of the query `levels`. */
+export function levelRows(state: ChatState, key: string): readonly { readonly room: string; readonly level: Level }[] {
+  const person = state.people.get(key);
+  return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({ room: state.nameFor(key, room), level }));
+}
+
+/** The rooms and conversations that do not have the usual level. After a change, a server answers without being asked. */
+const levels = query(
+  'levels',
+  { room: text, level: Level },
+  {
+    answer: ({ state, person }) => levelRows(state, person),
+    words: (rows) =>
+      listed(
+        'levels other than mentions in rooms, and all in conversations',
+        rows.map(({ room, level }) => `${roomLabel(room)}: ${level}`),
+      ),
+  },
+);
+
+/** The rooms of the person, and their conversations with unread lines, unless they are muted. `read`: the last line read. */
+const unread = query(
+  'unread',
+  { name: text, lines: count, read: count },
+  {
+    answer: ({ state, person }) => {
+      const muted = new Set(levelRows(state, person).flatMap(({ room, level }) => (level === 'muted' ? [room] : [])));
+      return listOwnRooms(state, person).filter(({ name }) => !muted.has(name));
+    },
+    scans: ({ state, person }) => state.conversations(person).length,
+    words: (rows) =>
+      listed(
+        'unread lines',
+        rows.map(({ name, lines, read }) => `${roomLabel(name)}: ${lines - read}`),
+      ),
+  },
+);
+
+/** Those of some people who will not read a line now. The name is a room and their nicks: `lobby bob carol`. */
+const absent = query(
+  'absent',
+  { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
+  {
+    answer: (asking) => {
+      const { state } = asking;
+      const [name = '', ...nicks] = asking.name.split(' ', 1 + MAX_IN_CONVERSATION);
+      const room = readableRoom({ ...asking, name });
+      if (!room) return noSuchRoom(name);
+      return nicks.flatMap((nick) => {
+        const person = state.people.get(state.nicks.holderOf(nick) ?? '');
+        if (person?.state !== 'active') return [];
+        const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
+        const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
+        const hidden = isConversation(room.key) || room.rules.includes('invite-only');
+        return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
+      });
+    },
+    words: (rows) =>
+      rows.map(({ name, room, why, away, private: hidden }) => {
+        if (why !== 'outside') return withReason(`${name} is ${why}`, away);
+        if (isConversation(room)) return `${name} is not in this conversation, and cannot read it`;
+        return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not told'}; /invite ${name} asks them in`;
+      }),
+  },
+);
+
+export const attention = feature({ commands: [setLevel], queries: [levels, unread, absent] });

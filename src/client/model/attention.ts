@@ -1,0 +1,139 @@
+/** What calls for the person: the levels of their rooms, their inbox, and who is typing. Pure. */
+import { type Level, usualLevel } from '../../chat/levels';
+import { fold, isConversation } from '../../chat/names';
+import { linkTo } from '../commands/place';
+import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../session/events';
+import { TYPING_AGAIN_MS, TYPING_MS } from '../session/limits';
+import { latestOf } from '../session/mentions';
+import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
+import { ask, type Effect, noEffects, type Updated } from './effects';
+import { goToPlace } from './goto';
+import type { ChatModel } from './model';
+import type { RoomModel } from './room';
+import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, viewerOf } from './rooms';
+
+export interface Attention {
+  /** The levels that are not the usual ones, by key, for rooms that are opened later. */
+  readonly levels: ReadonlyMap<string, Level>;
+  /** The position of the log when the chat was first welcomed; undefined until then. */
+  readonly onlineAfter: number | undefined;
+  /** undefined unless the person looks at it. */
+  readonly inbox: Pick<InboxEvent, 'conversations' | 'lines'> | undefined;
+  /** Who else is typing, by the key of the room. `time`: when they last said so. */
+  readonly typists: readonly { readonly room: string; readonly nick: string; readonly time: number }[];
+  /** Where and when the others were last told that this person is typing. */
+  readonly typed: { readonly room: string; readonly time: number } | undefined;
+}
+
+export const NO_ATTENTION: Attention = {
+  levels: new Map(),
+  onlineAfter: undefined,
+  inbox: undefined,
+  typists: [],
+  typed: undefined,
+};
+
+/** How many people are known to be typing, at most, and how many of them are named. */
+const MAX_TYPISTS = 32;
+const MAX_NAMED = 2;
+/** The id of the question for levels that the person did not ask. */
+export const LEVELS_ID = 'levels';
+
+// ---- Levels -------------------------------------------------------------------------------------------------------
+
+export const ASK_LEVELS: Effect = ask({ type: 'query', what: 'levels', name: '' }, LEVELS_ID);
+
+const LEVEL_WORDS: Readonly<Record<Level, string>> = {
+  all: 'every line here notifies you',
+  mentions: 'only mentions notify you here',
+  muted: 'muted: nothing here notifies you, or counts as unread',
+};
+
+export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): ChatModel {
+  const levels = new Map(rows.map(({ room, level }) => [fold(room), level]));
+  return changeRooms({ ...model, levels }, (room) => {
+    const level = levels.get(room.key) ?? usualLevel(room.key);
+    return level === room.level ? room : { ...room, level };
+  });
+}
+
+/** Says what the level of the room in view has become, here or on another device. */
+export function tellLevel({ current: before }: ChatModel, model: ChatModel): ChatModel {
+  const { level } = model.current;
+  return level === before.level ? model : notice(model, LEVEL_WORDS[level]);
+}
+
+/** What lists of rooms show of a room. */
+export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> {
+  return room.level === 'muted' ? { unread: 0, mentions: 0 } : room;
+}
+
+// ---- The inbox ----------------------------------------------------------------------------------------------------
+
+/** A conversation with unread lines, or a line that mentions the person. */
+export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['lines'][number];
+
+/** Adds the loaded lines that mention the person in a way that servers do not know: by `@here`, or by a word of their own. */
+export function onInbox(model: ChatModel, { conversations, lines: found }: InboxEvent): ChatModel {
+  const viewer = viewerOf(model);
+  const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
+  const loaded = rooms.flatMap(({ lines }) =>
+    [...lines].filter((line): line is MessageEvent => line.type === 'message' && isMention(line, viewer)),
+  );
+  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((line) => [line.position, line]));
+  // The servers may not know yet how far the person has read here.
+  const lines = Array.from(all.values(), ({ unread, ...line }: InboxEvent['lines'][number]) => {
+    const read = findRoom(model, line.room)?.readThrough;
+    return (read === undefined ? unread : line.index > read) ? { ...line, unread: true as const } : line;
+  });
+  const waiting = conversations
+    .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
+    .filter(({ room, unread }) => unread > 0 && !isIgnored(viewer.ignored, room.slice(1)));
+  return { ...model, inbox: { conversations: waiting, lines: latestOf(lines) } };
+}
+
+/** Conversations come first, then the mentions, the latest first. */
+export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
+  return inbox ? [...inbox.conversations, ...inbox.lines.filter(({ deleted }) => !deleted).toReversed()] : [];
+}
+
+/** Closes the inbox, and shows what was chosen. */
+export function openItem(before: ChatModel, item: InboxItem): Updated {
+  const model = { ...before, inbox: undefined };
+  if ('position' in item) return goToPlace(model, linkTo(item.room, item.position));
+  return noEffects(showRoom(openRoom(model, item.room), item.room));
+}
+
+// ---- Typing -------------------------------------------------------------------------------------------------------
+
+export function onTyping(
+  model: ChatModel,
+  { room: name, nick, on }: Pick<TypingEvent, 'room' | 'nick' | 'on'>,
+): ChatModel {
+  const room = fold(name);
+  const others = model.typists.filter((one) => one.nick !== nick || one.room !== room);
+  const isShown = on && !isIgnored(model.preferences.ignored, nick);
+  return { ...model, typists: isShown ? [...others, { room, nick, time: model.time }].slice(-MAX_TYPISTS) : others };
+}
+
+/** Who is typing in the room that is shown, in words; '' if nobody is. */
+export function typingWords({ typists, current, time }: ChatModel): string {
+  // An absolute difference, because this machine's clock may have been set back.
+  const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
+  const nicks = here.map(({ nick }) => nick).sort();
+  if (nicks.length > MAX_NAMED) return 'several people are typing';
+  return nicks.length === 0 ? '' : `${nicks.join(' and ')} ${nicks.length === 1 ? 'is' : 'are'} typing`;
+}
+
+/** Tells the others now and then while a message is written, and when it is gone. Commands are nobody's business. */
+export function tellTyping(before: ChatModel, model: ChatModel): Updated {
+  const { typed, time, link } = model;
+  const { name: room, draft, draftId } = model.current;
+  if (draft === before.current.draft || draftId !== before.current.draftId || room === NO_ROOM) return noEffects(model);
+  const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
+  const sinceMs = typed?.room === room ? Math.abs(time - typed.time) : Number.POSITIVE_INFINITY;
+  // A posted line says by itself that the typing is over.
+  const isNews = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
+  const next = { ...model, typed: !on ? undefined : isNews ? { room, time } : typed };
+  return { model: next, effects: isNews && link.state === 'online' ? [{ type: 'typing', room, on }] : [] };
+}

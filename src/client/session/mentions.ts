@@ -1,0 +1,108 @@
+/** Whom a text mentions, and what the session asks about that: who will not read a mention, and what waits for the person. */
+
+import { MAX_IN_CONVERSATION } from '../../chat/limits';
+import { fold, isConversation } from '../../chat/names';
+import { splitAtCode } from '../text/code';
+import { type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
+import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
+import type { Questions } from './questions';
+
+/** Not the middle of an address for mail, or of a link. */
+const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})/gu;
+/** Match if a word is only part of a longer one: next to it is a letter, a digit, or a dot that does not end a sentence. */
+const GOES_ON_BEFORE = /[\p{L}\p{N}\p{M}_-]\.?$/u;
+const GOES_ON_BEHIND = /^\.?[\p{L}\p{N}\p{M}_-]/u;
+/** How many UTF-16 units these two look at. */
+const NEAR_UNITS = 3;
+
+/** After this time the writer hears again that somebody is absent, milliseconds. */
+const AGAIN_MS = 5 * 60_000;
+const MAX_REMEMBERED = 64;
+/** How many rooms are searched for the inbox, how many lines each may give, and how many it has. */
+const INBOX_ROOMS = 100;
+const INBOX_LINES = 50;
+
+/** Whether a text has one of these words outside of code. Ignores upper and lower case. */
+export function hasWord(text: string, words: readonly string[]): boolean {
+  const said = comparable(withoutCode(text));
+  return words.map(comparable).some((word) => {
+    for (let at = said.indexOf(word); word !== '' && at >= 0; at = said.indexOf(word, at + 1)) {
+      const [before, end] = [said.slice(Math.max(0, at - NEAR_UNITS), at), at + word.length];
+      if (!GOES_ON_BEFORE.test(before) && !GOES_ON_BEHIND.test(said.slice(end, end + NEAR_UNITS))) return true;
+    }
+    return false;
+  });
+}
+
+/** Whether a line is for everybody who is online. */
+export function isForAllHere({ text }: MessageEvent): boolean {
+  return text.includes('@') && hasWord(text, ['@here']);
+}
+
+function withoutCode(text: string): string {
+  return splitAtCode(text)
+    .filter((_, at) => at % 2 === 0)
+    .join(' ');
+}
+
+/** Makes texts comparable: some keyboards write an accented letter as two characters. */
+function comparable(text: string): string {
+  return text.normalize('NFC').toLowerCase();
+}
+
+export class Mentions {
+  /** When the servers were last asked about somebody in a room. */
+  private readonly asked = new Map<string, number>();
+
+  constructor(
+    private readonly questions: Questions,
+    private readonly emit: (event: InboxEvent) => void,
+  ) {}
+
+  /** A line of this session is in the log. If somebody whom it mentions will not read it now, an answer `absent` says so. */
+  onOwnLine({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
+    if (!text.includes('@')) return;
+    for (const [key, atMs] of this.asked) if (nowMs - atMs > AGAIN_MS) this.asked.delete(key);
+    const named = Array.from(withoutCode(text).matchAll(AT_NICK), ([, nick = '']) => fold(nick.replace(/\.+$/, '')));
+    const nicks = [...new Set(named)]
+      .filter((nick) => nick !== 'here' && !this.asked.has(`${room} ${nick}`))
+      .slice(0, MAX_IN_CONVERSATION);
+    const name = [room, ...nicks].join(' ');
+    if (nicks.length === 0 || this.asked.size >= MAX_REMEMBERED || name.length > MAX_NAME_UNITS) return;
+    for (const nick of nicks) this.asked.set(`${room} ${nick}`, nowMs);
+    if (this.questions.size < MAX_QUESTIONS) this.questions.askAbsent(name);
+  }
+
+  /** Searches the last lines of each room for the nick, one room after the other. */
+  inbox(nick: string, asking: { readonly after: number; readonly origin: Origin }): void {
+    const { questions } = this;
+    questions.askUnread(asking, (all) => {
+      const conversations = all
+        .filter(({ name }) => isConversation(name))
+        .map(({ name, lines, read }) => ({ room: name, unread: lines - read }));
+      const rooms = all.filter(({ name, lines }) => !isConversation(name) && lines > 0);
+      // Those with unread lines come last, and are searched first.
+      const left = rooms.sort((a, b) => Number(a.read < a.lines) - Number(b.read < b.lines)).slice(-INBOX_ROOMS);
+      const searchOn = (lines: InboxEvent['lines']): void => {
+        const room = left.pop();
+        if (!room) return this.emit({ type: 'inbox', conversations, lines, ...idOf(asking.origin) });
+        questions.askLines({ room: room.name, text: nick, before: 0, limit: INBOX_LINES }, (found) => {
+          const mentions = found
+            .filter((line) => (line.nickNow ?? line.nick) !== nick && hasWord(line.text, [nick]))
+            .map((line) => (line.index > room.read ? { ...line, unread: true as const } : line));
+          searchOn(latestOf([...lines, ...mentions]));
+        });
+      };
+      searchOn([]);
+    });
+  }
+}
+
+/** The lines that an inbox has room for, in their order. Unread ones do not give way to others. */
+export function latestOf(lines: InboxEvent['lines']): InboxEvent['lines'] {
+  const inOrder = (a: MessageEvent, b: MessageEvent) => a.position - b.position;
+  return lines
+    .toSorted((a, b) => Number(a.unread ?? false) - Number(b.unread ?? false) || inOrder(a, b))
+    .slice(-INBOX_LINES)
+    .sort(inOrder);
+}

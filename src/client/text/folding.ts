@@ -1,0 +1,24 @@
+/** A long message shows only its start, until somebody asks for the rest. */
+import { counted } from '../../lib/format';
+
+/** A message with more lines or UTF-16 units than this is folded, … */
+const MOST = { lines: 16, units: 2000 };
+/** … to so many. */
+const SHOWN = { lines: 10, units: 1000 };
+
+/** @returns undefined if the text is short. `rest`: how much is not shown, in words */
+export function folded(text: string): { readonly start: string; readonly rest: string } | undefined {
+  if (text.length <= MOST.units && text.split('\n', MOST.lines + 1).length <= MOST.lines) return undefined;
+  const start = text
+    .slice(0, SHOWN.units)
+    .replace(/[\ud800-\udbff]$/, '')
+    .split('\n', SHOWN.lines)
+    .join('\n');
+  let lines = 0;
+  for (let at = text.indexOf('\n', start.length); at >= 0; at = text.indexOf('\n', at + 1)) lines += 1;
+  if (/\n`{3,}$/.test(text.slice(-16))) lines -= 1;
+  return {
+    start,
+    rest: lines > 1 ? counted(lines, 'more line') : counted(text.length - start.length, 'more character'),
+  };
+}

@@ -1,0 +1,162 @@
+/**
+ * The Markdown of a message, as blocks and spans that the window and the page draw. Nothing ever becomes HTML. People paste logs and
+ * paths into a chat, so whatever is not clearly meant as Markdown stays as it was typed (ADR 38).
+ */
+import MarkdownIt from 'markdown-it';
+import { linksIn } from './links';
+
+export interface Span {
+  readonly text: string;
+  readonly bold?: boolean;
+  readonly italic?: boolean;
+  readonly code?: boolean;
+  /** Where it leads, with a harmless scheme. */
+  readonly href?: string | undefined;
+}
+
+export type Block = (
+  | { readonly type: 'text'; readonly spans: readonly Span[] }
+  | { readonly type: 'code'; readonly text: string }
+  | { readonly type: 'quote'; readonly blocks: readonly Block[] }
+  /** One item of a list. `mark`: `-`, `2.` and so on, as it was typed. */
+  | { readonly type: 'item'; readonly mark: string; readonly blocks: readonly Block[] }
+) & {
+  /** Whether an empty line comes before it. */
+  readonly isSpaced?: boolean;
+};
+
+type Token = ReturnType<Parser['parse']>[number];
+type Parser = InstanceType<typeof MarkdownIt>;
+
+/** The parser drops what is nested deeper. Such a text is read without quotations and lists. */
+const MAX_DEPTH = 12;
+/** So is a text with more UTF-16 units than this. Emphasis and links are read in so many of them. */
+const MAX_RICH_UNITS = 16_384;
+/** Most lines have nothing of Markdown. */
+const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|~~~|\d+[.)])/m;
+/** `>= 5`, `>_<` */
+const NO_QUOTATION = /^[ \t]*>[=_<.:]/m;
+/** After this, `*` and `_` belong to a word, a product or a path. */
+const GLUED = /[\w/\\.]$/;
+
+const FLAT = newParser([]);
+const NESTED = newParser(['blockquote', 'list']);
+
+function newParser(more: readonly string[]): Parser {
+  const parser = new MarkdownIt('zero', { maxNesting: MAX_DEPTH });
+  parser.enable(['fence', 'backticks', 'emphasis', 'link', ...more]).disable('inline');
+  parser.normalizeLink = (address) => address;
+  parser.validateLink = (address) =>
+    !/\s/.test(address) && linksIn(address).length === 1 && /^(https?|synod|mailto):/i.test(address);
+  // A line without the mark of a quotation or the indent of a list is an answer to it, and no part of it.
+  parser.block.ruler.before(
+    'paragraph',
+    'unmarked',
+    (state, line, _end, isAsking) =>
+      isAsking && (state.parentType === 'blockquote' || (state.sCount[line] as number) < state.blkIndent),
+    { alt: ['blockquote', 'paragraph'] },
+  );
+  // A backslash hides a mark. Elsewhere it is part of a path or a pattern, and in ¯\_(ツ)_/¯ it is an arm.
+  parser.inline.ruler.before('backticks', 'backslash', (state, isAsking) => {
+    const pair = state.src.slice(state.pos, state.pos + 2);
+    if (!/^\\[*`_]$/.test(pair)) return false;
+    if (!isAsking) state.pending += pair === '\\_' ? pair : pair.slice(1);
+    state.pos += 2;
+    return true;
+  });
+  return parser;
+}
+
+export function blocksOf(typed: string): readonly Block[] {
+  if (!MAY_BE_MARKED.test(typed)) return [{ type: 'text', spans: [{ text: typed }] }];
+  const text = withFencesAlone(typed);
+  const nested = text.length <= MAX_RICH_UNITS && !NO_QUOTATION.test(text) ? NESTED.parse(text, {}) : undefined;
+  const tokens = nested?.every(({ level }) => level < MAX_DEPTH - 1) ? nested : FLAT.parse(text, {});
+  return new Reader(text.split('\n'), tokens.values()).blocks();
+}
+
+/** What `/copy` takes of a message: its code if it has blocks of code, or else all of it. */
+export function copiedOf(text: string): string {
+  const codeIn = (blocks: readonly Block[]): readonly string[] =>
+    blocks.flatMap((block) => ('blocks' in block ? codeIn(block.blocks) : block.type === 'code' ? [block.text] : []));
+  const code = codeIn(blocksOf(text));
+  return code.length > 0 ? code.join('\n') : text;
+}
+
+/** In Slack a fence may share its line with text or code. This mends a message with one block that was written so. */
+function withFencesAlone(text: string): string {
+  const [before = '', code = '', after, more] = text.split('```', 4);
+  const isOneBlock = after !== undefined && more === undefined && code.includes('\n') && !text.includes('````');
+  if (!isOneBlock || /(^|\n)[ >*+-]+$/.test(before.slice(-MAX_DEPTH))) return text;
+  const start = before === '' || before.endsWith('\n') ? before : `${before}\n`;
+  const language = /^[\w+#.-]* *\n/.test(code) ? '' : '\n';
+  const end = after === '' || after.startsWith('\n') ? after : `\n${after.trimStart()}`;
+  return `${start}\`\`\`${language}${code}${code.endsWith('\n') ? '' : '\n'}\`\`\`${end}`;
+}
+
+/** Turns the parser's flat list of tokens into blocks. */
+class Reader {
+  private unitsLeft = MAX_RICH_UNITS;
+
+  constructor(
+    private readonly lines: readonly string[],
+    private readonly tokens: Iterator<Token>,
+  ) {}
+
+  /** Reads up to the end of the quotation, list or item that was begun. */
+  blocks(): readonly Block[] {
+    const blocks: Block[] = [];
+    for (let next = this.tokens.next(); !next.done; next = this.tokens.next()) {
+      const { type, markup, info, content, map, level, nesting } = next.value;
+      if (type.startsWith('paragraph')) continue;
+      if (nesting < 0) break;
+      const first = map?.[0] ?? 0;
+      const isSpaced = blocks.length > 0 && /^[\s>]*$/.test(this.lines[first - 1] ?? '');
+      if (type === 'fence') blocks.push({ type: 'code', text: content.replace(/\n$/, ''), isSpaced });
+      else if (type === 'blockquote_open') blocks.push({ type: 'quote', blocks: this.blocks(), isSpaced });
+      else if (type === 'list_item_open')
+        blocks.push({ type: 'item', mark: info + markup, blocks: this.blocks(), isSpaced });
+      else if (type === 'inline') {
+        const indent = level === 1 ? (/^[ \t]*/.exec(this.lines[first] ?? '')?.[0] ?? '') : '';
+        blocks.push({ type: 'text', spans: this.spans(indent + content), isSpaced });
+      } else for (const [at, item] of this.blocks().entries()) blocks.push(at === 0 ? { ...item, isSpaced } : item);
+    }
+    return blocks;
+  }
+
+  private spans(text: string): readonly Span[] {
+    this.unitsLeft -= text.length;
+    if (this.unitsLeft < 0) return [{ text }];
+    const tokens: Token[] = [];
+    FLAT.inline.parse(text, FLAT, {}, tokens);
+    return spansOf(tokens);
+  }
+}
+
+type Style = Omit<Span, 'text'>;
+
+function spansOf(tokens: readonly Token[]): readonly Span[] {
+  const spans: Span[] = [];
+  /** The style within each mark that is open. A mark that counts as text repeats the one before. */
+  const styles: Style[] = [{}];
+  let lastStyle: Style | undefined;
+  const add = (text: string, style: Style) => {
+    if (text === '') return;
+    spans.push({ ...style, text: style === lastStyle ? spans.pop()?.text + text : text });
+    lastStyle = style;
+  };
+  for (const token of tokens) {
+    const { type, markup, content, nesting } = token;
+    const style = styles.at(-1) as Style;
+    if (nesting < 0) {
+      styles.pop();
+      if (style === styles.at(-1)) add(markup, style);
+    } else if (type === 'link_open') styles.push({ ...style, href: String(token.attrGet('href')) });
+    else if (nesting === 0) add(content, type === 'code_inline' ? { ...style, code: true } : style);
+    else if (markup === '__' || (style === lastStyle && GLUED.test(spans.at(-1)?.text.slice(-1) ?? ''))) {
+      add(markup, style);
+      styles.push(style);
+    } else styles.push({ ...style, [type === 'strong_open' ? 'bold' : 'italic']: true });
+  }
+  return spans;
+}
