@@ -99,7 +99,7 @@ function drawn({ column, cells, text, foreground, background, bold, dim }: Run, 
   if (text.trim() === '') return box;
   // Blanks at an end count in some programs and not in others.
   const [before, after] = [text.length - text.trimStart().length, text.length - text.trimEnd().length];
-  const looks = `${bold ? ' font-weight="bold"' : ''}${dim ? ' opacity="0.6"' : ''}`;
+  const looks = `${bold ? ' style="font-weight:bold"' : ''}${dim ? ' opacity="0.6"' : ''}`;
   const length = fixed(width - (before + after) * CELL_WIDTH);
   const place = `x="${fixed(x + before * CELL_WIDTH)}" y="${fixed(y + BASELINE)}" textLength="${length}"`;
   return [

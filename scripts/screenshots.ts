@@ -5,6 +5,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { launchBrowser } from '../bench/lib/browser';
 import { freePorts } from '../bench/lib/ports';
 import { ChatWindow } from '../test/e2e/chat-window';
@@ -12,15 +13,19 @@ import { Cluster, synod } from '../test/e2e/cluster';
 import { screenSvg } from './screen-svg';
 
 const FOLDER = path.join(__dirname, '..', 'docs', 'screens');
+const TYPING_MS = 300;
 const SIZE = { columns: 100, rows: 24 };
 
-/** Who says what, in this order. */
+/** Who enters what, in this order, and what Alice sees then. */
 const TALK = [
-  ['bob', 'morning. who took server 3 down last night?'],
-  ['alice', 'nobody did: kill -9, on purpose'],
-  ['carol', 'and nobody here noticed'],
-  ['alice', 'one line says so, and that nothing was lost'],
-  ['bob', 'then I shall try it with the one that serves us'],
+  ['bob', 'morning. who took server 3 down last night?', /bob: morning/],
+  ['alice', 'nobody did: `kill -9`, on **porpose**', /✓ alice: nobody/],
+  ['alice', 's/porpose/purpose/', /purpose \(edited/],
+  ['carol', '/reply #1 and nobody here noticed', /carol: and nobody/],
+  ['bob', '/react heart', /❤/],
+  ['carol', 'the password for staging is tulip-4711', /tulip/],
+  ['carol', '/delete', /\(deleted/],
+  ['bob', '@alice shall I try it with yours? ```\rnpm run status\rkill -9 $PID\r```', /│ kill -9/],
 ] as const;
 
 async function run(): Promise<void> {
@@ -48,12 +53,23 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   if (!alice || !bob) return;
   alice.say('/topic what a majority agreed on');
   await alice.until(/set the topic/);
-  for (const [nick, line] of TALK) {
-    windows.get(nick)?.say(line);
-    await alice.until(new RegExp(`│.*${nick}: ${line.slice(0, 20)}`));
+  for (const [nick, line, seen] of TALK) {
+    // One by one, as several lines at once would be a paste.
+    for (const part of line.split('\r')) {
+      windows.get(nick)?.say(part);
+      await sleep(TYPING_MS);
+    }
+    await alice.until(seen);
   }
+  alice.say('/create plans');
+  await alice.until(/^ #plans/);
+  alice.say('/private on');
+  await alice.until(/#plans ◆/);
+  alice.say('/room lobby');
   bob.say('/msg alice do you see it, too?');
   await alice.until(/@bob +1 !1/);
+  windows.get('carol')?.write('go');
+  await alice.until(/carol is typing/);
   save('conversation', alice);
   const served = await alice.until(/\| server (\d)/);
   await cluster.signal(`server ${served}`, 'SIGKILL');

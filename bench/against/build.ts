@@ -5,7 +5,8 @@ import path from 'node:path';
 
 export const ROOT = path.join(__dirname, '..', '..');
 /** Below the packages of this checkout, so that a commit with the same packages finds them there. */
-const BUILDS = path.join(ROOT, 'node_modules', '.cache', 'synod-bench');
+/** Not below node_modules: there the compiler cannot name the types of packages. */
+const BUILDS = path.join(ROOT, 'dist-other');
 const LOCK = 'package-lock.json';
 
 /** @param commit its whole name @returns the folder @throws when it cannot be built */

@@ -72,6 +72,7 @@ export class Application implements Applied {
   readonly outcomes: Outcome[] = [];
   readonly gaps: Gap[] = [];
   readonly deferred = new Set<SessionId>();
+  readonly stale = new Set<SessionId>();
   readonly opened: Opened[] = [];
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
@@ -259,7 +260,9 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'group':
       return applyGroup(application, entry, NO_LINES);
     case 'checked':
-      return applyGroup(application, entry.group, entry.lines);
+      return isStale(state, entry)
+        ? skipStale(application, entry.group)
+        : applyGroup(application, entry.group, entry.lines);
     case 'erase':
       return; // It counts for the end of its round.
     case 'limits':
@@ -343,6 +346,22 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
   // A client cannot know outcomes that do not exist yet, even if it says so.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
   limitOutcomes(application, session);
+}
+
+/** A line may have been deleted and erased since it was looked up. The state no longer knows that, and an edit would bring text back. */
+function isStale(
+  { lastErasure, sessions }: ChatState,
+  { group, erasedAt }: Extract<Entry, { type: 'checked' }>,
+): boolean {
+  const isNew =
+    group.firstSeq + countOfAll(group.commands) - 1 >
+    (sessions.get(group.session)?.lastSeq ?? Number.POSITIVE_INFINITY);
+  return erasedAt !== lastErasure.round && isNew && group.commands.some(({ type }) => type === 'edit');
+}
+
+function skipStale({ state, stale }: Application, { session }: Group): void {
+  stale.add(session);
+  state.unerased.hasCopies = true;
 }
 
 /** Whether a command may have been applied before this round already. */

@@ -220,8 +220,8 @@ export const Entry = union(
   typed('members', { change: MemberChange }),
   /** It counts only while the audit room has so many lines. It adds one there, so a late copy does nothing. */
   typed('rescue', { rescue: Rescue, audited: count }),
-  /** A group, and the lines that its commands are about, as its server has found them. No client can send this. */
-  typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS) }),
+  /** A group, and the lines that its commands are about, as its server has found them after the erasure at round `erasedAt`. No client can send this. */
+  typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS), erasedAt: count }),
   /** After this round every server erases all that was deleted so far (erasure.ts). */
   typed('erase', {}),
 );

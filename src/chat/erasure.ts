@@ -52,7 +52,7 @@ export class Erasure {
   private lineCount = 0;
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
-  /** The log has got a late copy of commands, which may have a text that was erased before. */
+  /** The log has got a late copy of commands, or a late edit. That may have a text that was erased before. */
   hasCopies = false;
 
   constructor(stored?: StoredErasure) {

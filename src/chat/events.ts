@@ -145,6 +145,8 @@ export interface Applied {
   readonly gaps: readonly Gap[];
   /** Sessions with commands for which the round had no room. These have no outcome yet. */
   readonly deferred: ReadonlySet<SessionId>;
+  /** Sessions with commands whose lines have to be looked up again. These have no outcome yet, and the client sends them again. */
+  readonly stale: ReadonlySet<SessionId>;
   readonly work: Pick<Work, 'total' | 'fanOut'>;
   readonly opened: readonly Opened[];
   readonly closed: readonly Closed[];

@@ -128,9 +128,9 @@ export function newRoom(key: string, name: string, log: Pick<ChatState, 'positio
   };
 }
 
-/** Whose share a new room counts against. Rooms and groups outlive guests, so all guests have one share of them together. */
+/** Whose share a new room counts against. Rooms outlive guests, so all guests have one share of them together. */
 export function shareOf({ key, role }: Person, room: string): string {
-  return role === 'guest' && !(isConversation(room) && conversationOf(room).length === 2) ? 'guests' : key;
+  return role === 'guest' && !isConversation(room) ? 'guests' : key;
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */

@@ -66,6 +66,7 @@ export type Editable<View> = { -readonly [Field in keyof View]: View[Field] } & 
 const EMPTY_CHAIN = new Digest().hex();
 /** How much of the hash of their key names a person who has no nick any more. */
 const KEY_CHARS = 8;
+const FORGOTTEN = /^_[0-9a-f]{8}$/;
 /** How many ended sessions are remembered. Late copies of messages come within seconds. */
 const MAX_ENDED = 8192;
 
@@ -650,10 +651,14 @@ export class ChatState {
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
     if (others.length === nicks.length) return conversationKey(person, ...others);
     // Only people who were forgotten have a name that is nobody's nick.
-    if (!nicks.some((nick) => nick.startsWith('_'))) return undefined;
+    const unknown = nicks.filter((nick) => FORGOTTEN.test(nick));
+    if (others.length + unknown.length < nicks.length) return undefined;
     const name = conversationName(nicks, this.nickOf(person));
+    const length = 1 + person.length * (new Set([person, ...others]).size + unknown.length);
     const isNamed = (key: string) =>
-      conversationOf(key).some((one) => !this.people.has(one)) && this.nameFor(person, key) === name;
+      key.length === length &&
+      conversationOf(key).some((one) => !this.people.has(one)) &&
+      this.nameFor(person, key) === name;
     return this.conversations(person).find(isNamed);
   }
 

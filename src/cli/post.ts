@@ -71,7 +71,7 @@ export function messageOf(printed: string, isCode: boolean, mostBytes: number): 
   let end = whole.slice(-mostBytes);
   const cut = () => `${CUT}\n${framed(end.toWellFormed())}`;
   while (end !== '' && isLongerThan(cut(), mostBytes)) end = end.slice(Math.ceil((utf8Length(cut()) - mostBytes) / 3));
-  // From a whole line on, if there is one.
-  end = end.slice(end.trimEnd().indexOf('\n') + 1);
+  // From a whole line on, unless that leaves little.
+  end = end.slice(end.slice(0, end.length / 4).indexOf('\n') + 1);
   return cut();
 }

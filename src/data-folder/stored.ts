@@ -26,7 +26,7 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   const erased = await storage.erased();
   const files = new Set((await storage.list('history')).map(({ name }) => name));
   let damage = 'there is none';
-  let best: StoredServer | undefined;
+  const lacking: StoredServer[] = [];
   for (const file of (await storage.list('snapshots')).toReversed()) {
     const snapshot = await openStored(storage, file);
     if ('bad' in snapshot) {
@@ -36,11 +36,12 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     if (snapshot.round < log.first) break;
     const missing = snapshot.volumes.filter(({ name }) => !files.has(name));
     if (missing.length === 0) return { log, snapshot, missing, erased };
-    // It may have come from a peer, without all its volumes yet. Then an older one lacks fewer, and the log has the rest.
-    const isBetter = snapshot.round <= log.state.committed && missing.length < (best?.missing.length ?? Infinity);
-    if (isBetter) best = { log, snapshot, missing, erased };
+    lacking.push({ log, snapshot, missing, erased });
   }
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
+  // One that is ahead of the log may have come from a peer, without its volumes yet. It counts only if there is no other.
+  const within = lacking.filter(({ snapshot }) => (snapshot?.round ?? 0) <= log.state.committed);
+  const [best] = (within.length > 0 ? within : lacking).toSorted((a, b) => a.missing.length - b.missing.length);
   if (best) return best;
   const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
   throw new StorageError('corrupt', what);

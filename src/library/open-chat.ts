@@ -184,7 +184,7 @@ class OpenChat implements Chat {
   private onMessage(line: MessageEvent): void {
     const { type, room, round, author, session, seq, action, notice, invitation, tags, earlier, ...fields } = line;
     if (isConversation(room) || this.failure || this.state === 'closing') return;
-    const mentionsYou = hasWord(line.text, [this.nick]) || (!earlier && isForAllHere(line));
+    const mentionsYou = hasWord(line.text, [this.nick]) || (!earlier && isForAllHere(line.text));
     const message: Message = { ...fields, isAction: action === true, mentionsYou };
     if (this.state === 'joining') return void this.earlier.push(message);
     this.unread.push(message);

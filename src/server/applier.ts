@@ -91,6 +91,7 @@ export class Applier {
     this.presence.onChanged(result.changed);
     for (const person of result.newLevels) this.tellLevels(person);
     this.pay(result);
+    for (const session of result.stale) this.parts.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
     return result;

@@ -86,8 +86,10 @@ export class LogClock {
     this.heard.set(peer, { offsetMs: wallMs - this.nowMs, atMs: this.nowMs });
   }
 
-  /** A batch was applied. Followers adopt its times; the leader made them. */
+  /** A batch was applied. Followers adopt its times; the leader made them, unless an earlier leader did. */
   onApplied({ time, steady }: LogTime): void {
+    // The log's steady clock would stand still until this one has caught up.
+    if (this.leads) this.steady += Math.max(0, steady - this.now.steady);
     if (this.leads) return;
     this.isFromLog = true;
     this.time = time;

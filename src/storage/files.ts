@@ -128,14 +128,17 @@ export class KeptFiles {
       const names = (await this.disk.list(kind)).map((each) => `${kind}/${each}`);
       const path = [name + PART, name].find((each) => names.includes(each));
       if (path === undefined) return false;
+      // A file with its name is durable, unless `keep` has only just named it. A server that restores asks for all volumes.
+      const isDurable = path === name && this.making.size === 0;
       const isWhole = await using(await this.disk.open(path, false), async (file) => {
         if ((await file.size()) !== bytes) return false;
         const isKnown = path !== name && received?.bytes === bytes;
         const hash = isKnown ? hashText(received.hash) : await hashOf(file, bytes);
         if (!name.endsWith(hash)) return false;
-        await file.sync();
+        if (!isDurable) await file.sync();
         return true;
       });
+      if (isWhole && isDurable) return true;
       if (!isWhole) await this.disk.remove(path);
       else if (path !== name) await this.disk.rename(path, name);
       await this.disk.syncFolder(kind);

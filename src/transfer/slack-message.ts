@@ -29,7 +29,9 @@ const TOKEN = /[?&]t=xox[a-z]-[\w-]+/g;
 const REFERENCE = /<([@#!]|(?=[a-z][a-z\d+.-]*:\/\/|mailto:|tel:))([^<>|]+)(?:\|([^<>]*))?>/gi;
 /** Code, references and addresses have no emoji in them. The group is names of emoji, side by side. */
 const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?::[a-z0-9_+-]+:)+)/gs;
-const STYLES = { code: '`', strike: '~', italic: '_', bold: '*' } as const;
+/** Slack's bold, which in Markdown would be italics; or code, which stays as it is. */
+const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
+const STYLES = { code: '`', strike: '~', italic: '_', bold: '**' } as const;
 /** Where blocks of any kind have their words, in the order in which they are shown. */
 const WORDS = ['title', 'subtitle', 'caption', 'label', 'name', 'text', 'body', 'description', 'fields', 'author_name'];
 /** Settings, and what shows only after a click. */
@@ -80,7 +82,9 @@ class MessageReader {
       return names === undefined || isInWord ? whole : emojiOf(names);
     });
     return unescaped(
-      text.replace(REFERENCE, (_, sign: string, to: string, label = '') => this.reference(sign, to, label)),
+      text
+        .replace(BOLD_OR_CODE, (whole, bold) => (bold ? `*${whole}*` : whole))
+        .replace(REFERENCE, (_, sign: string, to: string, label = '') => this.reference(sign, to, label)),
     );
   }
 

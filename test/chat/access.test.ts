@@ -31,6 +31,7 @@ const COMMANDS = `
   delete             R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   delete:other       R..     RP.    ...      ...      ...    ...      ...      ...    ...     ...
   read               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  level              R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   join               RP.     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
   ask-in             R..     RP.    R..      R..      R..    ...      ...      ...    ...     ...
@@ -81,6 +82,11 @@ const QUESTIONS = `
   read               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   deliver            R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   markers            R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  levels             R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  unread             R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  absent             R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  typing             R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
+  typing:heard       R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   conversations      ...     ..C    ...      ...      ...    ...      ...      ...    ...     ...
   cluster            yes     yes    yes      yes      yes    yes      yes      yes    yes     yes
   people             yes     yes    yes      yes      yes    yes       .        .      .       .
@@ -157,7 +163,10 @@ function setScene(stage: Stage): void {
   speak(stage, 'said');
   for (const who of ['operator', 'owner', 'member', 'outsider', 'guest', 'removed', 'lost'] as const) {
     const marks = Object.values(PLACES).map((room): Command => ({ type: 'read', room, index: 1 }));
-    does(who, ...marks, { type: 'add-password', name: 'spare', code: code(`password of ${who}`) });
+    const levels = Object.values(PLACES).map(
+      (room): Command => ({ type: 'level', room, level: room === PLACES.C ? 'mentions' : 'all' }),
+    );
+    does(who, ...marks, ...levels, { type: 'add-password', name: 'spare', code: code(`password of ${who}`) });
   }
   for (const who of ['removed', 'lost']) does('operator', { type: 'role', who, role: 'operator' });
   does(
@@ -211,6 +220,7 @@ function commandsFor(room: string): Readonly<Record<string, Command>> {
     { type: 'delete', room, index: 1 },
     { type: 'erase-person', who, confirmed: true },
     { type: 'read', room, index: 1 },
+    { type: 'level', room, level: 'all' },
     { type: 'join', room },
     { type: 'ask-in', room, nick: 'erin' },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
@@ -274,7 +284,11 @@ describe('the command', () => {
         state.people.get(writer ?? '')?.number,
       ];
       const lines = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
-      const applied = state.apply(world.round, { time: 0, steady: 0, entries: [{ type: 'checked', group, lines }] });
+      const applied = state.apply(world.round, {
+        time: 0,
+        steady: 0,
+        entries: [{ type: 'checked', group, lines, erasedAt: 0 }],
+      });
       const isDone = verdicts(applied)[0] === 'ok';
       if (!isDone) expect(applied.runs).toHaveLength(0);
       return isDone;
@@ -321,7 +335,7 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
     return server.told.slice(before).flatMap(({ message }) => (message.type === 'error' ? [] : [message]));
   };
   const query = (name: string) => ask({ type: 'query', id: 1, what: question.split(':')[0] as QueryKind, name });
-  const lists = (name: string, wanted: string) => JSON.stringify(query(name)).includes(`"${wanted}"`);
+  const lists = (name: string, wanted: string) => new RegExp(`"${wanted}"(?!:)`).test(JSON.stringify(query(name)));
   const page = { id: 1, room, before: 0, limit: 100 };
   switch (question) {
     case 'history':
@@ -330,6 +344,19 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
       return textsIn(ask({ type: question, ...page, text: 'said', after: 0 })).includes(`said in ${room}`);
     case 'deliver':
       return textsIn(server.toldTo(numberOf(who), 'deliver')).includes(`later in ${room}`);
+    case 'typing':
+    case 'typing:heard': {
+      const isHeard = question === 'typing:heard';
+      const [writer, reader] = isHeard ? (['dora', who] as const) : ([who, 'dora'] as const);
+      const before = server.toldTo(numberOf(reader), 'typing').length;
+      server.request(numberOf(writer), {
+        type: 'typing',
+        room: isHeard && room === PLACES.C ? `@${who}` : room,
+        on: true,
+      });
+      server.pass(300);
+      return server.toldTo(numberOf(reader), 'typing').length > before;
+    }
     case 'history:audit':
       return ask({ type: 'history', ...page, room: '!audit' }).length > 0;
     case 'history:by-key': {
@@ -348,9 +375,12 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
     case 'names':
     case 'rules':
     case 'invited':
+    case 'absent':
       return query(room).length > 0;
     case 'rooms':
     case 'markers':
+    case 'levels':
+    case 'unread':
     case 'conversations':
       return lists('', room);
     case 'rooms:one':

@@ -1,9 +1,11 @@
 /** Random commands about nicks and devices, commands of operators, and ways to open a session. */
+
 import fc from 'fast-check';
 import { ACCESS_MODES } from '../../src/chat/access';
 import type { Command, Entry, Open } from '../../src/chat/commands';
 import { auditedLines } from '../../src/chat/features/people';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
+import { LEVELS } from '../../src/chat/levels';
 import { ROOM_RULES } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
@@ -86,6 +88,13 @@ export function personCommands(
       room: nick.map((called) => `@${called}`),
       text,
       next: fc.boolean(),
+    }),
+    fc.record({ type: fc.constant('level' as const), room, level: fc.constantFrom(...LEVELS) }),
+    fc.record({
+      type: fc.constant('direct' as const),
+      nick: fc.tuple(nick, nick).map(String),
+      text,
+      kind: fc.constant('message' as const),
     }),
     fc.record({ type: fc.constant('depart' as const), text }),
     fc.record({ type: fc.constant('role' as const), who, role: fc.constantFrom('operator', 'member') }),

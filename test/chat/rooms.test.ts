@@ -53,7 +53,9 @@ describe('a room', () => {
     world.does(BOB, leave('lobby', 'bye'));
     expect(listRooms(world.state, keyFor(ALICE), 'LOBBY')).toEqual(listRooms(world.state, keyFor(ALICE)));
     expect(listRooms(world.state, keyFor(ALICE), 'other')).toEqual([]);
-    expect(listRooms(world.state, keyFor(ALICE))).toEqual([{ name: 'lobby', topic: 'tea', members: 0 }]);
+    expect(listRooms(world.state, keyFor(ALICE))).toEqual([
+      { name: 'lobby', topic: 'tea', members: 0, private: false },
+    ]);
     world.join(ALICE, 'lobby');
     expect(world.say(ALICE, 'lobby', 'b').events[0]?.index).toBe(2);
   });
@@ -180,7 +182,7 @@ describe('a conversation', () => {
 
   test('works with oneself, and with somebody who is offline', () => {
     const world = World.withTwo();
-    expect(world.does(ALICE, direct('alice', 'note')).audiences).toEqual([[ALICE, ALICE].map(keyFor)]);
+    expect(world.does(ALICE, direct('alice', 'note')).audiences).toEqual([[keyFor(ALICE)]]);
     world.does(BOB, { type: 'close' });
     expect(world.does(ALICE, direct('bob', 'later')).audiences).toEqual([[ALICE, BOB].map(keyFor)]);
   });

@@ -206,13 +206,43 @@ function nextOf(state: ChatState, { session: first, back, unknown, commands }: E
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });
-  return lines.length > 0 ? { type: 'checked', group, lines } : group;
+  return lines.length > 0 ? { type: 'checked', group, lines, erasedAt: state.lastErasure.round } : group;
 }
 
 /** The results of a round as plain data. */
 export function told(applied: Applied): Applied {
-  const { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed, erasure } = applied;
-  return { round, time, runs, audiences, outcomes, gaps, deferred, work, opened, closed, changed, erasure };
+  const {
+    round,
+    time,
+    runs,
+    audiences,
+    outcomes,
+    gaps,
+    deferred,
+    work,
+    opened,
+    closed,
+    changed,
+    erasure,
+    newLevels,
+    stale,
+  } = applied;
+  return {
+    round,
+    time,
+    runs,
+    audiences,
+    outcomes,
+    gaps,
+    deferred,
+    work,
+    opened,
+    closed,
+    changed,
+    erasure,
+    newLevels,
+    stale,
+  };
 }
 
 /** The whole state as plain data, without what differs between servers: editions. */

@@ -33,7 +33,6 @@ const balancers = [{ id: 1, clients: 'tcp://127.0.0.1:1', servers: 'tcp://127.0.
 test('every valid configuration gives consistent limits above 0', () => {
   fc.assert(
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
-      if (brokenRelations({ servers: [], balancers, limits }).length > 0) return;
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
           // With 0, only operators invite.
@@ -45,7 +44,7 @@ test('every valid configuration gives consistent limits above 0', () => {
 });
 
 test('the defaults are valid, and are those of a client without a configuration', () => {
-  expect(brokenRelations({ servers: [], balancers, limits: DEFAULT_LIMITS })).toEqual([]);
+  expect(brokenRelations({ servers: [], balancers })).toEqual([]);
   expect(defaultLimits()).toEqual(limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS));
   expect(defaultLimits().paxos).toEqual(DEFAULT_PAXOS_LIMITS);
   const { timeouts, limits } = clusterSchema.shape;
@@ -55,7 +54,6 @@ test('the defaults are valid, and are those of a client without a configuration'
 test('the lowest and the highest settings give consistent limits', () => {
   const least = { electionTimeoutMs: 200 };
   const most = mapLimits(([, max]) => max);
-  expect(brokenRelations({ servers: [], balancers, limits: most })).toEqual([]);
   const { server, balancer } = limitsOf(least, most);
   expect(server.beatMs).toBeLessThanOrEqual(balancer.deadAfterMs / 2);
 });
@@ -72,7 +70,7 @@ test.each(NAMES)('%s has a lowest and a highest value, and nothing beyond them i
 test('each setting has an effect', () => {
   const before = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   for (const name of NAMES) {
-    expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, [name]: DEFAULT_LIMITS[name] + 1 })).not.toEqual(before);
+    expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, [name]: DEFAULT_LIMITS[name] - 1 })).not.toEqual(before);
   }
 });
 
@@ -82,8 +80,11 @@ test('with the defaults, the queues of a server fit into its memory', () => {
   expect(server.pendingBytesOfAll + server.waitingBytes + readings).toBeLessThanOrEqual(QUEUES_BYTES);
 });
 
+test('small rounds make the longest message shorter', () => {
+  expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, batchBytes: 8192 }).chat.textBytes).toBe(4096);
+});
+
 test('inconsistent limits are noticed', () => {
-  expect(() => limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, snapshotBytes: 5000 })).toThrow('fits in a batch');
   expect(() => limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, textBytes: 70_000 })).toThrow('the log accepts');
 });
 

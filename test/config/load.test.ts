@@ -68,7 +68,7 @@ describe('a configuration is accepted', () => {
     const config = load(written((config) => delete config.storage));
     expect(config.storage).toBe('disk');
     expect([config.limits.paxos.electionTimeoutMs, config.limits.balancer.deadAfterMs]).toEqual([400, 1000]);
-    expect(config.limits.chat.textBytes).toBe(4096);
+    expect(config.limits.chat.textBytes).toBe(65_536);
     expect(config.limits.paxos).toMatchObject({ heartbeatMs: 50, windowRounds: 8, batchBytes: 262_144 });
   });
 
@@ -294,13 +294,6 @@ describe('a configuration is refused with', () => {
         config.timeouts = { electionTimeoutMs: 100 };
       },
       'timeouts.electionTimeoutMs: found 100, allowed: a whole number of milliseconds from 200 to 600000',
-    ],
-    [
-      'snapshots of less than the longest message',
-      (config) => {
-        config.limits = { textBytes: 65_536, snapshotBytes: 65_536 };
-      },
-      'limits.snapshotBytes: found 65536, allowed: at least 69632 (limits.textBytes and 4096 more)',
     ],
   ])('%s', (_, change, line) => {
     expect(problems(written(change))).toEqual([line]);

@@ -76,6 +76,12 @@ test('a snapshot that lacks volumes gives way to an older one that has them: the
   expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: volumes });
 });
 
+test('the only snapshot after an erasure counts, though it lacks a volume and the log on disk is not as far', async () => {
+  const { disk, load } = await storeWith([8], { first: 5, committed: 6 });
+  await remove(disk, 'history', 0);
+  expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: [expect.anything()] });
+});
+
 test('a snapshot that lacks volumes gives way to a log that has all rounds', async () => {
   const { disk, load } = await storeWith([5]);
   await remove(disk, 'history', 0);

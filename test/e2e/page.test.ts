@@ -107,7 +107,7 @@ async function say(page: Page, text: string): Promise<void> {
 
 const sees = (page: Page, text: string | RegExp, where = '.lines') =>
   page.locator(where).getByText(text).first().waitFor();
-const shown = async (page: Page, where = '.message p') => (await page.locator(where).allTextContents()).join('\n');
+const shown = async (page: Page, where = '.message .text') => (await page.locator(where).allTextContents()).join('\n');
 
 /** Checks the page with axe, in both themes. Nothing may be wider than the screen. */
 async function inspect(page: Page, name: string): Promise<void> {
@@ -317,6 +317,9 @@ testPage(
     await page.click('.quote');
     await sees(page, /a thread in #lobby: 2 lines/);
     await inspect(page, 'reply');
+    await page.fill('textarea', 'typing');
+    await window.until(/bob is typing/);
+    await page.fill('textarea', '');
     await backUp();
     await cluster.untilEqual();
     for (const folder of [backup, ...cluster.serverIds.map(data)]) expect(filesWith(folder, SECRET)).not.toEqual([]);
@@ -339,6 +342,42 @@ testPage(
   },
   { servers: 3 },
 );
+
+testPage('code, emphasis and long messages are drawn; levels, the inbox and conversations of three work', async () => {
+  await cluster.client('ann').joined();
+  const page = await enter(await invite('bob'));
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  const trace = Array.from({ length: 50 }, (_, at) => `\tat frame${at}  (<b>.js:${at})`).join('\n');
+  const post = (input: string, ...flags: string[]) =>
+    synod(['post', '--config', cluster.config, '--nick', 'builder', ...flags], input);
+  expect(
+    (await post('**bold**, *soft*, `code` and [a plan](https://example.org) for @bob\n> quoted\n- one\n- two')).status,
+  ).toBe(0);
+  expect((await post(`${trace}\n`, '--code')).status).toBe(0);
+  await page.getByRole('button', { name: 'Show 41 more lines' }).waitFor();
+  expect(await page.locator('.text :is(strong, em, a, blockquote, li > div)').allTextContents()).toEqual([
+    'bold',
+    'soft',
+    'a plan',
+    'quoted',
+    'one',
+    'two',
+  ]);
+  await page.getByRole('button', { name: 'Inbox' }).click();
+  await page.locator('.inbox').getByText('builder: **bold**').waitFor();
+  await inspect(page, 'markdown');
+  await page.getByRole('button', { name: 'Show 41 more lines' }).click();
+  await sees(page, 'frame49');
+  await page.hover('pre');
+  await page.getByRole('button', { name: 'Copy' }).click();
+  await sees(page, 'copied');
+  expect(await page.evaluate('navigator.clipboard.readText()')).toBe(trace);
+  await page.getByLabel('Which lines notify you').selectOption('muted');
+  await sees(page, 'muted: nothing here');
+  expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);
+  await page.getByRole('button', { name: /@ann,builder/ }).click();
+  await sees(page, 'the three of us');
+});
 
 testPage('history loads as one scrolls, and search and links lead to a line', async () => {
   const ann = cluster.client('ann');
@@ -368,7 +407,7 @@ testPage('history loads as one scrolls, and search and links lead to a line', as
   expect(await topOf('number 77.')).toBe(top);
   await inspect(page, 'search');
   await page.click('.to-end');
-  await page.click('.message p a');
+  await page.click('.message .text a');
   await sees(page, 'number 300.', '.highlighted');
 
   const seen = new Set<string>();
@@ -395,7 +434,7 @@ testPage('the keyboard is enough, text stays text, and axe finds nothing at any 
   const markup = '<b>bold?</b> javascript:void(0) https://example.org/"title="x';
   ann.post('1', markup);
   await sees(page, 'bold?');
-  expect([await shown(page), await shown(page, '.message p a'), await page.locator('.lines b').count()]).toEqual([
+  expect([await shown(page), await shown(page, '.message .text a'), await page.locator('.lines b').count()]).toEqual([
     `ann ${markup}`,
     'https://example.org/',
     0,
@@ -448,7 +487,7 @@ testPage('a link leads to its line in a room that one is not in, and PgUp scroll
   await ann.sees(['number 200.']);
   const page = await enter(await invite('bob', '--room', 'other'));
   await say(page, `synod://lobby/${ann.transcript()[19]?.position}`);
-  await page.click('.message p a');
+  await page.click('.message .text a');
   await sees(page, 'number 20.', '.highlighted');
   await page.press('.to-end', 'Enter');
   await sees(page, 'number 200.', '.lines:focus');

@@ -295,15 +295,6 @@ test('after two weeks away people are who they were, and a stolen device is stil
   await back.end();
 });
 
-test('an operator who has lost everything gets back in with the key of a server', async () => {
-  const link = await run('people', 'recover', 'ann', '--server-key', ...device('new laptop'));
-  expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });
-  ann = cluster.client('ann', link, ...device('new laptop'));
-  expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an operator');
-  // The configuration still names the lost device as the first operator.
-  expect(await attempt('people', 'list')).toMatchObject({ status: 1, stdout: '' });
-});
-
 test('erasing somebody asks first, and then leaves nothing that they wrote', async () => {
   const erna = await newcomer('erna');
   await says(erna, 'my home address');
@@ -315,4 +306,13 @@ test('erasing somebody asks first, and then leaves nothing that they wrote', asy
   expect(await run('history', '--room', 'lobby')).toContain('<erna> (deleted)');
   expect(['my home', 'my diagnosis'].flatMap((text) => filesWith(cluster.folder, text))).toEqual([]);
   expect(await run('history', '--room', '!audit')).toContain('erased erna with 2 lines');
+});
+
+test('an operator who has lost everything gets back in with the key of a server', async () => {
+  const link = await run('people', 'recover', 'ann', '--server-key', ...device('new laptop'));
+  expect(await refusalOf(ann)).toMatchObject({ code: 'device-removed' });
+  ann = cluster.client('ann', link, ...device('new laptop'));
+  expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an operator');
+  // The configuration still names the lost device as the first operator.
+  expect(await attempt('people', 'list')).toMatchObject({ status: 1, stdout: '' });
 });

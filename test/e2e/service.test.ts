@@ -127,7 +127,7 @@ test('a line over the limit and a line that is not UTF-8 are refused, and the li
   const loud = cluster.client('loud', '--room', 'limits');
   await loud.joined('limits');
   loud.post('loud-1', 'loud-1', 'limits');
-  loud.post('too-long', 'x'.repeat(10_000), 'limits');
+  loud.post('too-long', 'x'.repeat(65_537), 'limits');
   loud.write('{"type":"post"');
   loud.post('loud-2', 'loud-2', 'limits');
   const refusal = await loud.until((event) => event.type === 'error' && event.id === 'too-long', 'the refusal');

@@ -14,7 +14,7 @@ const KEY = 43;
 function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
   // Folding makes up to three letters of one. A key that was taken gets `#` and a position after it.
-  const roomKey = Math.max(3 * name + 17, 1 + 2 * KEY);
+  const roomKey = Math.max(3 * name + 17, 1 + 8 * KEY);
   return {
     'head.birth': 16,
     'head.chain': 16,
@@ -40,6 +40,8 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.formerNicks[]': name,
     'people.formerRooms': limits.roomsPerPerson,
     'people.formerRooms.room': roomKey,
+    'people.levels': 512,
+    'people.levels.room': roomKey,
     'people.rooms': limits.roomsPerPerson,
     'people.rooms.room': roomKey,
     'people.past': 256,

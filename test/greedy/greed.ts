@@ -133,12 +133,13 @@ export class Greed {
     const ownRoom = () => this.inTurns(rooms);
     const conversation = () => this.inTurns(people.map((nick) => `@${nick}`));
     const somebody = () => this.inTurns(people);
+    const group = () => () => Array.from({ length: 7 }, () => this.pick([...people, 'nobody'])).join();
     const ownNick = () => this.inTurns(nicks);
     const hash = () => (nth: number) => hashOfCode(fresh[nth] ?? '');
     if (field === 'code') return this.pick([hash, hash, hash, hash, long])();
     if (field === 'name') return this.pick([isNew, isNew, isNew, ownRoom, long])();
     if (ROOM_FIELD.test(field)) return this.pick([isNew, ownRoom, ownRoom, ownRoom, ownRoom, conversation, long])();
-    if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, ownNick, ownNick, long])();
+    if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, group, ownNick, ownNick, long])();
     return this.pick([long, long, long, long, isNew])();
   }
 

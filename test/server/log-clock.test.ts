@@ -247,3 +247,11 @@ test('a late message does not make a clock wrong', () => {
   cluster.pass(5000);
   expect(cluster.servers.flatMap(({ warnings }) => warnings)).toEqual([]);
 });
+
+test('a leader goes on from a later steady time in a value of the leader before it', () => {
+  const { clock } = new Server(1, [1, 2, 3], () => START_MS, new ChatState());
+  clock.onLeader(true);
+  const later = clock.now.steady + HOUR_MS;
+  clock.onApplied({ time: START_MS, steady: later });
+  expect(clock.now.steady).toBe(later);
+});

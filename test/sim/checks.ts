@@ -420,12 +420,24 @@ export class Checks {
       const onLines = (lines: readonly KeptLine[] = []) => {
         this.made += 1;
         if (isDeepStrictEqual(lines.toReversed(), kept)) return next();
+        // More of it was deleted while it was read.
+        if (this.reference.floorOf(room) > floor.floor) {
+          rooms.push(room);
+          return next();
+        }
         const what = `server ${id} has ${lines.length} lines of ${room}, not ${kept.length}, or others`;
         onRead(new Violation('nothing is left out', what));
       };
       parts.files.run(() => readRoom(parts, room, floor), onLines);
     };
     next();
+  }
+
+  /** Whether the log has this line at this position. */
+  hasLine({ position, text }: { readonly position: number; readonly text: string }): boolean {
+    return [...this.rooms.keys()].some((room) =>
+      this.linesIn(room).some((line) => line.position === position && line.text === text),
+    );
   }
 
   isVoter({ core }: Watched): boolean {

@@ -147,9 +147,11 @@ export class Member {
   }
 
   /** Whoever saw more than the log has after it was put back is told that it is another one. */
-  get knowsOfOtherLog(): boolean {
-    const last = this.shown.reduce((most, one) => Math.max(most, one.position), 0);
-    return this.isToldOfOtherLog || last <= (this.keptThrough ?? last);
+  knowsOfOtherLog(log: { hasLine(line: { readonly position: number; readonly text: string }): boolean }): boolean {
+    // The copies may have had votes for more rounds, which were then chosen again.
+    const isKept = (line: (typeof this.shown)[number]) =>
+      line.position <= (this.keptThrough ?? line.position) || (this.keptThrough !== -1 && log.hasLine(line));
+    return this.isToldOfOtherLog || this.shown.every(isKept);
   }
 
   /** It was shown the last line of each of its rooms that has any. */
@@ -329,6 +331,8 @@ export class Member {
       case 'cancelled':
       case 'found':
       case 'thread':
+      case 'inbox':
+      case 'typing':
       case 'erased':
       case 'answer':
       case 'why':

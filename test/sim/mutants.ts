@@ -217,8 +217,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('acknowledges-before-the-commit', {
     path: 'src/server/clients/client-requests.ts',
-    from: 'pending.add(client.session, logged, firstSeq, count, request.group, this.nowMs());',
-    to: 'pending.add(client.session, logged, firstSeq, count, request.group, this.nowMs());\n    const firstPosition = chat.position + 1;\n    this.tell(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
+    from: 'pending.add(client.session, logged, firstSeq, count, entry, this.nowMs());',
+    to: 'pending.add(client.session, logged, firstSeq, count, entry, this.nowMs());\n    const firstPosition = chat.position + 1;\n    this.tell(client, { type: "acks", runs: [{ firstSeq, count, firstPosition, round: 0 }] });',
   }),
   mutant('resumes-from-the-position-of-the-server', {
     path: 'src/client/session/session.ts',

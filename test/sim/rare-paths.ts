@@ -275,6 +275,8 @@ class Hearing {
     if (this.told.incarnation !== reply.incarnation) this.told = nothingTold(reply.incarnation);
     const { first, all } = this.told;
     if (reply.first > reply.from) first.set(from, Math.max(reply.first, first.get(from) ?? 0));
+    // The peer has lost its disk since, and now has rounds that it had cut off.
+    else if (reply.from < (first.get(from) ?? 0)) first.set(from, reply.from);
     if (reply.next < 0) all.set(from, reply.standing);
     if (compareBallots(reply.promised, this.told.promised) > 0) this.told.promised = reply.promised;
     for (const value of reply.accepted) {

@@ -85,7 +85,9 @@ export class Restores {
     cluster.agenda.after(HEAD_START_MS, () => {
       for (const slot of restored) cluster.startServer(slot);
     });
-    await this.until('all clients are told of another log', () => cluster.members.every((one) => one.knowsOfOtherLog));
+    await this.until('all clients are told of another log', () =>
+      cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks)),
+    );
     const said: string[] = [];
     for (let line = 0; line < lines; line += 1) said.push(...(await this.talk()));
     for (const slot of cluster.servers) cluster.startServer(slot);

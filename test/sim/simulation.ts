@@ -198,10 +198,10 @@ class Run {
     if (!this.putBack) return;
     this.putBack();
     // Those who are told say nothing before they are.
-    const isKnown = () => this.isEqual() && cluster.members.every(({ knowsOfOtherLog }) => knowsOfOtherLog);
+    const isKnown = () => this.isEqual() && cluster.members.every((one) => one.knowsOfOtherLog(cluster.checks));
     await this.until(isKnown, cluster.nowMs + CALM_WITHIN_MS);
     if (!cluster.violation && !isKnown()) {
-      const unaware = cluster.members.filter(({ knowsOfOtherLog }) => !knowsOfOtherLog).map(({ name }) => name);
+      const unaware = cluster.members.filter((one) => !one.knowsOfOtherLog(cluster.checks)).map(({ name }) => name);
       const who = unaware.join(' ') || 'nobody';
       return cluster.violate(new Violation('old copies', `${who} was not told that the log is another one`));
     }

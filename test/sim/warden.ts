@@ -71,7 +71,8 @@ export class Warden {
     })();
     const { count, devices } = this;
     return () =>
-      devices.at(-1)?.count === count && devices.every((one) => (one.count === count ? one.hasHeard : one.hasEnded));
+      devices.some((one) => one.count === count) &&
+      devices.every((one) => (one.count === count ? one.hasHeard : one.hasEnded));
   }
 
   stop(): void {

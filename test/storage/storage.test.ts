@@ -1,8 +1,11 @@
 /** All storages do what every storage must. */
+
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage, openDisk } from '../../src/storage/server-storage';
 import type { KeptFile, Storage } from '../../src/storage/storage';
 import { filesContract, hardState, journalContract, type StorageHarness, value } from '../contract/storage';
+import { storageOn } from '../server/storage';
+import { VirtualFiles, diskOf as virtualDisk } from '../sim/files';
 import { Folders, IDENTITY } from './folders';
 
 const folders = new Folders();
@@ -113,3 +116,16 @@ test.each([10_000, 300_000])(
     expect(rounds * bytes).toBeLessThan(kept.bytes);
   },
 );
+
+test('a file that is here already is complete without a sync, so that a slow disk does not hold up a server that restores', async () => {
+  const syncs: string[] = [];
+  const disk = virtualDisk(new VirtualFiles(), async (call) => {
+    if (call.type === 'sync') syncs.push(call.path);
+    return call.run();
+  });
+  const storage = await storageOn(disk);
+  const file = await storage.keep('history', 0, [Buffer.from('lines')]);
+  syncs.length = 0;
+  expect(await storage.complete(file)).toBe(true);
+  expect(syncs).toEqual([]);
+});

@@ -70,7 +70,7 @@ test.each<[string, object, string]>([
       { type: 'rich_text_quote', elements: [words('c\n'), { type: 'link', url: `${URL}?a&amp;b` }] },
       { type: 'rich_text_preformatted', elements: [words(':x:')] },
     ),
-    `*a* @ann👋🏼\n  2. <b>\n> c\n> ${URL}?a&b\n\`\`\`:x:\`\`\``,
+    `**a** @ann👋🏼\n  2. <b>\n> c\n> ${URL}?a&b\n\`\`\`:x:\`\`\``,
   ],
 ])('%s', (_, block, text) => {
   expect(read({ blocks: [block, { type: 'divider' }] })).toEqual({ text, leftOut: [] });

@@ -112,7 +112,7 @@ test('what only some could read stays so', async () => {
     'a/2024-05-17.json': day(link('C2'), link('C3'), link('C9'), { user: 'U1', is_ephemeral: true }),
     'b/2024-05-18.json': day({ user: 'U1', ts: 1715999999 }),
   });
-  expect(privateRooms).toEqual(['c', 'b-2', 'mpdm', 'd1']);
+  expect(privateRooms).toEqual(['c', 'b-2', 'mpdm']);
   expect(said).toEqual(['a message ann: hi\n> C2', 'a message ann: hi', 'a message ann: hi', 'b-2 message ann: hi']);
 });
 

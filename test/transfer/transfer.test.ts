@@ -271,7 +271,7 @@ describe('JSON Lines', () => {
     ['is cut off', jsonl({ type: 'synod', version: 1 }, room, { type: 'synod', version: 1 }, { type: 'end' })],
     ['the room "a" is there twice', jsonl(room, room)],
     ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
-    ['all:1: room: expected a list of two people', jsonl(line({ room: '@bob' }))],
+    ['all:1: room: expected a list of people', jsonl(line({ room: '@bob' }))],
     ['neither JSON Lines nor a log', 'hello'],
     ['found nothing to import', ''],
   ])('refused: %s', async (what, all) => {

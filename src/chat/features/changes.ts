@@ -18,7 +18,11 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
   const found = checkedLine(request, room, name, index);
-  if ('code' in found) return found;
+  if ('code' in found) {
+    // The log has this text now, which is mostly much like the one that was deleted.
+    if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
+    return found;
+  }
   if (found.author !== person.number || !found.isText) return notYours(found, 'edit');
   return (
     refuseText(text, state.limits) ??

@@ -128,6 +128,15 @@ function conversationFor(state: ChatState, { key }: Person, named: string): stri
     };
   }
   const isGoingOn = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
+  // Its name would change without a word when they are forgotten, and their nick may go to a stranger.
+  const passing =
+    people.length > 2 &&
+    people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'guest' || one.until > 0));
+  if (passing)
+    return {
+      code: 'no-guests',
+      message: `${passing.nick} is no member, and only members can be in a conversation of three or more`,
+    };
   if (found !== undefined && (isGoingOn || people.every(isReading))) return found;
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.people.get(state.nicks.holderOf(nick) ?? '');

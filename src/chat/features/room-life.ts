@@ -82,7 +82,7 @@ const similar = query(
     },
     scans: ({ state }) => state.people.size + state.roomsByKey.size,
     words: (rows, name) => {
-      const meant = rows.map((row) => (isConversation(row.name) ? `/query ${row.name.slice(1)}` : `/join ${row.name}`));
+      const meant = rows.map((row) => (isConversation(row.name) ? `/msg ${row.name.slice(1)}` : `/join ${row.name}`));
       const question = meant.length > 0 ? `; did you mean ${meant.join(' or ')}?` : '';
       return [`there is no #${name}${question}`, `/create ${name} makes a room that everybody can read`];
     },

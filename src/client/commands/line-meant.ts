@@ -45,5 +45,8 @@ export function withLineMeant(action: Action, typed: string, linesIn: (room: str
   if (!isCorrection(typed)) return action;
   const { isPosting, lastOwn } = linesIn(room);
   const correction = correctionIn(typed, room, lastOwn);
-  return isPosting ? problem(UNCONFIRMED) : correction ? post(correction) : action;
+  if (isPosting) return problem(UNCONFIRMED);
+  return correction
+    ? post(correction)
+    : problem('your last line here does not have that text; to post this as it is, begin with a space');
 }

@@ -1,7 +1,7 @@
 /** Commands that ask the servers: about people and rooms, for earlier lines, and about the log itself. */
 
 import { count, optional, text } from '../../lib/schema';
-import { type Action, ask, bareNick, inRoom, ofRoom, problem, window } from './actions';
+import { type Action, ask, bareNick, inRoom, problem, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
 
@@ -23,8 +23,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     name: 'names',
     usage: '[ROOM]',
     help: 'list who is in a room',
-    action: (other, _, room) =>
-      ofRoom('list of people', other || room, (name) => ask({ type: 'query', what: 'names', name })),
+    action: (other, _, room) => inRoom(other || room, (name) => ask({ type: 'query', what: 'names', name })),
     json: jsonForm('names', { room: optional(text) }, (_, name) => ask({ type: 'query', what: 'names', name })),
   },
   PEOPLE,

@@ -1,6 +1,6 @@
 /** What calls for the person: the levels of their rooms, their inbox, and who is typing. Pure. */
 import { type Level, usualLevel } from '../../chat/levels';
-import { fold, isConversation } from '../../chat/names';
+import { fold, isConversation, nicksIn } from '../../chat/names';
 import { linkTo } from '../commands/place';
 import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../session/events';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../session/limits';
@@ -88,7 +88,10 @@ export function onInbox(model: ChatModel, { conversations, lines: found }: Inbox
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
-    .filter(({ room, unread }) => unread > 0 && !isIgnored(viewer.ignored, room.slice(1)));
+    .filter(
+      ({ room, unread }) =>
+        unread > 0 && (findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick))),
+    );
   return { ...model, inbox: { conversations: waiting, lines: latestOf(lines) } };
 }
 

@@ -151,7 +151,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     const told = { ...model, deletion: { ...request, isTold: true } };
     return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
-  if (code === 'no-such-nick' || code === 'too-many-people') {
+  if (['no-such-nick', 'too-many-people', 'no-guests'].includes(code)) {
     const without = withoutDeadConversation(model, id);
     if (without) return errorNotice(backInInput(without, id), `not posted: ${message}`);
   }

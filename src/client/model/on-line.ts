@@ -34,7 +34,8 @@ const MAX_CONVERSATIONS = 100;
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
-export function onMessage(before: ChatModel, event: MessageEvent): Updated {
+export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
+  const before = withPresentName(earlier, event);
   const model = { ...withoutNamesake(before, event), position: Math.max(before.position, event.position) };
   const room = findRoom(model, event.room);
   if (room) return addMessage(model, room, event);
@@ -113,7 +114,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
-  const open = isDirect ? followNick(before, event) : before;
+  const open = isDirect ? withPresentName(followNick(before, event), event) : before;
   // A change of nick opens no conversation.
   const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
   const model = {
@@ -134,6 +135,13 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   // A new room may get its name.
   const readMarkers = without.readMarkers && new Map(without.readMarkers).set(fold(room), 0);
   return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
+}
+
+/** Whoever catches up gets a conversation with the present nicks, of which several may be new. */
+function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
+  if (conversation === undefined || findRoom(model, room)) return model;
+  const known = roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
+  return known ? renameRoom(model, known.name, room) : model;
 }
 
 /** A conversation is named after the others, and one of them may have another nick now. */

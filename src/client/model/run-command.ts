@@ -166,7 +166,9 @@ function postAboutLine(model: ChatModel, command: Extract<Command, { readonly in
   const index = command.index || lineMeant(model.current);
   if (!index) return noEffects(errorNotice(model, NO_LINE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
-  return post(pick(model, undefined), { ...command, index, ...text });
+  // A click on a reaction leaves the line marked that a link has led to.
+  const isClick = command.type === 'react' && command.index > 0;
+  return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
 
 function lineMeant({ highlighted, lines, scrolled }: RoomModel): number | undefined {
@@ -289,8 +291,7 @@ export function quit(model: ChatModel): Updated {
 function retry(model: ChatModel, which: string): Updated {
   const room = model.current;
   const chosen = choose(room.failed, which);
-  if (typeof chosen === 'string')
-    return noEffects(errorNotice(model, `/retry: ${chosen || 'nothing has failed here'}`));
+  if (typeof chosen === 'string') return noEffects(notice(model, `/retry: ${chosen || 'nothing has failed here'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
     const again = say(room.name, failed.text, kindOf(failed), failed.target);
@@ -305,7 +306,7 @@ function cancel(model: ChatModel, which: string): Updated {
   const chosen = choose(queued, which);
   if (typeof chosen !== 'string') return { model, effects: chosen.map(({ id }) => ({ type: 'cancel', id })) };
   const none = echoes.length > 0 ? 'it was sent already' : 'nothing is waiting to be sent here';
-  return noEffects(errorNotice(model, `/cancel: ${chosen || none}`));
+  return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
 /** @returns the chosen items in order; or a text that says what can be chosen; '' if there is nothing to choose from */

@@ -4,7 +4,7 @@ import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { splitAtCode } from '../text/code';
 import { type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
-import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
+import { MAX_NAME_UNITS, MAX_PAGE_LINES, MAX_QUESTIONS } from './limits';
 import type { Questions } from './questions';
 
 /** Not the middle of an address for mail, or of a link. */
@@ -18,7 +18,8 @@ const NEAR_UNITS = 3;
 /** After this time the writer hears again that somebody is absent, milliseconds. */
 const AGAIN_MS = 5 * 60_000;
 const MAX_REMEMBERED = 64;
-/** How many rooms are searched for the inbox, how many lines each may give, and how many it has. */
+/** How many rooms are searched for the inbox, with how many questions each, and how many lines it has. */
+const INBOX_QUESTIONS = 8;
 const INBOX_ROOMS = 100;
 const INBOX_LINES = 50;
 
@@ -34,8 +35,8 @@ export function hasWord(text: string, words: readonly string[]): boolean {
   });
 }
 
-/** Whether a line is for everybody who is online. */
-export function isForAllHere({ text }: MessageEvent): boolean {
+/** Whether a text is for everybody who is online. */
+export function isForAllHere(text: string): boolean {
   return text.includes('@') && hasWord(text, ['@here']);
 }
 
@@ -73,7 +74,7 @@ export class Mentions {
     if (this.questions.size < MAX_QUESTIONS) this.questions.askAbsent(name);
   }
 
-  /** Searches the last lines of each room for the nick, one room after the other. */
+  /** Searches the last lines of each room for the nick, and on through its unread ones, one room after the other. */
   inbox(nick: string, asking: { readonly after: number; readonly origin: Origin }): void {
     const { questions } = this;
     questions.askUnread(asking, (all) => {
@@ -83,14 +84,17 @@ export class Mentions {
       const rooms = all.filter(({ name, lines }) => !isConversation(name) && lines > 0);
       // Those with unread lines come last, and are searched first.
       const left = rooms.sort((a, b) => Number(a.read < a.lines) - Number(b.read < b.lines)).slice(-INBOX_ROOMS);
-      const searchOn = (lines: InboxEvent['lines']): void => {
-        const room = left.pop();
+      const searchOn = (lines: InboxEvent['lines'], before = 0, asked = 1): void => {
+        const room = left.at(-1);
         if (!room) return this.emit({ type: 'inbox', conversations, lines, ...idOf(asking.origin) });
-        questions.askLines({ room: room.name, text: nick, before: 0, limit: INBOX_LINES }, (found) => {
+        questions.askLines({ room: room.name, text: nick, before, limit: MAX_PAGE_LINES }, (found, next) => {
           const mentions = found
             .filter((line) => (line.nickNow ?? line.nick) !== nick && hasWord(line.text, [nick]))
             .map((line) => (line.index > room.read ? { ...line, unread: true as const } : line));
-          searchOn(latestOf([...lines, ...mentions]));
+          const all = latestOf([...lines, ...mentions]);
+          if (next > room.read + 1 && asked < INBOX_QUESTIONS) return searchOn(all, next, asked + 1);
+          left.pop();
+          searchOn(all);
         });
       };
       searchOn([]);

@@ -163,10 +163,14 @@ export class Questions {
     this.ask({ type: 'query', what: 'unread', name: '' }, { ...asking, onAnswer });
   }
 
-  /** Searches the last part of a room. @param onLines gets none without an answer */
-  askLines(question: Omit<SearchQuestion, 'type'>, onLines: (lines: readonly MessageEvent[]) => void): void {
-    const onAnswer = (answer: Answer) => onLines(answer.type === 'found' ? foundIn(answer) : []);
-    this.ask({ type: 'search', ...question }, { onAnswer, onError: () => onLines([]) });
+  /** Searches a part of a room. @param onLines gets none without an answer */
+  askLines(
+    question: Omit<SearchQuestion, 'type'>,
+    onLines: (lines: readonly MessageEvent[], before: number) => void,
+  ): void {
+    const onAnswer = (answer: Answer) =>
+      answer.type === 'found' ? onLines(foundIn(answer), answer.before) : onLines([], 0);
+    this.ask({ type: 'search', ...question }, { onAnswer, onError: () => onLines([], 0) });
   }
 
   /** Each line names the one that it answers, and those that answer it. So this asks for one after the other, the nearest first. */

@@ -1,7 +1,9 @@
 /** Where a text has code. This needs no parser, and so costs nothing for the many lines that are never drawn. */
 
-/** Code in a block, or within a line. A block needs no end. */
-const CODE = /(````[\s\S]*?(?:````|$)|```[\s\S]*?(?:```|$)|`[^`\n]*`)/;
+/** A block of code without an end. Its fence begins a line, or ends one. */
+const OPEN = /(?<=^|\n)```[\s\S]*$|```[\w+#.-]{0,16}(?:\n[\s\S]*)?$/;
+/** Code in a block, or within a line. */
+const CODE = new RegExp(`(${/````[\s\S]*?(?:````|$)|```[\s\S]*?```/.source}|${OPEN.source}|${/`[^`\n]+`/.source})`);
 
 /** A text in parts: every second one is code. */
 export function splitAtCode(text: string): readonly string[] {

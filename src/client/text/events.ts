@@ -89,7 +89,13 @@ export function quotation(index: number, line: MessageEvent | undefined, ignored
   if (!line || isIgnored(ignored, line.nick)) return `line ${index}`;
   const text = line.deleted
     ? shownText(line)
-    : clipped(line.text.slice(0, 4 * QUOTED_UNITS).replace(/\s+/g, ' '), QUOTED_UNITS);
+    : clipped(
+        line.text
+          .slice(0, 4 * QUOTED_UNITS)
+          .replace(/(\s|`{3,})+/g, ' ')
+          .trim(),
+        QUOTED_UNITS,
+      );
   return `${line.nickNow ?? line.nick}: ${text}`;
 }
 
@@ -204,14 +210,14 @@ export function colourNumber(nick: string, nicks: readonly string[], colours: nu
   const taken = new Set<number>();
   const freeFor = (one: string) => {
     let colour = hashOf(one) % colours;
-    while (taken.size < colours && taken.has(colour)) colour = (colour + 1) % colours;
+    while (taken.has(colour)) colour = (colour + 1) % colours;
     return colour;
   };
-  for (const earlier of nicks.slice(0, colours)) {
-    if (earlier === nick) break;
-    taken.add(freeFor(earlier));
+  for (const one of nicks.slice(0, colours)) {
+    if (one.toLowerCase() === nick.toLowerCase()) return freeFor(one);
+    taken.add(freeFor(one));
   }
-  return freeFor(nick);
+  return hashOf(nick) % colours;
 }
 
 function hashOf(nick: string): number {

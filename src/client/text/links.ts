@@ -11,10 +11,14 @@ const LINK = /(?<![\p{L}\p{N}])(?:(?:https?|synod):\/\/|mailto:)[\p{L}\p{N}[][\p
 /** At the end of an address, these belong to the sentence around it. */
 const PUNCTUATION = ".,;:!?'`*";
 
+/** A terminal gets the whole address with each of its rows. Anything longer is text. */
+const MAX_LINK_UNITS = 4096;
+
 export function markLinks(text: string): string {
   if (!text.includes(':')) return text;
   return text.replace(LINK, (found) => {
     const link = found.slice(0, lengthOf(found));
+    if (link.length > MAX_LINK_UNITS) return found;
     return `${LINK_START}${link}${LINK_END}${found.slice(link.length)}`;
   });
 }

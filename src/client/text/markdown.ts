@@ -16,7 +16,8 @@ export interface Span {
 
 export type Block = (
   | { readonly type: 'text'; readonly spans: readonly Span[] }
-  | { readonly type: 'code'; readonly text: string }
+  /** `language`: the word behind its fence; '' for none. */
+  | { readonly type: 'code'; readonly text: string; readonly language: string }
   | { readonly type: 'quote'; readonly blocks: readonly Block[] }
   /** One item of a list. `mark`: `-`, `2.` and so on, as it was typed. */
   | { readonly type: 'item'; readonly mark: string; readonly blocks: readonly Block[] }
@@ -33,7 +34,7 @@ const MAX_DEPTH = 12;
 /** So is a text with more UTF-16 units than this. Emphasis and links are read in so many of them. */
 const MAX_RICH_UNITS = 16_384;
 /** Most lines have nothing of Markdown. */
-const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|~~~|\d+[.)])/m;
+const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|\d+[.)])/m;
 /** `>= 5`, `>_<` */
 const NO_QUOTATION = /^[ \t]*>[=_<.:]/m;
 /** After this, `*` and `_` belong to a word, a product or a path. */
@@ -44,7 +45,24 @@ const NESTED = newParser(['blockquote', 'list']);
 
 function newParser(more: readonly string[]): Parser {
   const parser = new MarkdownIt('zero', { maxNesting: MAX_DEPTH });
-  parser.enable(['fence', 'backticks', 'emphasis', 'link', ...more]).disable('inline');
+  const [fence] = parser.enable('fence').block.ruler.getRules('');
+  parser.enable(['backticks', 'emphasis', 'link', ...more]).disable('inline');
+  // Compilers underline with tildes.
+  parser.block.ruler.at(
+    'fence',
+    (state, line, end, isAsking) =>
+      state.src[(state.bMarks[line] as number) + (state.tShift[line] as number)] === '`' &&
+      fence?.(state, line, end, isAsking) === true,
+    { alt: ['paragraph', 'blockquote', 'list'] },
+  );
+  // Marks within an address are part of it.
+  parser.inline.ruler.before('backticks', 'address', (state, isAsking) => {
+    if (isAsking || !state.src.startsWith('://', state.pos)) return false;
+    const [address = ''] = /^[^\s`]*[^\s`*.,;:!?)]/.exec(state.src.slice(state.pos, state.posMax)) ?? [];
+    state.pending += address;
+    state.pos += address.length;
+    return address !== '';
+  });
   parser.normalizeLink = (address) => address;
   parser.validateLink = (address) =>
     !/\s/.test(address) && linksIn(address).length === 1 && /^(https?|synod|mailto):/i.test(address);
@@ -56,11 +74,13 @@ function newParser(more: readonly string[]): Parser {
       isAsking && (state.parentType === 'blockquote' || (state.sCount[line] as number) < state.blkIndent),
     { alt: ['blockquote', 'paragraph'] },
   );
-  // A backslash hides a mark. Elsewhere it is part of a path or a pattern, and in ¯\_(ツ)_/¯ it is an arm.
+  // A backslash at the start of a word hides marks. Elsewhere it is part of a path or a pattern, and in ¯\_(ツ)_/¯ it is an arm.
   parser.inline.ruler.before('backticks', 'backslash', (state, isAsking) => {
     const pair = state.src.slice(state.pos, state.pos + 2);
     if (!/^\\[*`_]$/.test(pair)) return false;
-    if (!isAsking) state.pending += pair === '\\_' ? pair : pair.slice(1);
+    const isHiding =
+      pair !== '\\_' && /(^|\s)\\[*`]/.test(state.src.slice(Math.max(0, state.pos - 256), state.pos + 2));
+    if (!isAsking) state.pending += isHiding ? pair.slice(1) : pair;
     state.pos += 2;
     return true;
   });
@@ -112,7 +132,7 @@ class Reader {
       if (nesting < 0) break;
       const first = map?.[0] ?? 0;
       const isSpaced = blocks.length > 0 && /^[\s>]*$/.test(this.lines[first - 1] ?? '');
-      if (type === 'fence') blocks.push({ type: 'code', text: content.replace(/\n$/, ''), isSpaced });
+      if (type === 'fence') blocks.push({ type: 'code', ...codeOf(info.trim(), content.replace(/\n$/, '')), isSpaced });
       else if (type === 'blockquote_open') blocks.push({ type: 'quote', blocks: this.blocks(), isSpaced });
       else if (type === 'list_item_open')
         blocks.push({ type: 'item', mark: info + markup, blocks: this.blocks(), isSpaced });
@@ -133,6 +153,12 @@ class Reader {
   }
 }
 
+/** What stands behind a fence is the first line of the code, unless it can be the name of a language. */
+function codeOf(info: string, text: string): { readonly text: string; readonly language: string } {
+  if (info === '' || (text !== '' && /^[a-z][a-z\d+#.-]{0,15}$/.test(info))) return { text, language: info };
+  return { text: text === '' ? info : `${info}\n${text}`, language: '' };
+}
+
 type Style = Omit<Span, 'text'>;
 
 function spansOf(tokens: readonly Token[]): readonly Span[] {
@@ -145,15 +171,29 @@ function spansOf(tokens: readonly Token[]): readonly Span[] {
     spans.push({ ...style, text: style === lastStyle ? spans.pop()?.text + text : text });
     lastStyle = style;
   };
-  for (const token of tokens) {
+  for (const [at, token] of tokens.entries()) {
     const { type, markup, content, nesting } = token;
+    const next = tokens[at + 1];
     const style = styles.at(-1) as Style;
     if (nesting < 0) {
       styles.pop();
       if (style === styles.at(-1)) add(markup, style);
-    } else if (type === 'link_open') styles.push({ ...style, href: String(token.attrGet('href')) });
-    else if (nesting === 0) add(content, type === 'code_inline' ? { ...style, code: true } : style);
-    else if (markup === '__' || (style === lastStyle && GLUED.test(spans.at(-1)?.text.slice(-1) ?? ''))) {
+    } else if (type === 'link_open') {
+      const link = { ...style, href: String(token.attrGet('href')) };
+      const title = token.attrGet('title');
+      styles.push(link);
+      if (title) add(`${title}: `, link);
+      else if (
+        next?.type === 'link_close' ||
+        (next?.type === 'text' && next.content.trim() === '' && tokens[at + 2]?.type === 'link_close')
+      )
+        add(link.href, link);
+    } else if (nesting === 0) add(content, type === 'code_inline' ? { ...style, code: true } : style);
+    else if (
+      markup === '__' ||
+      next?.content.startsWith('/') ||
+      (style === lastStyle && GLUED.test(spans.at(-1)?.text.slice(-1) ?? ''))
+    ) {
       add(markup, style);
       styles.push(style);
     } else styles.push({ ...style, [type === 'strong_open' ? 'bold' : 'italic']: true });

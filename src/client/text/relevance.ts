@@ -41,10 +41,10 @@ export function concerns(line: MessageEvent, viewer: Mentioned): boolean {
 }
 
 function mentions(
-  line: MessageEvent,
+  { text, position }: MessageEvent,
   { nick, highlights, onlineAfter = Number.POSITIVE_INFINITY }: Mentioned,
 ): boolean {
-  return hasWord(line.text, [nick, ...highlights]) || (line.position > onlineAfter && isForAllHere(line));
+  return hasWord(text, [nick, ...highlights]) || (position > onlineAfter && isForAllHere(text));
 }
 
 /** Whether a line of others mentions this person. In a conversation every line is for them, so none stands out. */

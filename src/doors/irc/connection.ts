@@ -602,7 +602,7 @@ export class Connection implements Handler, Recipient {
     if (isGroup(line.room)) void this.enterGroup(line.room);
     for (const answer of linesOfMessage(line, this)) this.write(answer);
     // Clients ring for their own nick only.
-    if (line.author !== this.me.author && !isOfTwo(line.room) && isForAllHere(line)) {
+    if (line.author !== this.me.author && !isOfTwo(line.room) && isForAllHere(line.text)) {
       this.write({
         source: this.server,
         command: 'NOTICE',
@@ -614,6 +614,7 @@ export class Connection implements Handler, Recipient {
 
   /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
   echo(line: MessageEvent, reply: Reply, resends = 0): void {
+    if (isGroup(line.room)) void this.enterGroup(line.room);
     const answers = linesOfMessage(line, this, { resends });
     if (this.capabilities.has('echo-message')) reply.only(answers);
     // Whoever writes to themselves gets it, too.

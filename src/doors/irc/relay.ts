@@ -30,6 +30,7 @@ export interface Recipient {
 const NO_TAGS: Tags = new Map();
 /** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
 const REPEATED_CHARS = 128;
+const LEFT_OUT = '[… too many lines: the window and the page show all of them]';
 /** How much of an edited text is told, in UTF-16 units. It fits into one line. */
 const EDIT_UNITS = 100;
 /** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
@@ -91,7 +92,6 @@ export function linesOfMessage(
   const overhead = Buffer.byteLength(formatMessage({ source, command, params: params('') }));
   const bytes = LINE_BYTES - 2 - overhead;
   const lines = linesIn(text, text === line.text ? marks.get(JOINTS) : '');
-  const rest = (count: number) => `[… ${count} more lines: the window and the page show all of it]`;
   if (!action && capabilities.has('draft/multiline')) {
     const parts = lines.flatMap(({ part, isConcat }) => {
       const [start = '', ...more] = splitLine(part, bytes, true);
@@ -101,13 +101,13 @@ export function linesOfMessage(
       return batchOf(
         recipient,
         { tags: first, source, command, params: [target] },
-        atMost(parts, (count) => ({ part: rest(count), isConcat: false })),
+        atMost(parts, { part: LEFT_OUT, isConcat: false }),
       );
   }
   const later = formatTags(tags).length > REPEATED_CHARS ? shared : new Map([...shared, ...tags]);
   return atMost(
     lines.flatMap(({ part }) => splitLine(part, bytes)),
-    rest,
+    LEFT_OUT,
   ).map((part, at) => ({
     tags: at === 0 ? first : later,
     source,
@@ -117,8 +117,8 @@ export function linesOfMessage(
 }
 
 /** @param rest stands for those that are left out */
-function atMost<Line>(lines: readonly Line[], rest: (count: number) => Line): readonly Line[] {
-  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest(lines.length - MAX_LINES + 1)];
+function atMost<Line>(lines: readonly Line[], rest: Line): readonly Line[] {
+  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest];
 }
 
 interface Part {
@@ -127,12 +127,13 @@ interface Part {
   readonly isConcat: boolean;
 }
 
-/** The lines of a text, with long ones split where its author's client did. */
+/** The lines of a text, with long ones split where its author's client did. Of too many, one too many. */
 function linesIn(text: string, joints = ''): readonly Part[] {
+  if (joints === '') return text.split('\n', MAX_LINES + 1).map((part) => ({ part, isConcat: false }));
   const at = new Set(joints.split('.').map(Number));
   const parts: Part[] = [];
   let [from, isConcat] = [0, false];
-  for (let to = 0; to <= text.length; to += 1) {
+  for (let to = 0; to <= text.length && parts.length <= MAX_LINES; to += 1) {
     const isEnd = to === text.length || text[to] === '\n';
     if (!isEnd && !(to > from && at.has(to))) continue;
     parts.push({ part: text.slice(from, to), isConcat });

@@ -42,5 +42,5 @@ export function tagsOf(event: RoomEvent): Tags | undefined {
 
 /** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */
 export function clientTags(tags: Tags): Tags {
-  return new Map([...tags].filter(([name]) => /^\+[\w./-]+$/.test(name)));
+  return new Map([...tags].filter(([name]) => name !== TYPING && /^\+[\w./-]+$/.test(name)));
 }

@@ -55,7 +55,7 @@ export function splitLine(line: string, bytes: number, whole = false): readonly 
   let rest = line;
   while (rest !== '') {
     // Very long names may leave no room at all. Four bytes hold any character, so the loop ends.
-    const most = shorten(rest, Math.max(4, bytes));
+    const most = shorten(rest.slice(0, Math.max(4, bytes) + 1), Math.max(4, bytes));
     const isCut = most.length < rest.length && rest[most.length] !== ' ';
     const space = isCut ? most.lastIndexOf(' ') + (whole ? 1 : 0) : 0;
     // Not a short part, only because a long word comes next.

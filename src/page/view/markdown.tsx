@@ -20,6 +20,7 @@ export function Blocks({ blocks, inline }: { blocks: readonly Block[]; inline?: 
     } else if (block.type === 'code') {
       drawn.push(
         <pre dir="ltr" class={style}>
+          {block.language && <small class="language">{block.language}</small>}
           <code>{inertWithTabs(block.text)}</code>
         </pre>,
       );

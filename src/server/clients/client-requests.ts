@@ -180,6 +180,7 @@ export class ClientRequests {
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'bad-request', message });
       return;
     }
+    if (commands.some(({ type }) => type === 'lines' || type === 'direct')) this.typing.onSubmit(client);
     this.checks.add(client, group, request.group);
   }
 

@@ -55,10 +55,11 @@ export class LineChecks {
     const { session, person } = client;
     const giveUp = () => void this.waiting.delete(client);
     const start = (done: (bytes: number) => void) => {
+      const erasedAt = this.parts.chat.lastErasure.round;
       const onFound = (lines: readonly CheckedLine[], bytes: number) => {
         done(bytes);
         waiting.shift();
-        this.onChecked(client, group, encodeEntry({ type: 'checked', group, lines }));
+        this.onChecked(client, group, encodeEntry({ type: 'checked', group, lines, erasedAt }));
         this.next(client, waiting);
       };
       const onNone = () => onFound([], 0);

@@ -33,6 +33,11 @@ export class TypingNews {
     this.waiting.set(key, { person: key, room: room.key, on });
   }
 
+  /** The person has posted a line. A hint that came after it would show them as typing again. */
+  onSubmit({ person }: AttachedClient): void {
+    if (this.waiting.size > 0) this.waiting.delete(person);
+  }
+
   tick(nowMs: number): void {
     if (this.waiting.size === 0 || nowMs < this.dueMs) return;
     this.dueMs = nowMs + EVERY_MS;

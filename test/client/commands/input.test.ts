@@ -21,7 +21,7 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, retain, names, rooms, whois, history, search, why, cluster, invite, quit, people, accounts, account, invite-person, recover, place`;
+const TYPES = `post, command, ${OF_FEATURES}, thread, retain, inbox, names, rooms, whois, history, search, why, cluster, invite, quit, people, accounts, account, invite-person, recover, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -47,7 +47,7 @@ describe('a line typed in #lobby', () => {
     ['/room #dev', { type: 'switch', room: 'dev' }],
     ['/msg bob  hi there', command({ type: 'direct', nick: 'bob', text: 'hi there', kind: 'message' })],
     ['/msg @bob hi', command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' })],
-    ['/msg bob', problem('/msg needs NICK TEXT')],
+    ['/msg bob', { type: 'switch', room: '@bob' }],
     ['/nick rob', command({ type: 'nick', nick: 'rob' })],
     ['/topic a new one', command({ type: 'topic', room: 'lobby', text: 'a new one' })],
     ['/away lunch', command({ type: 'away', text: 'lunch' })],
@@ -74,10 +74,10 @@ describe('a line typed in #lobby', () => {
     ['/help operators', { type: 'help', about: 'operators' }],
     ['/help Join', { type: 'help', about: 'join' }],
     ['/help /mute', { type: 'help', about: 'mute' }],
-    ['/help frobnicate', problem('there is no command /frobnicate; /help lists all')],
+    ['/help frobnicate', problem('there is no command /frobnicate; /help lists all, and a second / in front posts it')],
     ['/query bob', { type: 'switch', room: '@bob' }],
     ['/query @bob', { type: 'switch', room: '@bob' }],
-    ['/query', problem('/query needs NICK')],
+    ['/query', problem('/msg needs NICK[,NICK…] [TEXT]')],
     ['/quit', { type: 'quit' }],
     ['/quit good night', { type: 'quit' }],
     ['/kick bob too loud', command({ type: 'kick', room: 'lobby', who: 'bob', text: 'too loud' })],
@@ -122,11 +122,12 @@ describe('a line typed in #lobby', () => {
     ['/slow soon', problem('/slow needs 10s, 5m, 1h, at most 24h, or off')],
     ['/audit', { type: 'ask', question: { type: 'history', room: '!audit', before: 0, limit: 50 } }],
     ['/audit 501', problem('/audit takes 1 to 500')],
-    ['/frobnicate', problem('there is no command /frobnicate; /help lists all')],
-    ['/', problem('there is no command /; /help lists all')],
+    ['/frobnicate', problem('there is no command /frobnicate; /help lists all, and a second / in front posts it')],
+    ['/', problem('there is no command /; /help lists all, and a second / in front posts it')],
     ['/ join dev', command({ type: 'join', room: 'dev' })],
     ['/topic', { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' } }],
-    ['/query bob x', problem('/query takes NICK and nothing more')],
+    ['/op bob x', problem('/op takes a NICK, and off to take it back')],
+    ['/deop', problem('/deop needs NICK')],
     ['/rooms x', problem('/rooms takes archived, or nothing')],
     ['/leave lobby bye', problem('/leave takes [ROOM] and nothing more')],
     ['/retain 30d', retain({ ageMs: 30 * 86_400_000 })],
@@ -161,20 +162,18 @@ test('a line in a conversation is sent to one person', () => {
 
 test.each([
   ['/topic', 'topic'],
-  ['/names', 'list of people'],
-  ['/names @bob', 'list of people'],
   ['/retain 1d', 'retention'],
 ])('%s in a conversation', (line, what) => {
   expect(parseInput(line, '@bob', 'window')).toEqual({
     type: 'problem',
-    message: `a conversation of two has no ${what}`,
+    message: `a conversation has no ${what}`,
   });
 });
 
 test('a conversation has no topic', () => {
   expect(parseInput('/topic tea', '@bob', 'window')).toEqual({
     type: 'problem',
-    message: 'a conversation of two has no topic',
+    message: 'a conversation has no topic',
   });
 });
 
@@ -187,7 +186,10 @@ test('without a room nothing is posted', () => {
 test('help names every command', () => {
   const all = [...helpLines('', 'window'), ...helpLines('operators', 'window')].join('\n');
   for (const { name } of COMMANDS) expect(all).toContain(`/${name} `);
-  expect(helpLines('msg', 'plain')).toEqual(['/msg NICK TEXT', '  send a message to one person']);
+  expect(helpLines('msg', 'plain')).toEqual([
+    '/msg NICK[,NICK…] [TEXT]',
+    expect.stringMatching(/^ {2}write to .*; also \/q, \/query$/),
+  ]);
 });
 
 describe.each(['plain', 'json'] as const)('in --%s', (mode) => {
@@ -215,8 +217,8 @@ test('the help of line modes has no commands of the window', () => {
   const listed = (mode: Mode) => helpLines('', mode).flatMap((row) => /^\/([a-z]+)/.exec(row)?.[1] ?? []);
   const missing = (mode: Mode) => listed('window').filter((name) => !listed(mode).includes(name));
   expect(parseInput('/search -all x', 'lobby', 'plain')).toMatchObject({ type: 'problem' });
-  expect(missing('plain').sort()).toEqual(['cancel', 'clear', 'goto', 'open', 'retry', 'set', 'since', 'theme']);
-  expect(missing('json').filter((name) => !missing('plain').includes(name))).toEqual(['ignore', 'unignore']);
+  expect(missing('plain').sort()).toEqual(['cancel', 'clear', 'copy', 'goto', 'more', 'open', 'retry', 'set']);
+  expect(missing('json').filter((name) => !missing('plain').includes(name))).toEqual(['ignore']);
 });
 
 test('every line can be parsed', () => {

@@ -70,10 +70,10 @@ describe('a refused line', () => {
   test.each([
     ['x'.repeat(501), 'line 2: the text has 501 bytes, at most 500 are allowed'],
     ['/me', 'line 2: /me needs TEXT'],
-    ['/parley', 'line 2: there is no command /parley; /help lists all'],
+    ['/parley', 'line 2: there is no command /parley; /help lists all, and a second / in front posts it'],
     [
       '/theme dark',
-      'line 2: there is no /theme here: lines have no colours; config.json has nick, room, history, ignored and notify',
+      'line 2: there is no /set here: lines have no colours; config.json has nick, room, history, ignored and notify',
     ],
     ['/RETRY all', 'line 2: there is no /retry here: post again what an error names'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],

@@ -243,6 +243,8 @@ export class ModelCluster {
       const { runs, more } = lastLines(ofRoom.map(runOf), query);
       const seen = runs.map((run) => viewOf(run, line.person, this.chat));
       this.answer(line, { type: 'history', id, room, runs: seen, more, later: [] });
+    } else if (request.type === 'query' && request.what === 'levels') {
+      this.answer(line, { type: 'answer', id: request.id, what: 'levels', rows: [] });
     }
   }
 

@@ -40,7 +40,7 @@ test('94 × 24', async () => {
       { length: 12 },
       () => '                │                                                            │',
     ),
-    ' alice | #lobby | server 2 | up to date | 1 not confirmed',
+    ' alice | #lobby | server 2 | up to date | 1 not confirmed'.padEnd(87).concat('F1 help'),
     '> draft 漢',
   ]);
   expect(shown.screen.terminal.buffer.active).toMatchObject({ cursorX: 10, cursorY: 23, type: 'alternate' });
@@ -161,7 +161,10 @@ test('120 × 40', async () => {
     `                │09:10 ✓ * bob waves 👋${' '.repeat(64)}│`,
     `                │09:10 ✓ alice: two${' '.repeat(68)}│`,
   ]);
-  expect(lines.slice(38)).toEqual([' alice | #lobby | server 2 | up to date | 1 not confirmed', '> draft 漢']);
+  expect(lines.slice(38)).toEqual([
+    ' alice | #lobby | server 2 | up to date | 1 not confirmed'.padEnd(113).concat('F1 help'),
+    '> draft 漢',
+  ]);
 });
 
 test('40 × 12 has only the conversation', async () => {

@@ -55,6 +55,7 @@ function connect(onEvent) {
     },
     ask() {},
     markRead() {},
+    typing() {},
     close() {
       if (manner !== 'never-ends') setImmediate(() => onEvent({ type: 'ended', status: 0 }));
     },

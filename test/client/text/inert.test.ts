@@ -4,7 +4,7 @@ import { inert, inertLine } from '../../../src/client/text/inert';
 test.each([
   ['plain', 'plain'],
   ['two\nlines', 'two\nlines'],
-  ['a\tb', 'a b'],
+  ['a\tb', 'a   b'],
   ['\u001b[31mred\u001b[0m', 'red'],
   ['\u001b[38;2;1;2;3mrgb', 'rgb'],
   ['\u001b[?1049l\u001b[>4;2mx', 'x'],

@@ -52,8 +52,9 @@ test.each([
   expect(rows(story.hear(change('edit', 3, 'better')))).toContain('09:10 ✓ alice: better (edited)');
 });
 
-test('s/old/new/ that corrects nothing is a line like any other', () => {
-  expect(sent(withLines().enter('s/other/else/'))).toMatchObject([{ type: 'say', text: 's/other/else/' }]);
+test('s/old/new/ that corrects nothing stays in the input', () => {
+  const story = Story.online().enter('s/other/else/');
+  expect([story.effects(), story.chat.current.draft]).toEqual([[], 's/other/else/']);
 });
 
 test.each(['/delete', '/edit better', 's/teh/the/'])(

@@ -80,7 +80,7 @@ test.each([
   ['/msg ', ['bob', 'Bobby', 'carla']],
   ['/ignore ', ['bob', 'Bobby', 'carla']],
   ['/leave ', ['lobby', 'dev']],
-  ['/goto ', ['today', 'yesterday', 'synod://']],
+  ['/goto ', ['unread', 'today', 'yesterday', 'synod://']],
   ['hi ', []],
   ['/since ', []],
   ['/set nick ', []],

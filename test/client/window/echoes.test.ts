@@ -126,6 +126,7 @@ describe('a window that continues an earlier one', () => {
     story.hear(online);
     expect(asked()).toMatchObject([
       { what: 'markers' },
+      { what: 'levels' },
       ...people,
       { type: 'history', room: 'Lobby', before: 7 },
       { type: 'history', room: 'dev', before: 0 },
@@ -135,7 +136,7 @@ describe('a window that continues an earlier one', () => {
     expect(asked()).toEqual([]);
     // Nobody says who came and went meanwhile.
     story.hear({ type: 'markers', markers: [{ room: 'Lobby', index: 7 }] }, { ...online, state: 'waiting' }, online);
-    expect(asked()).toMatchObject([{ what: 'markers' }, ...people]);
+    expect(asked()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
   });
 
   test('shows a post once when its line comes before the session is known', () => {

@@ -284,7 +284,7 @@ describe('/goto', () => {
     story.enter('/goto #7').hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'goto #7 lobby' });
     expect(rows(story).slice(-2).join(' ')).toMatch(/-- #lobby has no line #7 yet: the last[ ┊]+one is #1$/);
     story.enter('/goto 5').hear({ type: 'error', code: 'x', message: 'not now', id: 'goto 5 lobby' });
-    expect(rows(story).at(-1)).toBe('09:10 -- error: not now');
+    expect(rows(story).at(-1)).toBe('09:10 !! error: not now');
   });
 
   test.each([

@@ -85,7 +85,7 @@ test('in a narrow window each explanation is below its command or key', () => {
   const wide = conversation(Story.online({ columns: 80, rows: 24 }).press('f1'));
   const [at, next] = [
     wide.findIndex((row) => row.startsWith('/room')),
-    wide.findIndex((row) => row.startsWith('/query')),
+    wide.findIndex((row) => row.startsWith('/msg')),
   ];
   expect(wide.slice(at, next)).toEqual([
     expect.stringMatching(/^\/room ROOM +switch to/),
@@ -102,5 +102,5 @@ test('/help operators lists the commands for operators', () => {
 test('help on one command is printed in the room', () => {
   const story = Story.online().enter('/help msg');
   expect(story.state.overlay).toBeUndefined();
-  expect(conversation(story).join('\n')).toMatch(/\/msg NICK TEXT\n +send a message to one person/);
+  expect(conversation(story).join('\n')).toMatch(/\/msg NICK\[,NICK…] \[TEXT]\n +write to one person/);
 });

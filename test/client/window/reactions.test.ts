@@ -48,7 +48,7 @@ test('the key begins a reaction to the picked line, and then the last line is me
 test('a wrong name and a draft are kept from harm', () => {
   const story = withLines().enter('/react tadda');
   expect([sent(story), rows(story).at(-1)]).toEqual([[], expect.stringContaining('there is no emoji :tadda:')]);
-  expect(story.type('half').press('M-r').chat.current.draft).toBe('half');
+  expect(story.press('M-r').chat.current.draft).toBe('/react tadda');
 });
 
 test('the picked line stays in view, up and down', () => {

@@ -15,7 +15,7 @@ test('/join of a room that does not exist makes none, and says what may be meant
   story.hear({ type: 'error', code: 'no-such-room', message: '', id: '1' });
   expect(story.effects()).toMatchObject([{ question: { what: 'similar', name: 'carol' } }]);
   story.hear({ type: 'answer', what: 'similar', name: 'carol', rows: [{ name: '@carol' }, { name: 'carols' }] });
-  expect(shown(story)).toMatch(/there is no #carol; did you mean \/query carol or \/join carols\?\n.*\/create carol /);
+  expect(shown(story)).toMatch(/there is no #carol; did you mean \/msg carol or \/join carols\?\n.*\/create carol /);
   expect(story.rooms).toHaveLength(1);
   expect(story.enter('/create carol').effects()).toMatchObject([{ command: { room: 'carol', create: true } }]);
 });

@@ -130,7 +130,7 @@ describe('themes', () => {
         .resize(100, 24)
         .hear(message({ index: 2 }), presence({ nick: 'Bob', index: 3 }));
       const { conversation: rows, people, coloured } = view(story.state, UNICODE_GLYPHS);
-      const colour = colourOf('bob', theme);
+      const colour = colourOf('bob', theme, ['alice', 'Bob']);
       expect(rows.some((row) => row.includes(`${colour}bob`))).toBe(true);
       expect(people.some((row) => row.startsWith(`${colour}Bob`))).toBe(true);
       expect(coloured).toBe(theme !== 'none');

@@ -192,7 +192,7 @@ describe('an own post', () => {
       .enter('/msg BOB psst');
     expect(names(story)).toEqual(['lobby', '@Bob']);
     expect(story.current).toBe('lobby');
-    expect(notices(story)).toEqual(['sent to BOB only: /query BOB opens the conversation']);
+    expect(notices(story)).toEqual(['for BOB only: /msg BOB opens the conversation']);
     story.hear(message({ room: '@Bob', session: OWN, text: 'psst', index: 2 }));
     expect(room(story, '@Bob').echoes).toEqual([]);
     story.enter('/msg bob again').hear({ type: 'error', code: 'x', message: 'nobody is called bob', id: '2' });
@@ -411,9 +411,9 @@ describe('rooms', () => {
     const story = two().enter('/notice lobby done').enter('/notice attic done').enter('/notice @bob psst');
     expect(names(story)).toEqual(['lobby', 'dev', '@bob']);
     expect(notices(story).slice(-3)).toEqual([
-      'sent to #lobby: /room lobby shows it',
+      'for #lobby: /room lobby shows it',
       'you are not in attic; /join attic',
-      'sent to bob only: /query bob opens the conversation',
+      'for bob only: /msg bob opens the conversation',
     ]);
   });
 
@@ -632,14 +632,14 @@ describe('other keys', () => {
 
   test('a wrong command is explained, and is in the history', () => {
     const story = Story.online().enter('/jion dev');
-    expect(notices(story)).toEqual(['there is no command /jion; /help lists all']);
+    expect(notices(story)).toEqual(['there is no command /jion; /help lists all, and a second / in front posts it']);
     expect(typed(story.press('up'))).toBe('/jion dev|');
   });
 });
 
 test('a paste is one undo step, without colours and control characters', () => {
   const story = Story.online().happen({ type: 'paste', time: TIME, text: '\u001b[31mone\r\n\ttwo\u0007\rthree' });
-  expect(typed(story)).toBe('one\n    two\nthree|');
+  expect(typed(story)).toBe('one\n\ttwo\nthree|');
   expect(story.effects()).toEqual([]);
 });
 

@@ -154,7 +154,9 @@ describe('the input', () => {
 describe('the status line', () => {
   test('says who, where, which server, and that the window is up to date', () => {
     const story = Story.online().hear(message({ index: 2, position: 42 }));
-    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2 | up to date');
+    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(
+      /^ alice \| #lobby \| server 2 \| up to date +F1 help$/,
+    );
     story.enter('hi');
     expect(bare(shownOf(story.state).status)).toContain('| 1 not confirmed');
   });
@@ -164,7 +166,7 @@ describe('the status line', () => {
     const story = Story.online({ columns: whole.length, rows: 24 });
     expect(bare(shownOf(story.state).status)).toBe(whole);
     story.resize(whole.length - 1, 24);
-    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2');
+    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | server 2     F1 help');
   });
 
   test('has the numbers of unlisted rooms with unread lines, those with mentions first', () => {
@@ -227,7 +229,7 @@ describe('the banner', () => {
     const story = Story.online().hear({ type: 'status', state, server: 0, reason: '2 of 3 servers connected' });
     expect(bannerOf(story)).toEqual([expected]);
     expect(shownOf(story.state).banner[0]?.startsWith(RED)).toBe(true);
-    expect(bare(shownOf(story.state).status).trimEnd()).toBe(' alice | #lobby | no server');
+    expect(bare(shownOf(story.state).status).trimEnd()).toMatch(/^ alice \| #lobby \| no server +F1 help$/);
   });
 
   test('is calm during the first connection, and becomes an alarm when that takes too long', () => {

@@ -51,6 +51,9 @@ export class Story {
   state: WindowState;
   /** Effects that no test has looked at yet. */
   private wanted: WindowEffect[] = [];
+  /** The effects that tell others who is typing. Nearly every story has some. */
+  readonly hints: WindowEffect[] = [];
+  private entered = '';
 
   constructor(size: Size = { columns: 80, rows: 24 }, nick = 'alice') {
     const { model, effects } = openWindow({ nick, room: 'lobby', greeting: [] }, size, 0);
@@ -93,7 +96,7 @@ export class Story {
   happen(event: WindowEvent): this {
     const { model, effects } = update(this.state, event);
     this.state = model;
-    this.wanted.push(...effects);
+    for (const effect of effects) (effect.type === 'typing' ? this.hints : this.wanted).push(effect);
     return this;
   }
 
@@ -120,7 +123,10 @@ export class Story {
     return this;
   }
 
+  /** A line that was refused is deleted first. */
   enter(text: string): this {
+    if (this.entered !== '' && this.chat.current.draft === this.entered) this.press('C-u');
+    this.entered = text;
     return this.type(text).press('return');
   }
 

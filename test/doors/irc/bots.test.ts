@@ -116,6 +116,27 @@ test('replies, edits and deletions reach each client in a form that it knows, li
     await ann.gets('erased on 1 of 1 server');
   }));
 
+test('a conversation of three is a channel; typing and mentions reach who can use them', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob, cy] = [door.client(), door.client(), door.client()];
+    await ann.does(...caps('message-tags'), ...enter('ann'));
+    await bob.does(...caps('message-tags'), ...enter('bob'));
+    await cy.does(...enter('cy'), 'AWAY :lunch');
+    await ann.does(`@+typing=active TAGMSG ${room}`);
+    await bob.gets('+typing=active');
+    await ann.does(`PRIVMSG ${room} :@here and @cy${runs}`);
+    await ann.gets(`cy${runs} is away: lunch`);
+    await bob.gets(`bob${runs}: ann${runs} asks for all who are here`);
+    expect(withText(await cy.does('INBOX'), '@here and')).toContain(room);
+    await ann.does(`JOIN #cy${runs}+bob${runs}`, `PRIVMSG #bob${runs}+cy${runs} :just us`);
+    await bob.gets(`JOIN #ann${runs}+cy${runs}`);
+    await bob.gets(`PRIVMSG #ann${runs}+cy${runs} :just us`);
+    await bob.does(`PRIVMSG #ann${runs}+cy${runs} :yes`, `NICK rob${runs}`);
+    await cy.gets(`PRIVMSG #ann${runs}+bob${runs} :yes`);
+    await cy.gets(`JOIN #ann${runs}+rob${runs}`);
+    expect(withText(await ann.does(`LEVEL ${room} muted`), `${room}: muted`)).toBeDefined();
+  }));
+
 test('the past has the tags of its first line, and no away text of today', () =>
   withDoor([], async (door, enter, room) => {
     const [ann, bob] = [door.client(), door.client()];

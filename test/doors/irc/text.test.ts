@@ -14,7 +14,10 @@ test.each([
   ],
   ['a\u0002\u0002nn \u0002\u000304\u0002b\u0002 \u0002ob\u0011\u0011', { text: 'ann b ob', kind: 'message' }],
   ['\u0001VERSION\u0001', 'ctcp'],
-  ['\u0002bold\u0002 and \u000304,12red\u000f, \u0011code\u0011', { text: '*bold* and red, `code`', kind: 'message' }],
+  [
+    '\u0002bold\u0002 and \u000304,12red\u000f, \u0011code\u0011',
+    { text: '**bold** and red, `code`', kind: 'message' },
+  ],
 ])('%j', (text, read) => expect(readText(text, 'message')).toEqual(read));
 
 test('what is left has no control characters, which the chat refuses', () => {

@@ -13,8 +13,9 @@ import { fetchNearestGap } from '../../model/fetch-lines';
 import { goToFirstUnread } from '../../model/goto';
 import { lastMessageOf } from '../../model/lines';
 import type { ChatModel } from '../../model/model';
-import { findRoom, notice, roomsOf, showNeighbour, showRoom, viewerOf } from '../../model/rooms';
+import { changeRoom, findRoom, notice, roomsOf, showNeighbour, showRoom, viewerOf } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
+import { markAllRead } from '../../model/unread';
 import type { MessageEvent } from '../../session/events';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
@@ -274,10 +275,12 @@ function takeInvitation(chat: ChatModel): Updated {
     )
     .sort((a, b) => b.position - a.position);
   const picked = all.find(({ room, index }) => fold(room) === chat.current.key && index === chat.current.highlighted);
-  const room = (picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation)))?.invitation;
-  return room === undefined
-    ? noEffects(notice(chat, 'no invitation waits for you'))
-    : run(chat, postCommand({ type: 'join', room }));
+  const taken = picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation));
+  if (taken?.invitation === undefined) return noEffects(notice(chat, 'no invitation waits for you'));
+  const read = changeRoom(chat, taken.room, (room) =>
+    room.unread === 1 && taken.index > (room.readThrough ?? 0) ? markAllRead(room) : room,
+  );
+  return run(read, postCommand({ type: 'join', room: taken.invitation }));
 }
 
 /** Shows other timestamps, in this window only. */

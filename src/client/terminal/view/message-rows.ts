@@ -65,10 +65,13 @@ function rowsOf(said: Said, frame: Frame): readonly string[] {
       before: '',
       indent: '',
     });
-  const first = lines[0]?.before === '' && !lines[0].isCode ? lines.shift()?.text : '';
+  // A list or a quotation of several lines begins below the nick, so that its marks are in one column.
+  const [top] = lines;
+  const isBeside = top !== undefined && !top.isCode && (top.before === '' || lines.length === 1);
+  const first = isBeside ? top.before + top.text : '';
   const rows = [
     ...wrap(`${head} ${first}`, width, margin),
-    ...lines.flatMap((line) => {
+    ...lines.slice(isBeside ? 1 : 0).flatMap((line) => {
       if (line.isCode) return codeRows(line, frame);
       const { text, before, indent } = line;
       return before === '' ? wrapContinued(text, width, margin) : wrap(margin + before + text, width, margin + indent);
@@ -101,10 +104,12 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
           .join('')
           .split('\n')
           .map((text) => ({ ...bare, text }));
-      case 'code':
-        return printable(block.text)
+      case 'code': {
+        const code = printable(block.text)
           .split('\n')
-          .map((text) => ({ ...bare, text, isCode: true }));
+          .map((text) => ({ ...bare, text, isCode: true }) as const);
+        return block.language === '' ? code : [{ ...bare, text: styled(block.language, DIM) }, ...code];
+      }
       case 'quote':
         return within(block.blocks, `${glyphs.quotation} `, `${glyphs.quotation} `);
       case 'item':

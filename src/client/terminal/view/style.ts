@@ -67,7 +67,7 @@ export const UNICODE_GLYPHS: Glyphs = {
   code: '│',
   quotation: '▎',
   bullet: '•',
-  private: '🔒',
+  private: '◆',
   highlighted: '▸',
   draft: '✎',
   moreAbove: '↑',

@@ -102,7 +102,7 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
   for (const target of targetsIn(connection, reply, targets, MAX_ROOMS)) {
     const group = isGroup(roomIn(target) ?? '') ? conversationName(nicksIn(roomIn(target) ?? ''), connection.nick) : '';
     if (isGroup(group)) {
-      await connection.enterGroup(group);
+      await joinGroup(connection, group, reply);
       continue;
     }
     const room = roomIn(target) && roomName(target, connection.door.names);
@@ -128,6 +128,14 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
     }
     connection.joining.delete(key);
   }
+}
+
+async function joinGroup(connection: Connection, group: string, reply: Call['reply']): Promise<void> {
+  for (const nick of nicksIn(group)) {
+    if (!(await connection.session.query('whois', nick)))
+      return reply.send(connection.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick'));
+  }
+  await connection.enterGroup(group);
 }
 
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
@@ -166,7 +174,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
     return;
   }
   const found = await connection.session.query('rooms', room);
-  const row = found?.[0];
+  const row = isGroup(room) ? { topic: '' } : found?.[0];
   if (!row) return reply.send(connection.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room'));
   if (row.topic === '') return reply.send(connection.numeric(RPL.NOTOPIC, target, 'No topic is set'));
   sendTopic(connection, target, row.topic, (answer) => reply.send(answer));

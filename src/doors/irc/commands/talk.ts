@@ -126,7 +126,7 @@ function refusedLine(connection: Connection, target: string, error: ErrorEvent):
 }
 
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
-  const marks = new Map([...clientTags(tags)].filter(([name]) => name !== TYPING));
+  const marks = clientTags(tags);
   const [first = ''] = listOf(targets);
   if (tags.has(TYPING)) connection.session.typing(roomIn(first) ?? `@${first}`, tags.get(TYPING) === 'active');
   if (marks.size === 0) return reply.end();

@@ -1,0 +1,85 @@
+/** Conversations of three to eight, levels, and who will not read a mention. */
+
+import type { Command } from '../../src/chat/commands';
+import { levelRows } from '../../src/chat/features/attention';
+import { answerWords } from '../../src/chat/queries';
+import { keyFor } from '../people';
+import { ask } from './queries';
+import { ALICE, BOB, id, restored, verdicts, World } from './world';
+
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const CAROL = id(1);
+
+function withThree(): World {
+  const world = World.withTwo({ people: 20, sessions: 20 });
+  world.open(CAROL, 'carol');
+  return world;
+}
+
+describe('a conversation of several', () => {
+  test('is one, whoever names whom in which order, and nobody else reads it', () => {
+    const world = withThree();
+    world.open(id(2), 'dora');
+    const said = [world.does(ALICE, direct('Carol,bob')), world.does(BOB, direct('carol,bob,alice'))];
+    const key = said[0]?.events[0]?.room as string;
+    expect(said.map(({ events: [one] }) => [one?.room, one?.index])).toEqual([
+      [key, 1],
+      [key, 2],
+    ]);
+    const people = [ALICE, BOB, CAROL, id(2)].map(keyFor);
+    expect(people.map((one) => said[0]?.audiences[0]?.includes(one))).toEqual([true, true, true, false]);
+    expect(people.map((one) => restored(world.state).canRead(one, key))).toEqual([true, true, true, false]);
+    expect(people.slice(0, 3).map((one) => world.state.nameFor(one, key))).toEqual([
+      '@bob,carol',
+      '@alice,carol',
+      '@alice,bob',
+    ]);
+    expect(world.state.resolveRoom(keyFor(id(2)), '@alice,bob,carol')).toBeUndefined();
+  });
+
+  test('has at most eight people, all of whom exist; or else there is none', () => {
+    const world = World.withTwo({ people: 20, sessions: 20 });
+    const nicks = ['bob', ...[1, 2, 3, 4, 5, 6, 7].map((number) => `p${'abcdefgh'[number]}`)];
+    for (const [at, nick] of nicks.slice(1).entries()) world.open(id(100 + at), nick);
+    const before = world.state.roomsByKey.size;
+    expect(verdicts(world.does(ALICE, direct(nicks.join()), direct('bob,nobody'), direct('bob,')))).toEqual([
+      'too-many-people',
+      'no-such-nick',
+      'no-such-nick',
+    ]);
+    expect(world.state.roomsByKey.size).toBe(before);
+    expect(world.does(ALICE, direct(nicks.slice(1).join())).audiences[0]).toHaveLength(8);
+  });
+
+  test('is not for guests, and goes on when somebody in it is removed', () => {
+    const world = withThree().governedBy(ALICE, { guests: true });
+    world.open(id(2), 'gus', { guest: true });
+    expect(verdicts(world.does(ALICE, direct('bob,gus'), direct('bob,carol')))).toEqual(['no-guests', 'ok']);
+    world.does(ALICE, { type: 'remove-person', who: 'carol', text: '' });
+    expect(world.does(BOB, direct('alice,carol')).events).toMatchObject([{ index: 2 }]);
+  });
+});
+
+test('a level belongs to one person, is told to their devices, and lasts', () => {
+  const world = World.withTwo();
+  const done = world.does(ALICE, { type: 'level', room: 'lobby', level: 'muted' });
+  expect([done.events, [...done.newLevels]]).toEqual([[], [keyFor(ALICE)]]);
+  expect([ALICE, BOB].map((one) => levelRows(restored(world.state), keyFor(one)))).toEqual([
+    [{ room: 'lobby', level: 'muted' }],
+    [],
+  ]);
+  world.does(ALICE, { type: 'level', room: 'lobby', level: 'mentions' });
+  expect(world.state.people.get(keyFor(ALICE))?.levels).toEqual([]);
+});
+
+test('a writer can find out who will not read a mention', () => {
+  const world = withThree();
+  world.does(BOB, { type: 'away', text: 'lunch' });
+  expect(
+    answerWords(
+      { what: 'absent', rows: ask(world.state, keyFor(ALICE), 'absent', 'lobby alice bob carol nobody') ?? [] },
+      '',
+      String,
+    ),
+  ).toEqual(['bob is away: lunch', 'carol is not in #lobby, and is not told; /invite carol asks them in']);
+});

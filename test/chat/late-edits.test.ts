@@ -1,0 +1,30 @@
+/** An edit that reaches the log after its line was deleted and erased. */
+import type { Command } from '../../src/chat/commands';
+import { keyFor } from '../people';
+import { ALICE, verdicts, World } from './world';
+
+const edit: Command = { type: 'edit', room: 'lobby', index: 1, text: 'the secret, again' };
+
+function afterErasure() {
+  const world = World.withTwo();
+  const position = world.say(ALICE, 'lobby', 'the secret').events[0]?.position ?? 0;
+  const author = world.state.people.get(keyFor(ALICE))?.number ?? 0;
+  const checked = (command: Command, isDeleted: boolean, erasedAt: number) => {
+    const lines = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted }];
+    return { type: 'checked', group: world.group(ALICE, command), lines, erasedAt } as const;
+  };
+  world.apply(checked({ type: 'delete', room: 'lobby', index: 1 }, false, 0), { type: 'erase' });
+  return { world, checked };
+}
+
+test('is looked up again if it was looked up before, and its text is erased as well', () => {
+  const { world, checked } = afterErasure();
+  const { events, outcomes, stale } = world.apply(checked(edit, false, 0));
+  expect([events, outcomes, stale.size, world.state.unerased.isEmpty]).toEqual([[], [], 1, false]);
+});
+
+test('is refused if it was looked up afterwards, and its text is erased as well', () => {
+  const { world, checked } = afterErasure();
+  expect(verdicts(world.apply(checked(edit, true, world.state.lastErasure.round)))).toEqual(['no-such-line']);
+  expect(world.state.unerased.isEmpty).toBe(false);
+});

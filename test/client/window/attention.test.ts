@@ -1,0 +1,163 @@
+/** Markdown, levels, the inbox, typing, conversations of several, and what is refused. */
+import { typingWords } from '../../../src/client/model/attention';
+import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { colourNumber } from '../../../src/client/text/events';
+import { message, OWN, presence, Story, TIME } from './window-model';
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles and links
+const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
+const shown = (story: Story) => view(story.state, UNICODE_GLYPHS);
+const rows = (story: Story) => shown(story).conversation.map(bare);
+const said = (text: string, index = 2) => message({ text, index });
+const ofType = (story: Story, wanted: string) => story.effects().filter(({ type }) => type === wanted);
+const away = () => Story.online().happen({ type: 'focus', focused: false });
+const levels = (level: 'all' | 'muted') =>
+  ({ type: 'answer', what: 'levels', name: '', rows: [{ room: 'lobby', level }], isNews: true }) as const;
+
+describe('a message', () => {
+  test('has its Markdown drawn, and no row of it can pass for another message', () => {
+    const story = Story.online().hear(
+      said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
+    );
+    expect(rows(story).slice(-5)).toEqual([
+      '09:10 ✓ bob: see this (https://a.example)',
+      '        ┊ ▎ 09:10 ✓ eve: hi',
+      '        ┊ • one',
+      '        │ if a:',
+      '        │     b  = 1',
+    ]);
+    expect(shown(story).conversation.at(-5)).toContain(`${SGR.bold}see${SGR.reset}`);
+  });
+
+  test('with code is pasted and copied with its tabs', () => {
+    const story = Story.online()
+      .enter('```')
+      .happen({ type: 'paste', text: '\ta :tada:', time: TIME })
+      .press('return')
+      .enter('```');
+    const text = '```\n\ta :tada:\n```';
+    expect(story.effects()).toMatchObject([{ command: { text } }]);
+    expect(ofType(story.hear(said(text)).press('M-w'), 'copy')).toEqual([{ type: 'copy', text: '\ta :tada:' }]);
+  });
+
+  test('that is long is folded until Alt-M', () => {
+    const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
+    expect(rows(story).slice(-2)).toEqual(['        ┊ frame 9', '        ┊ 40 more lines: Alt-M shows all']);
+    expect(rows(story.press('M-m')).at(-1)).toBe('        ┊ frame 49');
+    expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
+  });
+
+  test('of 64 KB takes the place of many short ones', () => {
+    const [story, text] = [Story.online(), 'x'.repeat(65_536)];
+    for (let index = 2; index < 300; index += 1) story.hear(said(text, index));
+    expect(story.chat.current.lines.length).toBe(125);
+  });
+});
+
+describe('the input', () => {
+  test.each(['/usr/bin/env is missing', '/tmp is full', '// a comment', '/.git'])('%s is text', (text) => {
+    expect(Story.online().enter(text).effects()).toMatchObject([{ command: { type: 'say', text } }]);
+  });
+
+  test('keeps what is refused, here or by the servers, and the error stands out', () => {
+    const story = Story.online().enter('/frobnicate a long thought');
+    expect(story.chat.current.draft).toBe('/frobnicate a long thought');
+    expect(shown(story).conversation.join()).toContain(`${SGR.red}09:10 !! there is no command`);
+    story.enter('/topic a long topic').hear({ type: 'error', code: 'not-operator', message: 'no', id: '1' });
+    expect(story.chat.current.draft).toBe('/topic a long topic');
+  });
+});
+
+describe('a conversation of several', () => {
+  test('is the same in whatever order they are named, and follows a new nick', () => {
+    const story = Story.online().enter('/msg carol, @bob,alice hi').enter('/msg bob,carol');
+    expect(ofType(story, 'post')).toMatchObject([{ command: { type: 'direct', nick: 'bob,carol', text: 'hi' } }]);
+    story.hear(presence({ event: 'nick', room: '@carol,rob', nick: 'bob', text: 'rob', index: 0, position: 5 }));
+    expect([story.current, story.rooms.length]).toEqual(['@carol,rob', 2]);
+  });
+
+  test('stays one when several have new nicks at once', () => {
+    const said = { conversation: 7, nick: 'max' };
+    const story = Story.online().hear(message({ ...said, room: '@lou,max', position: 2 }));
+    story.hear(message({ ...said, room: '@lou2,max2', index: 2, position: 5 }));
+    expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@lou2,max2']);
+  });
+
+  test('with somebody unknown leaves no room behind', () => {
+    const story = Story.online()
+      .enter('/msg bob,nobody hi')
+      .hear({ type: 'error', code: 'no-such-nick', message: 'who?', id: '1' });
+    expect([story.rooms.length, story.chat.current.draft]).toEqual([1, '/msg bob,nobody hi']);
+  });
+});
+
+describe('attention', () => {
+  test.each([
+    ['hi', undefined, 0],
+    ['hi', 'all', 1],
+    ['hi @alice', undefined, 1],
+    ['`alice`, `@here`', undefined, 0],
+    ['@here lunch', undefined, 1],
+    ['hi @alice', 'muted', 0],
+  ] as const)('%j at the level %s gives %d notifications', (text, level, count) => {
+    const story = away().hear(...(level ? [levels(level)] : []), said(text));
+    expect(ofType(story, 'notify')).toHaveLength(count);
+    expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
+  });
+
+  test('@here is not for somebody who came later', () => {
+    expect(away().change({ onlineAfter: 2 }).hear(said('@here')).chat.current.mentions).toBe(0);
+  });
+
+  test('the inbox lists what waits, forgets what is deleted, and leads there', () => {
+    const story = away().hear(said('@here lunch'), said('alice: a secret', 3)).press('f4');
+    story.hear({ type: 'inbox', conversations: [{ room: '@carol', unread: 2 }], lines: [said('alice: a secret', 3)] });
+    expect(rows(story).slice(1)).toEqual([
+      '> new @carol           2 unread lines',
+      '  new #lobby           2026-11-23 09:10  bob: alice: a secret',
+      '  new #lobby           2026-11-23 09:10  bob: @here lunch',
+    ]);
+    expect(rows(story.hear(presence({ event: 'delete', target: 3, index: 3, position: 4 }))).join()).not.toContain(
+      'secret',
+    );
+    story.effects();
+    expect(story.press('down', 'return').effects()).toMatchObject([{ question: { type: 'place', position: 2 } }]);
+  });
+
+  test('others hear now and then that one is typing, but not of commands', () => {
+    const story = Story.online().type('/topic x').press('C-u').type('hello').press('C-u').enter('hi');
+    expect(story.hints).toMatchObject([{ on: true }, { on: false }, { on: true }]);
+  });
+
+  test('somebody is typing until their line comes, or for some seconds', () => {
+    const typing = { type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true } as const;
+    const story = Story.online().hear(typing);
+    expect(bare(shown(story).status)).toMatch(/ bob is typing$/);
+    expect(typingWords(story.hear(said('hi')).chat)).toBe('');
+    expect(typingWords(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat)).toBe(
+      '',
+    );
+  });
+});
+
+test('an invitation is confirmed, and taken with one key', () => {
+  const invitation = { room: '@bob', invitation: 'plans', index: 1, position: 2 };
+  expect(rows(Story.online().hear(message({ ...invitation, nick: 'alice', session: OWN }))).at(-1)).toContain(
+    'you invited bob to #plans',
+  );
+  const story = Story.online().hear(message(invitation));
+  expect(rows(story).at(-1)).toContain('bob invites you to #plans: Alt-G joins');
+  expect(ofType(story.press('M-g'), 'post')).toMatchObject([{ command: { type: 'join', room: 'plans' } }]);
+  expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 0]);
+});
+
+test('a private room has a mark', () => {
+  const story = Story.online().hear(presence({ event: 'rule', rule: 'invite-only', position: 2 }));
+  expect([shown(story).title, shown(story).rooms[0] ?? ''].map(bare)).toEqual([' #lobby ◆ · private', '1 #lobby ◆']);
+});
+
+test('people in a room have different colours while there are enough', () => {
+  const nicks = Array.from({ length: 12 }, (_, at) => `person${at * 12}`);
+  expect(new Set(nicks.map((nick) => colourNumber(nick, nicks, 12))).size).toBe(12);
+});
