@@ -21,6 +21,7 @@ const [AUTHOR, READER] = [9200, 9201];
 const ACT_MS = 200;
 /** Each version of a line has the line's mark. */
 const MARKS = /erasable-\d+!/g;
+const FORGED = 'forged';
 const LAST_PAGE = 'last page';
 /** The line was deleted just before, or is somebody else's. */
 const EXPECTED_ERRORS = ['no-such-line', 'not-author'];
@@ -71,6 +72,8 @@ class Seat {
       if (this.deleted.has(mark) && (event.type !== 'history' || event.id === LAST_PAGE))
         throw new Violation('erased', `${this.nick} got ${mark} after it was deleted`);
     }
+    if (lines.some(({ text }) => text === FORGED))
+      throw new Violation('authors', "an edit of somebody else's line counts");
     if (event.type === 'message') this.marks.set(event.index, event.text.match(MARKS)?.[0] ?? '');
     if (event.type === 'presence' && event.event === 'delete') {
       this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
@@ -195,7 +198,7 @@ export class Author {
     // These are mostly in one round.
     else if (dice < 0.9) this.post(edit, { type: 'delete', room: ROOM, index });
     else if (dice < 0.95) this.post({ type: 'delete', room: ROOM, index }, edit);
-    else this.reader.process.guard(() => this.reader.client.post({ ...edit, text: 'forged' }))();
+    else this.reader.process.guard(() => this.reader.client.post({ ...edit, text: FORGED }))();
   }
 
   private say(target?: number): void {
