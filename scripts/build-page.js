@@ -14,13 +14,19 @@ const withoutNode = {
   setup: (build) => build.onResolve({ filter: /^node:/ }, () => ({ external: true, sideEffects: false })),
 };
 
-/** The Markdown parser would bring a table of all HTML entities, 13 KB of each first load. Messages have no entities. */
-const withoutEntities = {
-  name: 'without entities',
-  setup: (build) =>
-    build.onLoad({ filter: /node_modules.entities.dist.index\.js$/ }, () => ({
-      contents: 'export const decodeHTMLStrict = (text) => text;',
-    })),
+/** What the Markdown parser would bring, and messages do not use: all HTML entities, its own way to find links, and punycode. */
+const UNUSED = {
+  entities: 'export const decodeHTMLStrict = (text) => text;',
+  'linkify-it': 'export class LinkifyIt {}',
+  'punycode.js': 'export default {};',
+};
+const withoutUnused = {
+  name: 'without what is unused',
+  setup: (build) => {
+    const filter = new RegExp(`^(${Object.keys(UNUSED).join('|')})$`);
+    build.onResolve({ filter }, ({ path: name }) => ({ path: name, namespace: 'unused' }));
+    build.onLoad({ filter, namespace: 'unused' }, ({ path: name }) => ({ contents: UNUSED[name] }));
+  },
 };
 
 async function buildPage(outdir) {
@@ -28,7 +34,7 @@ async function buildPage(outdir) {
     entryPoints: [path.join(page, 'main.tsx'), ...filesIn(path.join(page, 'static'))],
     entryNames: '[name]',
     loader: { '.html': 'copy', '.svg': 'copy', '.json': 'copy' },
-    plugins: [withoutNode, withoutEntities],
+    plugins: [withoutNode, withoutUnused],
     bundle: true,
     metafile: true,
     minify: true,

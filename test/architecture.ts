@@ -28,6 +28,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'epochs',
   'erasure',
   'levels',
+  'attachments',
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
@@ -42,7 +43,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   paxos: { lib: 'all' },
   generated: {},
   chat: { lib: 'all', generated: ['name-data'] },
-  wire: { lib: 'all', paxos: ['ballot', 'messages'], chat: WHAT_IS_SAID },
+  wire: { lib: 'all', paxos: ['ballot', 'messages'], chat: WHAT_IS_SAID, search: ['query'] },
+  search: { lib: 'all', chat: NAMES_AND_SAID, history: ['block'] },
   transport: { lib: 'all' },
   storage: { lib: 'all', paxos: ['ballot', 'messages'] },
   // The limits of every part are made in one place, from one file.
@@ -74,6 +76,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: 'all',
     wire: 'all',
     history: 'all',
+    search: ['words', 'query', 'tasks'],
     transport: 'types',
     storage: ['storage', 'work'],
     config: 'types',
@@ -86,6 +89,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     paxos: ['ballot'],
     transport: 'types',
     config: ['preferences'],
+    search: ['words', 'query'],
     chat: NAMES_AND_SAID,
   },
   // Each of a door's people is a client. What doors share knows no protocol, and IRC and the web do not know each other.
@@ -100,14 +104,15 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'doors/web': {
     lib: 'all',
     doors: 'all',
-    client: ['session/balancers'],
+    client: ['session/balancers', 'session/transfers'],
+    chat: ['attachments'],
     wire: ['client', 'frames'],
     transport: 'types',
   },
   page: {
     lib: 'all',
     client: SHARED_CLIENT,
-    chat: ['names', 'commands', 'levels'],
+    chat: ['names', 'commands', 'levels', 'limits', 'attachments'],
     config: ['preferences'],
     transport: 'types',
     'doors/web': 'types',
@@ -163,6 +168,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     transport: 'all',
     storage: 'all',
     server: 'all',
+    search: ['query', 'thread'],
     balancer: 'all',
     client: 'all',
     chat: NAMES_AND_SAID,
@@ -173,8 +179,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['limits', 'problems'],
     keys: ['identity', 'key-file'],
     transport: ['zeromq'],
-    client: ['session/chat-session', 'session/client', 'session/mentions'],
-    chat: ['names', 'commands', 'text'],
+    client: ['session/chat-session', 'session/client', 'session/mentions', 'session/limits'],
+    chat: ['names', 'commands', 'text', 'attachments'],
   },
   'main.ts': { cli: 'all', lib: 'all' },
 };
@@ -183,6 +189,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['transport/'],
   uqr: ['cli/invite.ts'],
+  'node-sqlite3-wasm': ['search/database.ts'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
   zod: ['config/', 'keys/', 'backup/', 'transfer/'],

@@ -20,7 +20,7 @@ const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
 const bots = read('docs/BOTS.md');
 
 /** Steps of a post, which only the window is told. */
-const NOT_PRINTED = ['typing', 'sent', 'restored', 'cancelled'];
+const NOT_PRINTED = ['typing', 'upload', 'sent', 'restored', 'cancelled'];
 
 test('docs/BOTS.md has each type of JSON input', () => {
   const { action } = parseJsonInput('{"type":"?"}', 'lobby');

@@ -33,6 +33,8 @@ export interface Fill {
   readonly progress: (text: string) => void;
   /** The key of the first speaker, for a measurement that goes on as them. */
   readonly firstKey?: string;
+  /** Gets all that is said. */
+  readonly onTexts?: (texts: readonly string[]) => void;
 }
 
 export async function fill(config: ClusterConfig, settings: Fill): Promise<void> {
@@ -77,6 +79,7 @@ async function write(config: ClusterConfig, settings: Fill): Promise<number> {
       return text.slice(at, at + size);
     });
     if (said === 0) texts[0] = SECRET;
+    settings.onTexts?.(texts);
     filling.say(said / BATCH, rooms, texts);
     said += texts.length;
     if (filling.isVolumeDue) {

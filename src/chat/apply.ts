@@ -3,6 +3,7 @@
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import { applyAccess, applyOpen, NOBODY } from './apply-open';
+import { keyOfFile } from './attachments';
 import { isBorn } from './birth';
 import { roomOfKey } from './checks';
 import { withChange, withVersion } from './cluster';
@@ -22,6 +23,8 @@ import type { Applied, Closed, EventRun, Gap, Opened, Outcome, Refusal } from '.
 import type { CommandDescription, Result } from './feature';
 import { applyLines } from './features/lines';
 import { applyRescue } from './features/people';
+import { applyPiece } from './features/uploads';
+import type { StoredFile } from './files';
 import { forgetOverdue, GUEST_MS } from './forgetting';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
@@ -134,6 +137,18 @@ export class Application implements Applied {
     this.runs.push(run);
     this.work.addRun(run);
     this.audiences.push(listenersOf(room));
+  }
+
+  /** Adds a piece of a file. It gets the next position, and goes to nobody. */
+  addPiece({ number, author }: StoredFile, index: number, bytes: Uint8Array): void {
+    const { state, round, time } = this;
+    state.position += 1;
+    const where = { position: state.position, round, time, room: keyOfFile(number), index };
+    const texts = new Texts(bytes, [bytes.length]);
+    const run = { kind: 'piece', ...where, session: NO_SESSION, nick: '', author, seq: 0, texts } as const;
+    this.runs.push(run);
+    this.work.addRun(run);
+    this.audiences.push([]);
   }
 
   /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
@@ -263,6 +278,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return isStale(state, entry)
         ? skipStale(application, entry.group)
         : applyGroup(application, entry.group, entry.lines);
+    case 'piece':
+      return applyPiece(application, entry);
     case 'erase':
       return; // It counts for the end of its round.
     case 'limits':
@@ -469,6 +486,7 @@ function applySweep(application: Application): void {
     else application.end(state.edit(session.id));
   }
   forgetOverdue(application);
+  state.dropFiles(state.overdueUploads(steady));
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, steady)) {
       state.removeRoom(room.key);

@@ -4,6 +4,7 @@
  */
 
 import {
+  bytes,
   checked,
   count,
   countFrom,
@@ -21,6 +22,7 @@ import {
   union,
 } from '../lib/schema';
 import { AccessRules } from './access';
+import { FileId } from './attachments';
 import { BirthId, isBorn } from './birth';
 import { numbered } from './feature';
 import { FEATURES } from './features';
@@ -198,6 +200,10 @@ export type MemberChange = Of<typeof MemberChange>;
 export const Rescue = record({ nick: Name, code: textLike(CODE_HASH, 'the hash of a code') });
 export type Rescue = Of<typeof Rescue>;
 
+/** A piece of a file, with its index from 1. Its server has checked who sends it (features/uploads.ts). */
+const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
+export type Piece = Of<typeof Piece>;
+
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -224,6 +230,7 @@ export const Entry = union(
   typed('checked', { group: Group, lines: listOf(CheckedLine, MAX_GROUP_COMMANDS), erasedAt: count }),
   /** After this round every server erases all that was deleted so far (erasure.ts). */
   typed('erase', {}),
+  Piece,
 );
 export type Entry = Of<typeof Entry>;
 

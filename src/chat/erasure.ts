@@ -2,7 +2,9 @@
  * What was deleted, and has to be erased from the files of the servers (ADR 37). The state collects it. An entry `erase` hands all of
  * it to the history, which hides it from readers until the volumes are written again.
  */
+
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
+import { keyOfFile } from './attachments';
 import { changeLines, type EventRun, sliceRun } from './events';
 import { isPostedLine, LINES, outlivesTarget } from './kinds';
 import { Texts } from './text';
@@ -21,6 +23,10 @@ type DeletedLine = Of<typeof DeletedLine>;
 const MovedFloor = record({ room: text, from: Floor, to: Floor });
 export type MovedFloor = Of<typeof MovedFloor>;
 
+/** Its pieces have positions above `after`. */
+const DeletedFile = record({ number: count, after: count });
+type DeletedFile = Of<typeof DeletedFile>;
+
 const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
 const ANY_NUMBER = Number.POSITIVE_INFINITY;
 
@@ -29,6 +35,7 @@ export const StoredErasure = record({
   floors: listOf(MovedFloor, ANY_NUMBER),
   /** All that these people wrote, up to a position. */
   authors: listOf(record({ author: count, through: count }), ANY_NUMBER),
+  files: listOf(DeletedFile, ANY_NUMBER),
   hasCopies: flag,
 });
 export type StoredErasure = Of<typeof StoredErasure>;
@@ -52,6 +59,7 @@ export class Erasure {
   private lineCount = 0;
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
+  private readonly filesByKey = new Map<string, DeletedFile>();
   /** The log has got a late copy of commands, or a late edit. That may have a text that was erased before. */
   hasCopies = false;
 
@@ -59,13 +67,14 @@ export class Erasure {
     for (const line of stored?.lines ?? []) this.addLine(line);
     for (const floor of stored?.floors ?? []) this.addFloor(floor);
     for (const { author, through } of stored?.authors ?? []) this.addAuthor(author, through);
+    for (const file of stored?.files ?? []) this.addFile(file);
     this.hasCopies = stored?.hasCopies ?? false;
   }
 
   /** A copy that later changes leave alone. */
   get stored(): StoredErasure {
     const authors = Array.from(this.authors, ([author, through]) => ({ author, through }));
-    return { lines: this.lines, floors: this.floors, authors, hasCopies: this.hasCopies };
+    return { lines: this.lines, floors: this.floors, authors, files: this.files, hasCopies: this.hasCopies };
   }
 
   get lines(): readonly DeletedLine[] {
@@ -76,12 +85,20 @@ export class Erasure {
     return [...this.floorsByRoom.values()];
   }
 
+  get files(): readonly DeletedFile[] {
+    return [...this.filesByKey.values()];
+  }
+
+  get hasRoomForFile(): boolean {
+    return this.filesByKey.size < MAX_UNERASED;
+  }
+
   get hasAuthors(): boolean {
     return this.authors.size > 0;
   }
 
   get isEmpty(): boolean {
-    return this.lineCount === 0 && this.floorsByRoom.size === 0 && !this.hasAuthors && !this.hasCopies;
+    return this.lineCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies;
   }
 
   /** @param by the number of a person */
@@ -103,6 +120,15 @@ export class Erasure {
 
   addAuthor(author: number, through: number): void {
     this.authors.set(author, through);
+  }
+
+  addFile({ number, after }: DeletedFile): void {
+    this.filesByKey.set(keyOfFile(number), { number, after });
+  }
+
+  /** @param key that its pieces have in the history */
+  hasFile(key: string): boolean {
+    return this.filesByKey.has(key);
   }
 
   hasLine(room: string, index: number): boolean {

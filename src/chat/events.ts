@@ -86,6 +86,10 @@ export const RefusalCode = oneOf([
   'room-exists',
   'room-renamed',
   'not-author',
+  'bad-file',
+  'file-too-large',
+  'over-quota',
+  'no-such-file',
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
 

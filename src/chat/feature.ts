@@ -87,10 +87,12 @@ export interface Happened {
 
 export interface EventDescription<Kind extends string, Details extends Fields, Marks extends object> {
   readonly kind: Kind;
-  /** Single values. They travel as JSON, so a client ignores those that it does not know. */
+  /** Single values, or `nested` ones. They travel as JSON, so a client ignores those that it does not know. */
   readonly details: Details;
   /** A line has an index of its own. One that is `posted` is the only event of its command, and acknowledges it. */
   readonly line?: 'posted' | 'written';
+  /** Whether it has any bytes in place of a text. */
+  readonly isBinary?: true;
   /** One sentence, for wherever it has no form of its own. */
   words(event: Happened & ValuesOf<Details>): string;
   /** What it changes in the line that is its target. Such an event is shown there, and not by itself. */

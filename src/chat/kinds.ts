@@ -34,6 +34,7 @@ export const KINDS: ReadonlyMap<EventKind, Description> = new Map(
 
 /** The kinds that count as lines of a room: they have an index and can be paged through. */
 export const LINES = kindsThat(({ line }) => line !== undefined);
+export const BINARY = kindsThat(({ isBinary }) => isBinary === true);
 const POSTED = kindsThat(({ line }) => line === 'posted');
 
 function kindsThat(is: (one: Description) => boolean): ReadonlySet<EventKind> {
@@ -69,7 +70,8 @@ export const EventKind: Schema<EventKind> = {
 
 /** The details of an event as a JSON object; undefined: it has none. */
 export function encodeDetails(happening: Detailed): string | undefined {
-  const json = JSON.stringify(happening, Object.keys(KINDS.get(happening.kind)?.details ?? {}));
+  const names = Object.keys(KINDS.get(happening.kind)?.details ?? {});
+  const json = JSON.stringify(Object.fromEntries(names.map((name) => [name, happening[name as keyof Detailed]])));
   return json === '{}' ? undefined : json;
 }
 

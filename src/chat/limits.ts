@@ -50,6 +50,12 @@ export const CHAT_BOUNDS = {
   sessionWindow: [2048, 65_536],
   /** How many outcomes the sessions of one person may keep together. Beyond that, the one that keeps most is ended. */
   outcomesPerPerson: [64, 10_000_000],
+  /** Bytes of one file; of all files of one person; and of all files. */
+  fileBytes: [0, 2 ** 32],
+  fileQuotaPerPerson: [0, 2 ** 38],
+  fileQuota: [0, 2 ** 38],
+  /** Bytes of a piece of a file that is begun now. */
+  filePieceBytes: [64, MAX_STRING_BYTES],
   /** The budget of a round, bytes (work.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
   /** A session counts as offline if its server has not confirmed it for this long, milliseconds of the steady clock. */
@@ -83,6 +89,10 @@ export const FIRST_LIMITS: ChatLimits = {
   people: 200_000,
   sessionWindow: 4096,
   outcomesPerPerson: 8192,
+  fileBytes: 25 * 2 ** 20,
+  fileQuotaPerPerson: 2 ** 30,
+  fileQuota: 10 * 2 ** 30,
+  filePieceBytes: MAX_STRING_BYTES,
   roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 30_000,
   sessionTtlMs: 7 * 24 * 3600 * 1000,

@@ -1,6 +1,6 @@
 /**
  * Snapshots of the chat. A snapshot is a list of chunks, which the caller packs one at a time while the service
- * continues: a head, then people, sessions, rooms and read markers in the order in which the state has
+ * continues: a head, then people, sessions, rooms, read markers and files in the order in which the state has
  * them, then an end.
  */
 
@@ -9,6 +9,7 @@ import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
 import { Epoch } from './epochs';
 import { LastErasure, StoredErasure } from './erasure';
+import { StoredFile } from './files';
 import { isReader, PersonKey, SessionId } from './ids';
 import { PresentLimits } from './limits';
 import { fold } from './names';
@@ -17,7 +18,7 @@ import { ReadMarker } from './read-markers';
 import { namesOf, StoredRoom } from './rooms';
 import { Session } from './sessions';
 
-const VERSION = 12;
+const VERSION = 13;
 
 /** A chunk is full once it has about this many bytes. This keeps each step short; the reader takes chunks of any size. */
 const CHUNK_BYTES = 64 * 1024;
@@ -53,6 +54,7 @@ export interface ChatImage extends ChatFacts {
   readonly sessions: readonly Session[];
   readonly rooms: readonly Of<typeof StoredRoom>[];
   readonly markers: readonly Of<typeof MarkersOf>[];
+  readonly files: readonly StoredFile[];
 }
 
 /** The lists of an image, in the order in which chunks have them. */
@@ -61,6 +63,7 @@ export const LISTS = {
   sessions: Session,
   rooms: StoredRoom,
   markers: MarkersOf,
+  files: StoredFile,
 } as const;
 const NAMES = Object.keys(LISTS) as readonly ListName[];
 type ListName = keyof typeof LISTS;
@@ -140,7 +143,7 @@ type Items = { readonly [Name in ListName]: Of<(typeof LISTS)[Name]> };
 type Lists = { readonly [Name in ListName]: Items[Name][] };
 
 export function emptyLists(): Lists {
-  return { people: [], sessions: [], rooms: [], markers: [] };
+  return { people: [], sessions: [], rooms: [], markers: [], files: [] };
 }
 
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
@@ -244,6 +247,11 @@ class Consistency {
     if (markers.some(({ room, index }) => index > (this.lines.get(room) ?? 0))) {
       throw new SchemaError(`a read marker of ${key} is ahead of its room`);
     }
+  }
+
+  files({ id, room, line }: StoredFile): void {
+    this.once('file', id);
+    if (line > (this.lines.get(room) ?? 0)) throw new SchemaError(`a file is ahead of its room ${room}`);
   }
 
   end(): void {

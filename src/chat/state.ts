@@ -14,6 +14,7 @@ import { Digest } from './digest';
 import { Epochs } from './epochs';
 import { Erasure, NEVER_ERASED } from './erasure';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
+import { Files, type StoredFile } from './files';
 import { isOverdue } from './forgetting';
 import type { PersonKey, SessionId } from './ids';
 import { LINES } from './kinds';
@@ -79,20 +80,21 @@ export class ChatState {
   time = 0;
   /** The log's steady clock in the last batch. */
   steady = 0;
-  /** The number of the newest person. */
+  /** The number of the newest person or file. */
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
   /** What was deleted since the last erasure. */
   unerased: Erasure;
   lastErasure = NEVER_ERASED;
-  // Change the next four only through the methods of this class, which note each change for the digest.
+  // Change the next five only through the methods of this class, which note each change for the digest.
   /** Who may come in. */
   access = OPEN_TO_ALL;
   /** Who has which nick. An index of the people. */
   readonly nicks = new Nicks();
   /** How far each person has read. */
   readonly markers: ReadMarkers;
+  readonly files: Files;
   /** When server processes started, to recognize a log that was put back. */
   readonly epochs: Epochs;
   /** A hash chain over the results of all batches, without the texts of events. */
@@ -144,6 +146,7 @@ export class ChatState {
   /** @param image the state to start from; without it, that before the first round */
   constructor(image?: ChatImage) {
     this.markers = new ReadMarkers(image?.markers.map(({ key, markers }) => [key, markers]));
+    this.files = new Files(image?.files);
     this.epochs = new Epochs(image?.epochs);
     this.unerased = new Erasure(image?.unerased);
     if (!image) return;
@@ -190,6 +193,7 @@ export class ChatState {
       sessions: [...this.sessionTable.values()],
       rooms: [...this.roomTable.values()],
       markers: Array.from(this.markers, ([key, markers]) => ({ key, markers })),
+      files: this.files.all,
     };
   }
 
@@ -263,7 +267,7 @@ export class ChatState {
   }
 
   /** Numbers follow the log's time. So a log that is restored from an old backup does not give one out again. */
-  private newNumber(): number {
+  newNumber(): number {
     this.lastNumber = Math.max(this.lastNumber + 1, this.time);
     return this.lastNumber;
   }
@@ -418,6 +422,7 @@ export class ChatState {
     invariant(room?.members.length === 0, 'a room is removed that is not there, or has members');
     this.roomTable.delete(key);
     this.edited.notes.push(`no room ${key}`);
+    this.dropFiles(this.files.inRoom(key));
     this.countFounded(room.founder, -1);
     this.unindexRoom(room);
     for (const person of isConversation(key) ? conversationOf(key) : []) {
@@ -431,8 +436,24 @@ export class ChatState {
   /** Deletes all events of a room up to a mark. */
   moveFloor(room: EditableRoom, floor: Mark): void {
     this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
+    this.dropFiles(this.files.inRoom(room.key, ({ line }) => line <= floor.index));
     room.floor = floor;
     room.marks = room.marks.filter(({ position }) => position > floor.position);
+  }
+
+  /** Adds a file, or replaces the one with its id. */
+  setFile(file: StoredFile): void {
+    this.files.set(file);
+    this.edited.notes.push(`file ${file.number} ${file.pieces} ${file.room} ${file.line}`);
+  }
+
+  /** Nobody gets these files any more, and the next erasure takes their pieces. */
+  dropFiles(files: readonly StoredFile[]): void {
+    for (const file of files) {
+      this.files.remove(file);
+      if (file.pieces > 0) this.unerased.addFile(file);
+      this.edited.notes.push(`no file ${file.number}`);
+    }
   }
 
   /** Hands over all that was deleted since the last time; undefined: nothing was. @param round the next one */
@@ -696,7 +717,12 @@ export class ChatState {
       if (session.lastActive < steady - this.patienceFor(session)) return true;
     for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
     for (const person of this.people.values()) if (isOverdue(this, person, steady)) return true;
-    return false;
+    return this.overdueUploads(steady).length > 0;
+  }
+
+  /** The files that have waited too long for their line. */
+  overdueUploads(steady: number): readonly StoredFile[] {
+    return this.files.inRoom('', ({ until }) => until < steady);
   }
 
   /** How long a session may be silent before it goes offline, or ends if it is offline already. Milliseconds. */
@@ -757,7 +783,7 @@ interface Edited {
   readonly people: readonly Person[];
   readonly sessions: readonly Session[];
   readonly rooms: readonly Room[];
-  /** Changes to devices, access, epochs and read markers, as texts. */
+  /** Changes to devices, access, epochs, files and read markers, as texts. */
   readonly notes: readonly string[];
 }
 

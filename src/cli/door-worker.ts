@@ -7,6 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { badNick, fold, nickName } from '../chat/names';
+import { Client } from '../client/session/client';
 import type { IdentityOptions } from '../client/session/identity';
 import { ConfigError } from '../config/problems';
 import { keyOfPassword, keyOfSeed, signerOfKey } from '../doors/accounts';
@@ -14,10 +15,11 @@ import { type ClusterLink, connectOver, DoorSession } from '../doors/cluster-lin
 import { PERSONAL_DOOR, sharedDoor } from '../doors/doorkeeper';
 import type { FrontEvent } from '../doors/front';
 import { ircService } from '../doors/irc/service';
+import type { FileDoor } from '../doors/web/files';
 import { pageService } from '../doors/web/page-link';
 import { Worker } from '../doors/worker';
 import { identityFile } from '../keys/identity';
-import { parseInvitation } from '../keys/link';
+import { DEFAULT_URL, parseInvitation } from '../keys/link';
 import { OWNER_ONLY, requireOwnerOnly, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { logOf } from '../lib/log';
@@ -29,7 +31,7 @@ import type { LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { CHANNELS } from '../wire/frames';
 import { configOf, namesTo, tell } from './context';
-import type { DoorFlags } from './door';
+import type { DoorFlags, Ready } from './door';
 import { signerFor, signersFor } from './identity';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
@@ -53,8 +55,10 @@ export async function work(flags: DoorFlags): Promise<number> {
   const { cluster, limits } = target;
   // A wrong file should not wait for the first client.
   if (flags.identity !== undefined && !flags.shared) signerFor(flags);
-  const link = linkTo(target);
+  const link = linkTo(withOwnUrl(target, flags));
+  const url = link.wayIn?.() ?? '';
   const irc = ircService({
+    ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
     name: flags.name ?? `${cluster || 'chat'}.synod`,
     network: cluster || 'Synod',
     names: limits.chat,
@@ -68,8 +72,10 @@ export async function work(flags: DoorFlags): Promise<number> {
   const page = pageService(link, limits.clientIntake.frameBytes);
   const worker = new Worker({ irc, page }, thisMachine.timers, (steps, onSent) => process.send?.(steps, onSent));
   process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
-  // The first message says that it is ready.
-  process.send?.([], () => {});
+  const ready: Ready = {
+    filePort: flags.webPort === undefined ? undefined : await serveFiles(link, url, irc.sessionOf),
+  };
+  process.send?.(ready, () => {});
   if (isWatched(flags)) sendPulses(link);
   const close = async () => {
     if (process.connected)
@@ -80,6 +86,34 @@ export async function work(flags: DoorFlags): Promise<number> {
     if (!process.connected) await settledWithin(GOODBYE_MS, worker.onFrontGone());
   };
   return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
+}
+
+/** If nobody has said where the page is, it is at this door. */
+function withOwnUrl(target: Target, { webPort, tlsCert }: DoorFlags): Target {
+  const { wayIn } = target;
+  if (!webPort || !wayIn.startsWith(`${DEFAULT_URL}/#`)) return target;
+  return { ...target, wayIn: wayIn.replace(DEFAULT_URL, `http${tlsCert ? 's' : ''}://localhost:${webPort}`) };
+}
+
+/** The client for files connects with the first request. @returns the port */
+async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['sessionOf']): Promise<number> {
+  let client: Client | undefined;
+  const signer = signerOfKey(keyOfSeed(randomBytes(SECRET_BYTES)));
+  const transfers = () => {
+    client ??= new Client({
+      ...link,
+      signer,
+      nick: '',
+      device: '',
+      history: 0,
+      withoutSession: true,
+      onEvent: () => {},
+    });
+    return client.transfers;
+  };
+  const log = logOf('door');
+  const server = await import('../doors/web/file-server');
+  return server.serveFiles({ transfers, sessionOf, url, timers: thisMachine.timers }, (text) => log.warn(text));
 }
 
 /**

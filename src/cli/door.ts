@@ -40,6 +40,11 @@ export interface DoorFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly join?: string;
 }
 
+/** The first message of a worker. */
+export interface Ready {
+  readonly filePort: number | undefined;
+}
+
 const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
 /** How often a port in use is tried again. */
 const RETRY_MS = 3000;
@@ -57,9 +62,16 @@ export async function door(flags: DoorFlags): Promise<number> {
   const front = new Front(thisMachine.timers);
   const workers = new Workers(front, log);
   process.on('SIGUSR2', () => workers.replace());
-  const opening = workers
-    .start()
-    .then(async (failure) => failure ?? listen(flags, (socket) => front.onClient(socket), log));
+  const opening = workers.start().then(
+    async (failure) =>
+      failure ??
+      listen(
+        flags,
+        (socket) => front.onClient(socket),
+        () => workers.filePort,
+        log,
+      ),
+  );
   const listeners = await Promise.race([opening, signalled]);
   if (typeof listeners === 'number') return listeners;
   watch({ health: () => doorHealth(workers.figures()), metrics: async () => doorMetrics(workers.figures()) });
@@ -71,6 +83,8 @@ export async function door(flags: DoorFlags): Promise<number> {
 
 /** Keeps one worker at work. */
 class Workers {
+  /** Where the present worker serves files. */
+  filePort: number | undefined;
   private readonly pause = new RestartPause();
   private current: ChildProcess | undefined;
   private isStarting = false;
@@ -101,7 +115,7 @@ class Workers {
     child.on('error', (error) => this.log.error(`cannot start a worker: ${error.message}`));
     // Unlike `exit`, `close` comes after the last message.
     const ended = new Promise((resolve) => child.once('close', resolve)).then(() => this.onEnded(child, startedMs));
-    await Promise.race([new Promise((resolve) => child.once('message', resolve)), ended]);
+    const ready = await Promise.race([new Promise<Ready>((resolve) => child.once('message', resolve)), ended]);
     if (child.connected && this.current) {
       this.current.kill('SIGKILL');
       await once(this.current, 'close');
@@ -110,6 +124,7 @@ class Workers {
     if (this.isOutdated) setImmediate(() => this.start());
     if (!child.connected) return child.exitCode || EXIT.failure;
     this.current = child;
+    this.filePort = ready?.filePort;
     this.onPulse(undefined);
     child.on('message', (said: Step[] | Pulse) =>
       Array.isArray(said) ? this.front.onSteps(said) : this.onPulse(said),
@@ -158,9 +173,10 @@ class Workers {
     void this.start();
   }
 
-  private onEnded(child: ChildProcess, startedMs: number): void {
+  private onEnded(child: ChildProcess, startedMs: number): undefined {
     if (child === this.current) {
       this.current = undefined;
+      this.filePort = undefined;
       this.front.onWorkerGone(child.killed ? 'replaced' : 'failed');
       if (child.killed || this.isClosed) return;
       this.log.warn(`worker ${child.pid} ended with ${child.signalCode ?? child.exitCode}; clients stay connected`);
@@ -169,7 +185,12 @@ class Workers {
   }
 }
 
-async function listen(flags: DoorFlags, onClient: OnClient, log: Logger): Promise<readonly Listener[]> {
+async function listen(
+  flags: DoorFlags,
+  onClient: OnClient,
+  filePort: () => number | undefined,
+  log: Logger,
+): Promise<readonly Listener[]> {
   const { host, port, shared, tlsCert, tlsKey, webPort, passwordFile } = flags;
   const tls = tlsCert !== undefined && tlsKey !== undefined && { tls: { cert: tlsCert, key: tlsKey } };
   const warn = (text: string) => log.warn(text);
@@ -179,7 +200,9 @@ async function listen(flags: DoorFlags, onClient: OnClient, log: Logger): Promis
   const web =
     webPort !== undefined &&
     (await whenFree({ host, port: webPort, ...tls }, log, async (place) =>
-      (await import('../doors/web/server')).listenForWeb(place, onClient, warn, ircOverWebSocket(isOpenToSites)),
+      (
+        await import('../doors/web/server')
+      ).listenForWeb(place, onClient, warn, ircOverWebSocket(isOpenToSites), filePort),
     ));
   const more = web ? `, and for browsers at port ${web.port}` : '';
   log.info(`open for IRC clients at ${host} port ${irc.port}${tls ? ' with TLS' : ''}${more}`);

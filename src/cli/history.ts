@@ -1,43 +1,76 @@
-/** `synod history`: prints what was said in a room of a running cluster. Reads it page by page. */
-import { AUDIT_ROOM, badRoom, roomName } from '../chat/names';
+/** `synod history`: prints what was said in a room of a running cluster, or searches all of them. Reads page by page. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AUDIT_ROOM, badRoom, DEFAULT_ROOM, roomName } from '../chat/names';
 import { MAX_HISTORY } from '../client/commands/look-ups';
 import type { AnswerTo } from '../client/session/chat-session';
-import type { MessageEvent } from '../client/session/events';
+import type { FoundLine, MessageEvent } from '../client/session/events';
 import type { Question } from '../client/session/questions';
-import { datedLine } from '../client/text/events';
+import { datedLine, foundLine } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
+import { ANYTHING, parseQuery } from '../search/query';
+import { tell } from './context';
 import type { IdentityFlags } from './identity';
 import { type OwnSession, withOwnSession } from './own-session';
 import { type TargetFlags, targetOf } from './target';
 
 export interface HistoryFlags extends TargetFlags, IdentityFlags {
-  readonly room: string;
+  readonly room?: string;
   readonly from?: number;
   readonly to?: number;
   readonly search?: string;
   readonly json?: boolean;
 }
 
-/** A search prints its results each time that it has searched this many lines. */
-const SEARCHED_LINES = 50_000;
+/** How long to wait before a server that builds its index is asked again, milliseconds. */
+const AGAIN_MS = 1000;
+/** How often it is asked without getting further. */
+const MAX_TRIES = 60;
 
 /** @returns the exit status */
 export async function history(flags: HistoryFlags): Promise<number> {
   const target = targetOf(flags);
-  const room = flags.room === AUDIT_ROOM ? AUDIT_ROOM : roomName(flags.room, target.limits.chat);
-  if (room === undefined) {
-    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, target.limits.chat).message}`);
-  }
-  const { from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
+  const { room: named = DEFAULT_ROOM, from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
+  const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomName(named, target.limits.chat);
+  if (room === undefined)
+    throw new ExitError(EXIT.usage, `--room ${named}: ${badRoom(named, target.limits.chat).message}`);
   if (from > to) throw new ExitError(EXIT.usage, `--from ${from}: must not be above --to ${to}`);
+  if (search !== undefined && (flags.from ?? flags.to) !== undefined)
+    throw new ExitError(
+      EXIT.usage,
+      '--search with --from or --to: write after:DAY or before:DAY in the search instead',
+    );
+  const problem = search !== undefined && parseQuery(search, ANYTHING);
+  if (typeof problem === 'string') throw new ExitError(EXIT.usage, `--search: ${problem}`);
   await withOwnSession(target, flags, 'reading', async (own) => {
-    const reader = new RoomReader(own, room);
-    const pages = search === undefined ? reader.lines(from, to) : reader.search(search, from, to);
-    for await (const lines of pages) {
+    if (search !== undefined) return printFound(own, search, flags.room === undefined ? '' : room, json);
+    for await (const lines of new RoomReader(own, room).lines(from, to)) {
       await print(lines.map((line) => (json ? JSON.stringify(line) : datedLine(line))));
     }
   });
   return EXIT.ok;
+}
+
+/** Prints all lines that match, newest first. Waits for an index that is being built. */
+async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
+  const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
+  const shown = (line: FoundLine) =>
+    json ? JSON.stringify(line) : isStyled ? foundLine(line, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(line);
+  let [before, tries, built] = [0, 0, -1];
+  for (;;) {
+    const found = await done(session.ask({ type: 'search', room, text, before, limit: MAX_HISTORY }));
+    if (found.indexed === undefined) {
+      await print(found.lines.map(shown));
+      before = found.before;
+      if (before === 0) return;
+      continue;
+    }
+    if (built < 0) tell(`the server is building its index, and has ${found.indexed} %; waiting for the rest`);
+    [tries, built] = [found.indexed === built ? tries + 1 : 0, found.indexed];
+    if (tries === MAX_TRIES)
+      throw new ExitError(EXIT.failure, `the index stays at ${built} %; see the log of the server`);
+    await sleep(AGAIN_MS);
+  }
 }
 
 /** Prints lines. @returns a promise if the output is read slowly: the next lines have to wait for it */
@@ -61,14 +94,6 @@ class RoomReader {
     }
   }
 
-  /** Only the lines that contain the text. */
-  async *search(text: string, from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
-    const end = Math.min(to, (await this.before(0, 1)).at(-1)?.index ?? 0);
-    for (let next = await this.firstKept(from, end); next <= end; next += SEARCHED_LINES) {
-      yield await this.found(text, next, Math.min(next + SEARCHED_LINES - 1, end));
-    }
-  }
-
   /**
    * All lines from index `from` to index `to`. A server may send fewer than it is asked for, so this asks until all are
    * there.
@@ -79,17 +104,6 @@ class RoomReader {
       const some = await this.before(before, before - from);
       if (some.length === 0) break;
       lines = [...some.filter(({ index }) => index >= from), ...lines];
-    }
-    return lines;
-  }
-
-  /** All matches from index `from` to index `to`. The server searches backwards; the result is in order. */
-  private async found(text: string, from: number, to: number): Promise<readonly MessageEvent[]> {
-    let lines: readonly MessageEvent[] = [];
-    for (let before = to + 1; before > from; ) {
-      const found = await this.ask({ type: 'search', room: this.room, text, before, limit: MAX_HISTORY });
-      lines = [...found.lines.filter(({ index }) => index >= from), ...lines];
-      before = found.before;
     }
     return lines;
   }

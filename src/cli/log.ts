@@ -86,6 +86,8 @@ function entryOf(entry: Entry): string {
       return `version ${entry.version}`;
     case 'members':
       return `members ${entry.change.tickets.map(({ id }) => id).join(', ')}`;
+    case 'piece':
+      return `piece ${entry.index} of file ${entry.number}`;
     case 'sweep':
     case 'erase':
       return entry.type;

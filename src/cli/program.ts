@@ -80,17 +80,21 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--key <file>', KEY)
     .addOption(insecure())
     .action(async (link, flags) => onEnd(await (await import('./chat')).chat({ ...flags, link })));
-  ownOptions(program.command('post').description('post a text, or all that is piped in, as one message'))
+  ownOptions(program.command('post').description('post a text, all that is piped in, or a file, as one message'))
     .argument('[text...]', 'the message; without it, standard input. Of an input that is too long, the end is posted')
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
     .option('-n, --nick <name>', 'your nick (default: the one that your key has, else your user name)')
+    .option('--file <path>', 'send this file with it; then standard input is not read')
     .option('--code', 'show it as code, with its tabs and spaces')
     .action(async (words, flags) => onEnd(await (await import('./post')).post(words, flags)));
   ownOptions(program.command('history').description('print the messages of a room, or search them'))
-    .option('-r, --room <room>', 'the room', 'lobby')
+    .option('-r, --room <room>', 'the room (default: lobby; for a search, all that you may read)')
     .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))
     .option('--to <index>', 'the number of the last message', wholeNumber(1, MAX_INDEX))
-    .option('--search <text>', 'only messages that contain this text, in upper or lower case')
+    .option(
+      '--search <text>',
+      'words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
+    )
     .action(async (flags) => onEnd(await (await import('./history')).history(flags)));
   ownOptions(
     program.command('invite').description('print a link with which somebody joins, in a browser or at a terminal'),

@@ -48,8 +48,10 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
 }
 
 /** Which lines of a room cannot be read, and when they were posted. */
-export function lostInWords({ room, from, to, sinceMs, untilMs }: LostLines): string {
+export function lostInWords({ room, from, to, sinceMs, untilMs, isFile }: LostLines): string {
   const where = isConversation(room) ? 'a conversation' : `#${room}`;
+  if (isFile)
+    return room === '' ? 'a part of an upload is lost' : `${where}: a part of the file of line ${from} is lost`;
   const lines = from === to ? `line ${from} is` : `lines ${from} to ${to} are`;
   const when = sinceMs === 0 ? `before ${momentOf(untilMs)}` : `between ${momentOf(sinceMs)} and ${momentOf(untilMs)}`;
   return `${where}: ${lines} lost, posted ${when}`;

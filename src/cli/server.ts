@@ -7,6 +7,7 @@
  * person has to see what can be saved.
  */
 
+import path from 'node:path';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { HistoryError } from '../history/bytes';
@@ -19,8 +20,9 @@ import { keyText } from '../lib/signer';
 import { checkHost, portsUsedBy } from '../monitor/checkup';
 import { DiskProbe } from '../monitor/disk';
 import { STARTING, serverHealth, serverMetrics, type Watched } from '../monitor/metrics';
+import { indexInThread } from '../search/thread';
 import { type RunningServer, runServer } from '../server/process';
-import { ownerOf } from '../storage/folder';
+import { ownerOf, SEARCH } from '../storage/folder';
 import { FolderDisk } from '../storage/folder-disk';
 import { memoryStorage, openStorage, restoreOwner } from '../storage/server-storage';
 import { setAside } from '../storage/set-aside';
@@ -79,6 +81,8 @@ async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFl
         config: { ...config, access },
         id: self.id,
         storage,
+        index: indexInThread(disk && path.join(self.dataDir, SEARCH)),
+        freeBytes: async () => (await disk?.space())?.freeBytes,
         transport,
         machine: thisMachine,
         random,

@@ -1,11 +1,12 @@
 /** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
+
 import { areOtherLogs, isBorn } from '../chat/birth';
 import { healthInWords, table, votes } from '../client/text/cluster';
 import { ConfigError } from '../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
 import { readPublicKeys } from '../keys/public-keys';
 import { EXIT, ExitError } from '../lib/exit';
-import { balancerName, formatDuration } from '../lib/format';
+import { balancerName, formatBytes, formatDuration } from '../lib/format';
 import { freshRandom } from '../lib/machine';
 import { type Look, Plots, type Rates } from '../monitor/plots';
 import { latestOf } from '../server/peers/member-change';
@@ -219,6 +220,7 @@ export function showReport(report: ClusterReport): string[] {
     : 'the servers were not asked, because no server key is on this host';
   const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
   const most = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
+  const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === most);
   const rows = report.servers.map((server) =>
     'pid' in server
       ? [
@@ -236,6 +238,9 @@ export function showReport(report: ClusterReport): string[] {
   return [
     head,
     ...balancers.map((one) => `balancer ${balancers.length === 1 ? '' : `${one.id} `}${showBalancer(one)}`),
+    ...(newest && newest.files > 0
+      ? [`files ${newest.files}   ${formatBytes(newest.fileBytes)} of ${formatBytes(newest.fileQuota)}`]
+      : []),
     '',
     ...table(['server', 'state', 'ballot', 'committed', 'lag', 'clients', 'up', 'pid'], rows),
   ];

@@ -33,6 +33,12 @@ export const TIMEOUT_SETTINGS = {
 export const LIMIT_SETTINGS = {
   /** The longest message, in bytes of UTF-8. */
   textBytes: [64, 65_536, 65_536],
+  /** The largest file, in bytes. With 0, nobody can send one. */
+  fileBytes: [...CHAT_BOUNDS.fileBytes, FIRST_LIMITS.fileBytes],
+  /** The most bytes of all files of one person. All guests together count as one. */
+  fileQuotaPerPerson: [...CHAT_BOUNDS.fileQuotaPerPerson, FIRST_LIMITS.fileQuotaPerPerson],
+  /** The most bytes of all files. Each server has all of them. */
+  fileQuota: [...CHAT_BOUNDS.fileQuota, FIRST_LIMITS.fileQuota],
   /** The most clients of a balancer, which has all of them when the others fail. */
   clients: [1, 200_000, 20_000],
   /** The most rooms and conversations. One person may found a fiftieth of them. */
@@ -131,6 +137,10 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
     chat: {
       ...FIRST_LIMITS,
       textBytes,
+      fileBytes: settings.fileBytes,
+      fileQuotaPerPerson: settings.fileQuotaPerPerson,
+      fileQuota: settings.fileQuota,
+      filePieceBytes: Math.min(FIRST_LIMITS.filePieceBytes, batchBytes - OVERHEAD_BYTES),
       rooms: settings.rooms,
       foundedPerPerson: Math.floor((settings.rooms * FIRST_LIMITS.foundedPerPerson) / FIRST_LIMITS.rooms),
       roomsPerPerson: settings.roomsPerPerson,
@@ -169,6 +179,7 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       noMajorityAfterMs: Math.max(1000, 2 * electionTimeoutMs),
       servingLagRounds: 16 * DEFAULT_PAXOS_LIMITS.windowRounds,
       erasePauseMs: 20_000,
+      freeBytes: 256 * MIB,
       snapshotBytes: settings.snapshotBytes,
       snapshotRounds: 16_384,
     },

@@ -2,6 +2,7 @@
  * Checks a store while no server uses it: whether it is complete and undamaged. Also collects what can be compared with
  * the stores of other servers.
  */
+import { keyOfFile } from '../chat/attachments';
 import { Digest } from '../chat/digest';
 import { HistoryError } from '../history/bytes';
 import { checkHistory, type HistoryCheck } from '../history/check';
@@ -28,6 +29,8 @@ export interface LostLines extends Pick<Hole, 'from' | 'to'> {
   /** When something happened before and after them that is still there, milliseconds since the epoch; 0: nothing did. */
   readonly sinceMs: number;
   readonly untilMs: number;
+  /** The line is there, and a part of its file is lost. */
+  readonly isFile?: true;
 }
 
 export interface Examined {
@@ -148,11 +151,19 @@ async function historyOf(
 /** Checks the volumes that a snapshot names. @throws HistoryError */
 export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
-  return finish(checkHistory(volumes, rooms), storage);
+  const files = chat.files.all.map(({ number, pieces: lines, after }) => {
+    const floor = { position: after, index: 0, time: 0 };
+    return { room: keyOfFile(number), lines, lastPosition: chat.position, lastTime: chat.time, floor };
+  });
+  return finish(checkHistory(volumes, [...rooms, ...files]), storage);
 }
 
 export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {
+  const files = new Map(chat.files.all.map((file) => [keyOfFile(file.number), file]));
   return holes.map(({ room, from, to, after, before }) => {
-    return { room: chat.nameOf(room), from, to, sinceMs: after.time, untilMs: before.time };
+    const file = files.get(room);
+    const times = { sinceMs: after.time, untilMs: before.time };
+    if (file) return { room: chat.nameOf(file.room), from: file.line, to: file.line, ...times, isFile: true };
+    return { room: chat.nameOf(room), from, to, ...times };
   });
 }

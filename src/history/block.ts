@@ -10,7 +10,7 @@
 
 import { areUtf8 } from '#utf8';
 import type { EventRun } from '../chat/events';
-import { kindOfNumber, LINES, numberOfKind } from '../chat/kinds';
+import { BINARY, kindOfNumber, LINES, numberOfKind } from '../chat/kinds';
 import { Texts } from '../chat/text';
 import { invariant } from '../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
@@ -203,7 +203,7 @@ export function runsOf(block: Block): readonly EventRun[] {
     round += reader.number();
     time += reader.signed();
     const seq = author.seq + reader.signed();
-    const texts = readTexts(reader);
+    const texts = readTexts(reader, BINARY.has(kind));
     const isLine = LINES.has(kind);
     if (seq < 0 || time < 0 || (texts.count > 1 && !isLine)) throw new HistoryError('a run that cannot be');
     const { session, nick, person } = author;
@@ -217,7 +217,7 @@ export function runsOf(block: Block): readonly EventRun[] {
   return runs;
 }
 
-function readTexts(reader: ByteReader): Texts {
+function readTexts(reader: ByteReader, isBinary: boolean): Texts {
   const ends: number[] = [];
   let end = 0;
   for (let count = reader.number(); count > 0; count -= 1) {
@@ -225,6 +225,6 @@ function readTexts(reader: ByteReader): Texts {
     ends.push(end);
   }
   const bytes = reader.raw(end);
-  if (ends.length === 0 || !areUtf8(bytes, ends)) throw new HistoryError('a text that is none');
+  if (ends.length === 0 || !(isBinary || areUtf8(bytes, ends))) throw new HistoryError('a text that is none');
   return new Texts(bytes, ends);
 }

@@ -1,6 +1,7 @@
 /**
  * Writes volumes again without what was deleted (ADR 37). The result follows from the log alone, so all servers get the same files.
  */
+import { isOfFile, keyOfFile } from '../chat/attachments';
 import type { Erasure, MovedFloor } from '../chat/erasure';
 import { unlessDamaged, type Work } from '../storage/work';
 import { type Block, BlockWriter, runsOf } from './block';
@@ -68,6 +69,7 @@ function* writeAgain(
 
 /** What is left of a block: the block itself, if nothing changes. */
 function scrubbed(block: Block, erasure: Erasure): Block[] {
+  if (isOfFile(block.room)) return erasure.hasFile(block.room) ? [] : [block];
   const room = roomOfIndex(block.room);
   if (!erasure.concerns(room)) return [block];
   if (block.last <= (erasure.floorOf(room)?.position ?? 0)) return [];
@@ -79,17 +81,18 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
   return writer.block ? [...full, writer.block] : full;
 }
 
-/** The volumes that may have something to erase: lines, or later events about them. */
+/** The volumes that may have something to erase: lines, later events about them, or pieces of files. */
 function* touchedBy(erasure: Erasure, history: History, volumes: readonly VolumeInfo[]): Work<ReadonlySet<VolumeInfo>> {
   if (erasure.hasAuthors) return new Set(volumes);
   const touched = new Set<VolumeInfo>();
   const firstWith = (position: number) => lowest(volumes.length, (at) => (volumes[at]?.through ?? 0) >= position);
-  const indexes = new Set<number>();
+  /** The hashes of indexes and files. */
+  const keys = new Set<number>();
   let oldest = volumes.length;
   for (const { room, index, position } of erasure.lines) {
     const at = firstWith(position);
     for (const info of volumes.slice(at, at + 1)) touched.add(info);
-    indexes.add(hashOf(indexKey(room, index)));
+    keys.add(hashOf(indexKey(room, index)));
     oldest = Math.min(oldest, at);
   }
   for (const floor of erasure.floors) {
@@ -97,12 +100,16 @@ function* touchedBy(erasure: Erasure, history: History, volumes: readonly Volume
     const at = firstWith(from.position + 1);
     for (const info of yield* belowFloor(floor, history, volumes.slice(at))) touched.add(info);
     for (let line = from.index; line < to.index + INDEXED_LINES; line += INDEXED_LINES)
-      indexes.add(hashOf(indexKey(room, line)));
+      keys.add(hashOf(indexKey(room, line)));
     oldest = Math.min(oldest, at);
+  }
+  for (const { number, after } of erasure.files) {
+    keys.add(hashOf(keyOfFile(number)));
+    oldest = Math.min(oldest, firstWith(after + 1));
   }
   for (const info of volumes.slice(oldest)) {
     const volume = yield* unlessDamaged(history.open(info));
-    if (!(volume instanceof Volume) || volume.hasAnyOf(indexes)) touched.add(info);
+    if (!(volume instanceof Volume) || volume.hasAnyOf(keys)) touched.add(info);
   }
   return touched;
 }

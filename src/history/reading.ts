@@ -216,13 +216,10 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   };
 }
 
-/** The runs of a block, with the latest texts of its lines. */
-export function* editedRuns(history: History, block: Block): Work<readonly EventRun[]> {
-  let later: readonly EventRun[] = [];
-  for (let line = block.lines; line > block.linesBefore; line -= 1 + (line % INDEXED_LINES)) {
-    later = later.concat(yield* readIndex(history, indexKey(block.room, line), block.position, history.position));
-  }
-  return withEdits(runsOf(block), later);
+/** Like `lineAt`, with the latest text of the line. */
+export function* editedLine(history: History, room: string, line: number): Work<EventRun | undefined> {
+  const run = yield* lineAt(history, room, line);
+  return run && withEdits([run], yield* readIndex(history, indexKey(room, line), run.position, history.position))[0];
 }
 
 /** The events of an index between two positions; if they are very many, the latest. What is damaged is left out. */

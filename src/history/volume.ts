@@ -185,6 +185,8 @@ interface RoomEvents {
   readonly writer: BlockWriter;
   /** Only if this is no room, but an index of one. Then it has the events. */
   readonly index: TargetIndex | undefined;
+  /** The position of its last event; 0 for an index. */
+  last: number;
 }
 
 /** What happened since a boundary, by room. It can be read like a volume. */
@@ -207,6 +209,7 @@ export class Events {
     this.last = lastPositionOf(run);
     if (target) this.eventsOf(indexKey(room, target)).index?.add(run);
     const events = this.eventsOf(room);
+    events.last = this.last;
     for (const part of cut(run)) {
       const block = events.writer.add(part);
       if (block) events.blocks.push(block);
@@ -217,7 +220,7 @@ export class Events {
     const known = this.rooms.get(room);
     if (known) return known;
     const [hash, index] = [hashOf(room), isIndex(room) ? new TargetIndex(room) : undefined];
-    const events = { room, hash, blocks: [], writer: new BlockWriter(), index };
+    const events = { room, hash, blocks: [], writer: new BlockWriter(), index, last: 0 };
     this.rooms.set(room, events);
     this.heaps[Math.floor((hash * HEAPS) / 2 ** HASH_BITS)]?.push(events);
     return events;
@@ -232,6 +235,13 @@ export class Events {
       return blocks;
     };
     return [{ pieces: 1, pieceAt: () => 0, pieceWith: () => 0, startOf: () => this.after, read }];
+  }
+
+  /** The blocks of rooms that have events above a position, in any order. */
+  blocksAfter(position: number): readonly Block[] {
+    return [...this.rooms.values()]
+      .filter(({ last }) => last > position)
+      .flatMap((events) => blocksOf(events).filter(({ last }) => last > position));
   }
 
   *blocks(): Iterable<Block> {

@@ -10,6 +10,14 @@ export function formatDuration(ms: number): string {
   return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`;
 }
 
+/** `512 bytes`, `1.5 KB`, `25 MB`. Each unit has 1,024 of the one before. */
+export function formatBytes(bytes: number): string {
+  const power = [1, 2, 3, 4].findLast((one) => bytes >= 1024 ** one);
+  if (!power) return counted(bytes, 'byte');
+  const number = bytes / 1024 ** power;
+  return `${number < 100 ? Math.round(10 * number) / 10 : Math.round(number)} ${'KMGT'[power - 1]}B`;
+}
+
 /** The text with quotes if a shell needs them. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;

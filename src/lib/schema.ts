@@ -230,6 +230,11 @@ export function record<const Described extends Fields>(fields: Described): Schem
   return recordWith(fields) as Schema<ValuesOf<Described>>;
 }
 
+/** A record that JSON has as an object of its own. */
+export function nested<const Described extends Fields>(fields: Described): Schema<ValuesOf<Described>> {
+  return { ...record(fields), readJson: (value) => fromJson(fields, Object(value)) };
+}
+
 /** A record with a `type`, for use in a union. */
 export function typed<const Type extends string, const Described extends Fields>(
   type: Type,

@@ -1,5 +1,6 @@
 /** The types of a chat. */
 
+import type { Attachment } from '../chat/attachments';
 import type { PublicCommand } from '../chat/commands';
 import type { Happened } from '../chat/feature';
 import type { DetailedOther, LineMarks } from '../chat/kinds';
@@ -32,8 +33,32 @@ export interface Message extends LineMarks {
   readonly position: number;
   /** The index of the line that it answers. */
   readonly target?: number;
+  /** The file that was sent with it. */
+  readonly file?: Attachment | undefined;
   /** Milliseconds since 1970, by the servers' clocks. */
   readonly time: number;
+}
+
+export interface UploadOptions {
+  /** Is posted with the file. Without it, the text of its line is its name. */
+  readonly text?: string;
+  /** The index of the line that it answers. */
+  readonly target?: number;
+  /** Gets how many of its bytes a majority has. */
+  readonly onProgress?: (sent: number) => void;
+  readonly signal?: AbortSignal;
+}
+
+export interface Found {
+  /** Newest first. `matches`: where the text has the words, each from one offset up to another. */
+  readonly messages: readonly (Message & {
+    readonly room: string;
+    readonly matches: readonly (readonly [number, number])[];
+  })[];
+  /** Pass it to the next search for older messages; 0: there are none. */
+  readonly before: number;
+  /** False while the server builds its index. Then the latest messages are left out. */
+  readonly isComplete: boolean;
 }
 
 /**
@@ -59,6 +84,30 @@ export interface Chat extends AsyncIterable<Message> {
    *   refusing the message: `text-too-long`, `muted`, …
    */
   post(text: string, options?: { readonly target?: number }): Promise<{ readonly position: number }>;
+
+  /**
+   * Posts a file, and resolves as `post` does. It goes on where it was if a server fails.
+   *
+   * @param content `await openAsBlob(path)` of `node:fs` reads a file part by part
+   * @throws SynodError `file-too-large`, `over-quota` or `disk-full` before a byte is sent; `cancelled`; or as `post` does
+   */
+  upload(name: string, content: Blob | Uint8Array, options?: UploadOptions): Promise<{ readonly position: number }>;
+
+  /**
+   * The bytes of a message's file, part by part.
+   *
+   * @throws SynodError `no-such-file` if it was deleted
+   */
+  download(file: Attachment): AsyncIterable<Uint8Array>;
+
+  /**
+   * Searches all rooms and conversations that you may read.
+   *
+   * @param text words, "phrases", and the filters `from:`, `in:`, `before:`, `after:`, `has:file` and `has:link`
+   * @param options `limit`: 20 by default, at most 500
+   * @throws SynodError `bad-text`, `no-such-room`, `closed`
+   */
+  search(text: string, options?: { readonly before?: number; readonly limit?: number }): Promise<Found>;
 
   /**
    * Does something in the room. Resolves once that is in the log, exactly once.

@@ -1,21 +1,24 @@
 /** Makes a chat from a session: messages wait in a queue until the program reads them. */
 
 import { hostname } from 'node:os';
+import { type Attachment, safeName } from '../chat/attachments';
 import { type Command, PUBLIC_COMMANDS } from '../chat/commands';
 import { isConversation } from '../chat/names';
 import { withReason } from '../chat/text';
 import { ChatSession } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
-import type { ClientEvent, ErrorEvent, MessageEvent, RoomEvent } from '../client/session/events';
+import type { ClientEvent, ErrorEvent, MessageEvent, RoomEvent, UploadEvent } from '../client/session/events';
+import { MAX_PAGE_LINES } from '../client/session/limits';
 import { hasWord, isForAllHere } from '../client/session/mentions';
+import type { TransferError } from '../client/session/transfers';
 import type { Limits } from '../config/limits';
 import type { KeyTarget } from '../keys/key-file';
 import { type Cancel, freshRandom, thisMachine } from '../lib/machine';
-import { fromJson, SchemaError } from '../lib/schema';
+import { fromJson, isCount, SchemaError } from '../lib/schema';
 import type { Signer } from '../lib/signer';
 import type { Transport } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
-import type { Chat, RoomEvent as Happening, Message, RoomCommand } from './chat';
+import type { Chat, Found, RoomEvent as Happening, Message, RoomCommand, UploadOptions } from './chat';
 import { SynodError } from './error';
 
 export interface OpenOptions extends KeyTarget {
@@ -61,6 +64,8 @@ class OpenChat implements Chat {
   private failure: SynodError | undefined;
 
   private unread: Message[] = [];
+  /** How many posts and questions have no answer. */
+  private awaited = 0;
   /** How many loops iterate over the chat. */
   private readers = 0;
   /** Functions that wake the loops which wait for a message. */
@@ -111,17 +116,71 @@ class OpenChat implements Chat {
     await this.submit(commandIn(this.room, command));
   }
 
+  async upload(
+    name: string,
+    content: Blob | Uint8Array,
+    options: UploadOptions = {},
+  ): Promise<{ readonly position: number }> {
+    const { text, target, onProgress, signal } = options;
+    const blob =
+      content instanceof Blob ? content : ArrayBuffer.isView(content) && new Blob([content as Uint8Array<ArrayBuffer>]);
+    if (typeof name !== 'string' || !blob)
+      throw new SynodError('bad-option', 'a file needs a name, and a Blob or a Uint8Array');
+    const read = async (offset: number, length: number) =>
+      new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
+    const file = { room: this.room, name: safeName(name), bytes: blob.size, read, text, target };
+    const onStep = ({ sent, isOver }: UploadEvent) => !isOver && queueMicrotask(() => onProgress?.(sent));
+    const { position } = await this.answer(() => this.session.upload(file, onStep, signal));
+    return { position };
+  }
+
+  async *download(file: Attachment): AsyncGenerator<Uint8Array> {
+    const parts = this.session.download(file);
+    const next = () =>
+      parts.next().catch(({ code, message }: TransferError): ErrorEvent => ({ type: 'error', code, message }));
+    for (let part = await this.answer(next); !part.done; part = await this.answer(next)) yield part.value;
+  }
+
+  async search(text: string, { before = 0, limit = 20 } = {}): Promise<Found> {
+    if (typeof text !== 'string' || !isCount(before) || !isCount(limit))
+      throw new SynodError('bad-option', 'a search needs a text, and whole numbers for before and limit');
+    const question = {
+      type: 'search',
+      room: '',
+      text,
+      before,
+      limit: Math.min(Math.max(1, limit), MAX_PAGE_LINES),
+    } as const;
+    const found = await this.answer(() => this.session.ask(question));
+    const messages = found.lines.map((line) => ({
+      ...this.messageOf({ ...line, earlier: true }),
+      room: line.room,
+      matches: line.matches,
+    }));
+    return { messages, before: found.before, isComplete: found.indexed === undefined };
+  }
+
   typing(): void {
     if (this.state === 'open') this.session.typing(this.room, true);
   }
 
   private async submit(command: Command): Promise<{ readonly position: number }> {
+    const { position } = await this.answer(() => this.session.post(command));
+    return { position };
+  }
+
+  /** Reads from the cluster until the answer is there, however many messages wait. */
+  private async answer<Answer extends object>(
+    ask: () => Promise<Answer | ErrorEvent>,
+  ): Promise<Exclude<Answer, ErrorEvent>> {
     if (this.state !== 'open') throw new SynodError('closed', 'the chat has ended; nothing more is posted');
-    const posted = this.session.post(command);
+    this.awaited += 1;
+    const asked = ask();
     this.readOn();
-    const outcome = await posted;
-    if (outcome.type === 'error') throw errorOf(outcome);
-    return { position: outcome.position };
+    const answer = await asked;
+    this.awaited -= 1;
+    if ('type' in answer && answer.type === 'error') throw errorOf(answer as ErrorEvent);
+    return answer as Exclude<Answer, ErrorEvent>;
   }
 
   close(): Promise<void> {
@@ -167,7 +226,7 @@ class OpenChat implements Chat {
 
   /** Stops reading from the cluster while too many messages wait. @returns a promise that resolves when reading may go on */
   private untilRead(): Promise<void> | undefined {
-    const isEnough = this.readers > 0 && this.unread.length >= MANY_UNREAD && this.session.unconfirmed === 0;
+    const isEnough = this.readers > 0 && this.unread.length >= MANY_UNREAD && this.awaited === 0;
     if (!isEnough || this.state !== 'open') return undefined;
     return new Promise((resolve) => {
       this.readOn = resolve;
@@ -181,11 +240,15 @@ class OpenChat implements Chat {
     else if (event.type === 'presence') this.onPresence(event);
   }
 
-  private onMessage(line: MessageEvent): void {
+  private messageOf(line: MessageEvent): Message {
     const { type, room, round, author, session, seq, action, notice, invitation, tags, earlier, ...fields } = line;
-    if (isConversation(room) || this.failure || this.state === 'closing') return;
     const mentionsYou = hasWord(line.text, [this.nick]) || (!earlier && isForAllHere(line.text));
-    const message: Message = { ...fields, isAction: action === true, mentionsYou };
+    return { ...fields, isAction: action === true, mentionsYou };
+  }
+
+  private onMessage(line: MessageEvent): void {
+    if (isConversation(line.room) || this.failure || this.state === 'closing') return;
+    const message = this.messageOf(line);
     if (this.state === 'joining') return void this.earlier.push(message);
     this.unread.push(message);
     if (this.unread.length > MAX_UNREAD) {

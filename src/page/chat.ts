@@ -1,6 +1,7 @@
 /** The loop of the page: events go through the client's model, whose effects are carried out here. `view/` draws the result. */
 
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
+import { JOIN_FIRST } from '../client/commands/actions';
 import { helpLines } from '../client/commands/input';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
@@ -10,9 +11,8 @@ import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
-import { errorNotice, findRoom, notice, viewerOf } from '../client/model/rooms';
+import { errorNotice, findRoom, NO_ROOM, notice, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
-import { onFoundInOne } from '../client/model/search-all';
 import { afterChange, onFocus, onTick, opening } from '../client/model/update';
 import { Client } from '../client/session/client';
 import { type AnswerEvent, type ClientEvent, UNCONFIRMED } from '../client/session/events';
@@ -24,6 +24,7 @@ import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import type { Greeting } from '../doors/web/page-link';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
+import { toSend } from './files';
 import { DoorSocket } from './socket';
 import { load, save } from './storage';
 
@@ -60,6 +61,8 @@ export class Chat {
   missingRoom: AnswerEvent<'similar'> | undefined;
   /** The draft that is shown has changed. */
   onDraft = () => {};
+  /** A search has begun. */
+  onSearch = () => {};
   /** How many lines of the room the browser showed when it was last scrolled. */
   visibleLines = 1;
   private readonly client: Client;
@@ -68,6 +71,9 @@ export class Chat {
   private isCovered = false;
   private lastError = '';
   private savedDrafts = '';
+  private uploads = 0;
+  /** Pictures are read one after the other. */
+  private reading = Promise.resolve();
 
   constructor(private readonly parts: ChatParts) {
     const link = linkParts(location.hash.slice(1));
@@ -123,6 +129,17 @@ export class Chat {
     );
   }
 
+  /** Sends files to the room that is shown, in their order. */
+  send(files: readonly File[]): void {
+    const { name: room } = this.model.current;
+    if (room === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
+    for (const file of files) {
+      this.uploads += 1;
+      const id = `upload ${this.uploads}`;
+      this.reading = this.reading.then(async () => this.client.transfers.upload({ ...(await toSend(file)), room }, id));
+    }
+  }
+
   forgetMissingRoom(): void {
     this.missingRoom = undefined;
     this.parts.onChange();
@@ -168,7 +185,7 @@ export class Chat {
       signer,
       device: deviceName(navigator.userAgent),
       code,
-      wayIn: () => `${location.origin}${location.pathname}${transport.wayIn}`,
+      wayIn: () => `${new URL('.', location.href)}${transport.wayIn}`,
       history: HISTORY_LINES,
       limits,
       transport,
@@ -189,16 +206,27 @@ export class Chat {
       'storage',
       ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
     );
-    addEventListener(
-      'beforeunload',
-      (event) => this.client.unconfirmedLines > 0 && this.client.savedIn === '' && event.preventDefault(),
-    );
+    addEventListener('beforeunload', (event) => {
+      const isUnsaved = this.client.unconfirmedLines > 0 && this.client.savedIn === '';
+      if (isUnsaved || this.model.uploads.length > 0) event.preventDefault();
+    });
+    addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
+    addEventListener('drop', (event) => this.takeFiles(event, event.dataTransfer));
+    addEventListener('paste', (event) => this.takeFiles(event, event.clipboardData));
     addEventListener('hashchange', () => this.followLink());
     setInterval(() => {
       if (!this.ending) this.act((model) => onTick(model, this.client.nextTryMs));
       this.saveDrafts();
     }, 1000);
     this.onLook();
+  }
+
+  private takeFiles(event: Event, data: DataTransfer | null): void {
+    // Office programs put a picture of a text beside it.
+    const isText = event.type === 'paste' && data?.types.includes('text/html') && data.getData('text/plain') !== '';
+    if (!data || data.files.length === 0 || isText || this.ending) return;
+    event.preventDefault();
+    this.send([...data.files]);
   }
 
   private followLink(): void {
@@ -228,9 +256,6 @@ export class Chat {
         this.missingRoom = event;
         return model;
       }
-      // What a search finds has a pane of its own.
-      const searched = event.type === 'found' && onFoundInOne(model, event);
-      if (searched) return { ...model, search: searched.search };
       return onEvent(model, event);
     }, event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
@@ -300,10 +325,23 @@ export class Chat {
         return this.act((model) => notice(model, helpLines(effect.operators ? 'operators' : '', 'window').join('\n')));
       case 'copy':
         return void this.copy(effect.text);
+      case 'found':
+        return this.onSearch();
+      case 'upload':
+        return chooseFiles();
+      case 'save':
+        return Object.assign(document.createElement('a'), {
+          href: effect.file.url,
+          download: effect.file.name,
+        }).click();
       case 'open-link':
         return void open(effect.address, '_blank', 'noreferrer');
     }
   }
+}
+
+export function chooseFiles(): void {
+  document.querySelector<HTMLElement>('[type=file]')?.click();
 }
 
 /** `Firefox on Android`. Each browser claims to be the later ones of its list, too. */

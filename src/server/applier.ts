@@ -22,6 +22,7 @@ import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { PresenceNews } from './clients/presence-news';
 import type { Checkpoints } from './disk/checkpoints';
 import type { ServerParts } from './parts';
+import type { Indexer } from './search/indexer';
 
 export class Applier {
   private isTooOld = false;
@@ -31,6 +32,7 @@ export class Applier {
     private readonly parts: ServerParts,
     private readonly checkpoints: Checkpoints,
     private readonly presence: PresenceNews,
+    private readonly indexer: Indexer,
     public applied: number,
   ) {}
 
@@ -76,9 +78,11 @@ export class Applier {
       });
       return undefined;
     }
+    const erasedAt = this.parts.chat.lastErasure.round;
     const result = this.parts.chat.apply(round, batch);
     this.parts.logClock.onApplied(this.parts.chat);
     this.parts.history.onApplied(result);
+    this.indexer.onApplied(result, erasedAt);
     for (const run of result.runs) if (isPostedLine(run)) this.parts.counters.posts += run.texts.count;
     for (const opened of result.opened) this.onOpened(opened);
     for (const closed of result.closed) this.cutOff(closed);

@@ -20,6 +20,7 @@ import { showBallot } from '../paxos/ballot';
 import type { Effect, QuestionId } from '../paxos/effects';
 import type { Change } from '../paxos/members';
 import { Replica } from '../paxos/replica';
+import type { IndexResult } from '../search/tasks';
 import type { StorageError } from '../storage/storage';
 import { changeIn, encodeBatch, encodeEntry } from '../wire/batch';
 import type { ClientRequest } from '../wire/client';
@@ -34,6 +35,7 @@ import { PresenceNews } from './clients/presence-news';
 import { QuestionQueue } from './clients/question-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { TypingNews } from './clients/typing-news';
+import { Uploads } from './clients/uploads';
 import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
 import { FileWork } from './disk/file-work';
@@ -51,6 +53,7 @@ import { Counters, type ServerFigures } from './reports/figures';
 import { RoundTrace } from './reports/round-trace';
 import { ownState, serverSummaries } from './reports/server-summaries';
 import { RoundError } from './round-error';
+import { Indexer } from './search/indexer';
 
 /** The answers by which a server gets what is committed. */
 const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FilePiece'];
@@ -66,6 +69,8 @@ export class ServerCore {
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;
+  private readonly indexer: Indexer;
+  private readonly uploads: Uploads;
   private readonly fileSender: FileSender;
   private readonly restoring: Restoring;
   private readonly presence: PresenceNews;
@@ -130,17 +135,21 @@ export class ServerCore {
       propose: (commands) => this.propose(commands),
       view: () => this.replica.view(),
       isOverloaded: () => this.checkpoints.isOverloaded,
+      isFarBehind: () => this.checkpoints.isFarBehind,
+      freeBytes: () => this.uploads.freeOn(options.id),
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
       differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
       erasedOn: (server) => this.eraser.positionOn(server),
       ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,
     };
     this.checkpoints = new Checkpoints(this.parts, stored.snapshot);
-    this.eraser = new Eraser(this.parts, this.checkpoints, stored);
+    this.indexer = new Indexer(this.parts, () => this.housekeeping.serving());
+    this.uploads = new Uploads(this.parts);
+    this.eraser = new Eraser(this.parts, this.checkpoints, this.indexer, stored);
     this.presence = new PresenceNews(this.parts);
-    this.applier = new Applier(this.parts, this.checkpoints, this.presence, stored.snapshot?.round ?? 0);
+    this.applier = new Applier(this.parts, this.checkpoints, this.presence, this.indexer, stored.snapshot?.round ?? 0);
     this.typing = new TypingNews(this.parts);
-    this.requests = new ClientRequests(this.parts, this.typing);
+    this.requests = new ClientRequests(this.parts, this.typing, this.uploads, this.indexer);
     this.housekeeping = new Housekeeping(this.parts);
     this.balancers = new Balancers(this.parts, this.housekeeping);
     this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
@@ -263,6 +272,17 @@ export class ServerCore {
     return this.take();
   }
 
+  /** The result of a task that an `index` effect asked for. */
+  onIndex(id: number, result: IndexResult): readonly ServerEffect[] {
+    this.indexer.onResult(id, result);
+    return this.take();
+  }
+
+  /** What is free on the disk, as the system has just told it. */
+  onDiskSpace(freeBytes: number | undefined): void {
+    this.uploads.onDisk(this.options.id, freeBytes);
+  }
+
   /** The connection to a balancer is back. @param balancer its place in the list, from 0 */
   onBalancerBack(balancer: number): readonly ServerEffect[] {
     this.balancers.onBack(balancer, this.nowMs());
@@ -312,6 +332,7 @@ export class ServerCore {
     this.typing.tick(this.nowMs());
     this.parts.questions.tick(this.nowMs());
     this.restoring.tick();
+    this.indexer.tick();
     this.eraser.tick(this.nowMs());
     if (this.nowMs() >= this.retryDueMs) this.retry();
     return this.take();
@@ -358,11 +379,14 @@ export class ServerCore {
       digest: this.parts.chat.digest(),
       differs: this.parts.differing(),
       clockAheadMs: this.logClock.ownAheadMs,
+      files: this.parts.chat.files.size,
+      fileBytes: this.parts.chat.files.used,
+      fileQuota: this.parts.chat.limits.fileQuota,
     };
   }
 
   figures(): ServerFigures {
-    const { people, roomsByKey } = this.parts.chat;
+    const { people, roomsByKey, position } = this.parts.chat;
     return {
       status: this.status(),
       counters: this.counters,
@@ -371,6 +395,7 @@ export class ServerCore {
       members: this.replica.view().servers.length,
       people: people.size,
       rooms: roomsByKey.size,
+      unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };
   }
 
@@ -389,6 +414,7 @@ export class ServerCore {
 
   /** Returns the effects so far. */
   private take(): readonly ServerEffect[] {
+    this.uploads.settle();
     if (!this.checkpoints.isFarBehind) this.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
     const effects = this.out;
     this.out = [];
@@ -412,6 +438,7 @@ export class ServerCore {
   private onAdmitted(from: number, message: MessageOfServer, question?: QuestionId): void {
     if (message.type === 'StateDigest') {
       this.eraser.onTold(from, message.erased);
+      this.uploads.onDisk(from, message.freeBytes);
       return this.divergence.onDigest(from, message);
     }
     if (message.type === 'Typing') return this.typing.tell(message);
@@ -561,5 +588,6 @@ export class ServerCore {
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
     this.requests.proposeAgain();
+    this.uploads.propose();
   }
 }

@@ -55,6 +55,8 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly servingLagRounds: number;
   /** The least time between two erasures, milliseconds. Each takes a snapshot, and writes volumes again. */
   readonly erasePauseMs: number;
+  /** No file is taken that would leave less than this on the disk of a server, bytes. The rest is for talk. */
+  readonly freeBytes: number;
   /** A snapshot is taken, and a volume of history written, each time that this many bytes of values were applied … */
   readonly snapshotBytes: number;
   /** … where this many rounds count as much as those bytes. All servers need the same numbers, to write the same files. */

@@ -12,6 +12,7 @@ import type { DurableWrite, Effect, QuestionId } from '../paxos/effects';
 import type { Answer, BroadcastMessage, Question } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/replica';
+import type { IndexTask } from '../search/tasks';
 import type { FileTask } from '../storage/work';
 import type { ServerMessage } from '../wire/client';
 import type { Addressee, ServerFrame } from '../wire/frames';
@@ -79,6 +80,10 @@ export interface ServerParts {
   readonly view: () => ReplicaView;
   /** Whether this server takes no rounds for now (checkpoints.ts). */
   readonly isOverloaded: () => boolean;
+  /** Whether the posts of its clients have to wait for its disk. */
+  readonly isFarBehind: () => boolean;
+  /** What is free on its disk, if that is known. */
+  readonly freeBytes: () => number | undefined;
   readonly state: () => ServerStatus['state'];
   /** The servers whose chat state differed at the last comparison. */
   readonly differing: () => readonly number[];
@@ -93,6 +98,8 @@ export type ServerEffect =
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
   /** Do this with the files of the store. Pass the result to `ServerCore.onFiles`. */
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
+  /** Give this to the index of the search. Pass the result to `ServerCore.onIndex`. */
+  | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
   /** Call `Storage.raiseFormat`. */
   | { readonly type: 'raiseFormat' }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | Unborn | Typing }

@@ -1,6 +1,8 @@
 /** Carries out the effects of the server's core, in order, on the sockets and the disk. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '../lib/log';
+import type { IndexTask } from '../search/tasks';
 import { isDamagedFile, type Storage, StorageError } from '../storage/storage';
 import { carryOut, type FileTask } from '../storage/work';
 import type { Dealer, Publisher, Requester } from '../transport/transport';
@@ -41,6 +43,7 @@ export interface PerformOptions {
   /** The number of the first question. It is random, because answers to the previous process may still arrive. */
   readonly firstQuestion: number;
   readonly onFiles: (id: number, result: unknown) => void;
+  readonly onIndexTask: (id: number, task: IndexTask) => void;
   readonly onDamagedFile: (id: number, error: StorageError) => void;
   readonly onDiskFailure: (error: unknown) => void;
   readonly onWake: (afterMs: number) => void;
@@ -69,6 +72,9 @@ export class Performer {
         break;
       case 'files':
         void this.work(effect.id, effect.task);
+        break;
+      case 'index':
+        this.options.onIndexTask(effect.id, effect.task);
         break;
       case 'raiseFormat':
         this.options.storage.raiseFormat().catch(this.options.onDiskFailure);

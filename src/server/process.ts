@@ -1,4 +1,5 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
+
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
 import { loadStored, type StoredServer } from '../data-folder/stored';
 import { HistoryError } from '../history/bytes';
@@ -12,6 +13,7 @@ import { settledWithin } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
+import type { SearchIndex } from '../search/tasks';
 import { type Storage, StorageError } from '../storage/storage';
 import type { RefusalReason } from '../transport/security';
 import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../transport/transport';
@@ -30,6 +32,8 @@ import { isOfTools, ToolQuestions } from './reports/tool-questions';
 
 /** How often the core's `tick` is called, milliseconds. */
 const TICK_MS = 10;
+/** How often the free space on the disk is looked up, milliseconds. */
+const DISK_MS = 2000;
 /** How long queued messages may take to leave at a clean end, milliseconds. */
 const LINGER_MS = 200;
 /** A server that has to stop waits at most this long for its disk, milliseconds. */
@@ -41,6 +45,10 @@ export interface RunServerOptions {
   readonly config: ClusterConfig;
   readonly id: number;
   readonly storage: Storage;
+  /** It is closed with the server. */
+  readonly index: SearchIndex;
+  /** What is free on the disk, bytes. Never rejects. */
+  readonly freeBytes?: () => Promise<number | undefined>;
   readonly transport: Transport;
   readonly machine: Machine;
   readonly random: Random;
@@ -108,7 +116,7 @@ class ServerProcess implements RunningServer {
   }
 
   async start(): Promise<void> {
-    const { config, transport, storage, log } = this.options;
+    const { config, transport, storage, index, freeBytes, log } = this.options;
     const stored = await loadStored(storage);
     const publisher = await transport.bindPublisher(this.self.pub);
     const core = this.createCore(stored);
@@ -135,6 +143,7 @@ class ServerProcess implements RunningServer {
       questions: this.questions,
       firstQuestion: randomInt(this.options.random, 0, MAX_QUESTION),
       onFiles: (id, result) => this.perform(core.onFiles(id, result)),
+      onIndexTask: (id, task) => void index.run(task).then((result) => this.perform(core.onIndex(id, result))),
       onDamagedFile: (id, error) => this.perform(core.onDamagedFile(id, error)),
       onDiskFailure: (error) => this.onDiskFailure(error),
       onWake: (afterMs) => void this.options.machine.timers.after(afterMs, () => this.perform(core.wake())),
@@ -145,7 +154,10 @@ class ServerProcess implements RunningServer {
     this.sockets.push(publisher, replier, ...balancers);
     this.perform(core.start());
     const { timers } = this.options.machine;
+    const measureDisk = () => void freeBytes?.().then((bytes) => core.onDiskSpace(bytes));
+    measureDisk();
     this.timers = [
+      ...(freeBytes ? [timers.every(DISK_MS, measureDisk)] : []),
       timers.every(TICK_MS, () => this.perform(core.tick())),
       timers.after(UNREACHED_MS, () => this.tellUnreached()),
     ];
@@ -352,6 +364,7 @@ class ServerProcess implements RunningServer {
     await this.commit?.idle();
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);
+    await this.options.index.close();
     await this.options.storage.close();
   }
 }

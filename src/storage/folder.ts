@@ -6,6 +6,7 @@
  *   lock         locked by the process that has the folder open
  *   journal/, last-write   what Paxos must not forget (journal.ts)
  *   history/, snapshots/   files that never change (files.ts)
+ *   search/      the index of the search, which is built again if it is lost (src/search)
  *   erased       names the last erasure that was finished (ADR 37)
  *   damaged/     data that were put aside (set-aside.ts)
  *
@@ -17,14 +18,15 @@ import { failure, systemFailure } from './failures';
 import { StorageError, type StorageIdentity } from './storage';
 
 /** Raised when the layout of the folder changes, or of the values in the log. */
-export const FORMAT = 16;
+export const FORMAT = 17;
 /** Folders of every format from this one on open. One keeps its format until the log switches on what is new. */
-export const OLDEST_FORMAT = 16;
+export const OLDEST_FORMAT = 17;
 
 export const OWNER = 'owner.json';
 export const LOCK = 'lock';
 /** The folder for data that were put aside; later ones have a number. */
 export const ASIDE = 'damaged';
+export const SEARCH = 'search';
 export const ERASED = 'erased';
 const UNFINISHED = 'owner.json.new';
 const MAX_MARK_BYTES = 256;
@@ -61,9 +63,9 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/** Whether an entry belongs to the server's data: not what was put aside, nor the `lost+found` of a fresh volume. */
+/** Whether an entry belongs to the server's data: not what was put aside, the index, or the `lost+found` of a fresh volume. */
 export function isOfServer(entry: string): boolean {
-  return !['lost+found', LOCK, UNFINISHED].includes(entry) && !isAside(entry);
+  return !['lost+found', LOCK, SEARCH, UNFINISHED].includes(entry) && !isAside(entry);
 }
 
 export function isAside(entry: string): boolean {

@@ -1,13 +1,17 @@
 /** Turns a backup into records. Only the chat's state and one volume are in memory at a time. */
 
 import type { Backup } from '../backup/folder';
+import { type Attachment, isOfFile } from '../chat/attachments';
 import { eventsOf } from '../chat/events';
+import type { StoredFile } from '../chat/files';
 import type { PersonKey } from '../chat/ids';
 import { decodeDetails } from '../chat/kinds';
 import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
 import type { ChatState } from '../chat/state';
 import { runsOf } from '../history/block';
+import { History } from '../history/history';
+import { readPiece } from '../history/pieces';
 import { isIndex } from '../history/targets';
 import { readVolume } from '../history/volume';
 import { finish } from '../storage/work';
@@ -19,8 +23,11 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield { type: 'synod', version: VERSION };
   yield* peopleOf(chat);
   yield* roomsOf(chat);
+  const history = new History(volumes, chat.position);
   for (const info of volumes) {
-    const runs = (await finish(readVolume(info), backup.files)).filter(({ room }) => !isIndex(room)).flatMap(runsOf);
+    const runs = (await finish(readVolume(info), backup.files))
+      .filter(({ room }) => !isIndex(room) && !isOfFile(room))
+      .flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = LINE_KINDS.find((one) => one === run.kind);
       if (!kind && !isExported(run.kind)) continue;
@@ -31,6 +38,9 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         // Conversations that have ended stay in their volumes.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
+        const attached = 'file' in details ? (details.file as Attachment) : undefined;
+        const file = attached && chat.files.ofLine(run.room, index);
+        if (file) yield* piecesOf(file, happened, history, backup);
         if (kind)
           yield {
             type: 'line',
@@ -39,6 +49,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             ...(target > deleted && { target: target - deleted }),
             kind,
             text,
+            ...(file && { file: { id: file.id, name: attached.name, width: attached.width, height: attached.height } }),
           };
         else
           yield {
@@ -53,6 +64,21 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
     }
   }
   yield { type: 'end' };
+}
+
+/** They come right before their line. Those after a piece that was lost are left out. */
+async function* piecesOf(
+  { id: file, number, pieces, bytes, previewBytes, pieceBytes }: StoredFile,
+  happened: { readonly room: string | string[]; readonly time: string; readonly nick: string },
+  history: History,
+  backup: Backup,
+): AsyncIterable<WrittenRecord> {
+  for (let index = 1; index <= pieces; index += 1) {
+    const piece = await finish(readPiece(history, number, index), backup.files);
+    if (!piece) return;
+    const data = Buffer.from(piece).toString('base64');
+    yield { type: 'piece', ...happened, file, bytes, previewBytes, pieceBytes, data };
+  }
 }
 
 function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {

@@ -42,17 +42,21 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
     let [bytes, strays] = [0, 0];
-    for (const {
-      key,
-      item: [source, line],
-    } of lines.sorted()) {
-      const origin = origins[source] as Origin;
+    const add = (line: RecordOf<'line' | 'event'>, origin: Origin, source: number, key: number) => {
       const name = nameOfLine(source, line, line.type === 'line' ? line.id : undefined);
       const target = line.target === undefined ? undefined : targets.get(nameOfLine(source, line, line.target));
       const runs =
         line.type === 'line' ? chat.addLine(line, origin, key, target) : chat.addEvent(line, origin, key, target);
       if (line.type === 'line' && targets.has(name)) targets.set(name, runs[0]?.index);
       else if (line.type === 'event' && runs.length === 0) strays += 1;
+      return runs;
+    };
+    for (const {
+      key,
+      item: [source, line],
+    } of lines.sorted()) {
+      const origin = origins[source] as Origin;
+      const runs = line.type === 'piece' ? chat.addPiece(line, origin, key) : add(line, origin, source, key);
       history.append(runs);
       for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
       if (bytes < options.volumeBytes) continue;
@@ -67,8 +71,8 @@ export async function importFiles(paths: readonly string[], backup: Backup, opti
   }
 }
 
-/** A line or an event, after the number of its source. */
-type Line = readonly [number, RecordOf<'line' | 'event'>];
+/** A line, an event or a piece of a file, after the number of its source. */
+type Line = readonly [number, RecordOf<'line' | 'event' | 'piece'>];
 /** The new indexes of the lines that are the target of an event or a reply, by `nameOfLine`; undefined until the line is in its room. */
 type Targets = Map<string, number | undefined>;
 
@@ -77,7 +81,7 @@ function nameOfLine(source: number, record: RecordOf<'line' | 'event'>, id: numb
   return `${source} ${id} ${roomOf(record)}`;
 }
 
-function roomOf({ room }: RecordOf<'line' | 'event'>): string {
+function roomOf({ room }: Line[1]): string {
   return [room].flat().sort().join();
 }
 
@@ -108,8 +112,9 @@ function collect(
     const latest = new Map<string, number>();
     for (const record of records) {
       catalogue.add(record, origin, place);
-      if (record.type !== 'line' && record.type !== 'event') continue;
-      if (record.target !== undefined) targets.set(nameOfLine(source, record, record.target), undefined);
+      if (record.type !== 'line' && record.type !== 'event' && record.type !== 'piece') continue;
+      if (record.type !== 'piece' && record.target !== undefined)
+        targets.set(nameOfLine(source, record, record.target), undefined);
       const room = roomOf(record);
       const time = Math.max(record.time, latest.get(room) ?? 0);
       latest.set(room, time);

@@ -9,6 +9,8 @@ import type { AccessRules } from '../chat/access';
 import { Application } from '../chat/apply';
 import { roomOfKey } from '../chat/checks';
 import type { EventRun } from '../chat/events';
+import { applyPiece, attachmentOf, beginFile } from '../chat/features/uploads';
+import { isWhole, type StoredFile } from '../chat/files';
 import { NO_SESSION, type PersonKey } from '../chat/ids';
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold, nickName } from '../chat/names';
@@ -89,7 +91,7 @@ export class NewChat {
    * @param target the index that the line has got which it answers
    */
   addLine(
-    { room, time, nick, kind, text }: RecordOf<'line'>,
+    { room, time, nick, kind, text, file: named }: RecordOf<'line'>,
     origin: Origin,
     steady: number,
     target?: number,
@@ -99,11 +101,40 @@ export class NewChat {
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
     const whole = clean(text);
+    const found = named && kind === 'message' ? state.files.get(named.id) : undefined;
+    let file = found?.room === '' && isWhole(found) ? found : undefined;
+    if (named && !file)
+      this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its line`);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
-      if (part.trim() !== '') application.addEvent(this.roomOf(origin, room), author, { kind, text: part, target });
+      if (part.trim() === '') continue;
+      const place = this.roomOf(origin, room);
+      application.addEvent(place, author, {
+        kind,
+        text: part,
+        target,
+        ...{ file: file && named && attachmentOf(file, named) },
+      });
+      if (file) state.setFile({ ...file, room: place.key, line: place.lines });
+      file = undefined;
     }
     const person = this.people.get(this.catalogue.person(origin, nick) as PersonEntry);
     if (person !== undefined) state.editPerson(person).lines += application.runs.length;
+    return application.runs;
+  }
+
+  /** The first piece begins its file, whatever the quotas are. */
+  addPiece(
+    { file: id, time, nick, data, ...size }: RecordOf<'piece'>,
+    origin: Origin,
+    steady: number,
+  ): readonly EventRun[] {
+    const { state } = this;
+    const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const sender = state.people.get(this.people.get(this.catalogue.person(origin, nick) as PersonEntry) ?? '');
+    const { bytes, previewBytes, pieceBytes } = size;
+    if (!state.files.get(id)) beginFile(application, { id, bytes, previewBytes, pieceBytes }, sender);
+    const { number, pieces } = state.files.get(id) as StoredFile;
+    applyPiece(application, { file: id, number, index: pieces + 1, bytes: Buffer.from(data, 'base64') });
     return application.runs;
   }
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
-import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_PAUSE_MS } from '../chat/limits';
+import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_PAUSE_MS, MAX_STRING_BYTES } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
 import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
@@ -27,6 +27,8 @@ const time = z.iso
   .datetime({ offset: true, error: 'expected a time like 2024-05-17T09:30:00Z' })
   .transform((text) => Date.parse(text))
   .refine((ms) => ms >= 0, 'expected a time since 1970');
+const fileId = z.string().regex(/^[0-9a-f]{32}$/, 'expected 32 hexadecimal digits');
+const pixels = count.min(1).max(65_535).optional();
 /** With `@bob` a conversation would become a room that everybody can read. */
 const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
 /** Each by a nick or a key. */
@@ -94,6 +96,16 @@ export const ChatRecord = z.discriminatedUnion('type', [
     target: count.optional(),
     kind: z.enum(LINE_KINDS).default('message'),
     text: z.string(),
+    file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('piece'),
+    ...happened,
+    file: fileId,
+    bytes: count.min(1),
+    previewBytes: count.max(MAX_STRING_BYTES).default(0),
+    pieceBytes: count.min(1).max(MAX_STRING_BYTES),
+    data: z.base64(),
   }),
   z
     .strictObject({

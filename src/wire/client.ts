@@ -15,6 +15,7 @@
  *     │                                      │ this acknowledges them
  */
 
+import { FileId } from '../chat/attachments';
 import { BirthId } from '../chat/birth';
 import { Visit } from '../chat/commands';
 import { Name, SessionId } from '../chat/ids';
@@ -24,6 +25,7 @@ import {
   bytesOf,
   converted,
   count,
+  countFrom,
   countTo,
   flag,
   listOf,
@@ -37,6 +39,7 @@ import {
 } from '../lib/schema';
 import { KEY_BYTES, SIGNATURE_BYTES } from '../lib/signer';
 import { Ballot, MAX_SERVERS, ServerId } from '../paxos/ballot';
+import { QUERY_FIELDS } from '../search/query';
 import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './events';
 import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
@@ -98,8 +101,8 @@ export const ClientRequest = union(
   typed('read', { after: count }),
   /** The last `limit` events of a room before an index (0: from the end). */
   typed('history', { id: count, room: text, before: count, limit: count }),
-  /** The last `limit` lines of a room that contain a text, before an index (0: from the end). */
-  typed('search', { id: count, room: text, text, before: count, limit: count }),
+  /** The last `limit` lines that match, before a position (0: from the end). */
+  typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
   typed('query', { id: count, what: QueryKind, name: text }),
   /** How the line at `index` was agreed on; if that is 0, the event at `position`; if both are, the room's last line. */
   typed('why', { id: count, room: text, index: count, position: count }),
@@ -109,6 +112,10 @@ export const ClientRequest = union(
   typed('place', { id: count, room: text, time: count, position: count }),
   /** The person writes in a room, or has stopped. It has no answer, may get lost, and is stored nowhere. */
   typed('typing', { room: Name, on: flag }),
+  /** A piece of an upload of this person, by its index from 1. With the index 0 it only asks how far the upload is. */
+  typed('piece', { id: count, file: FileId, index: count, bytes }),
+  /** At most `length` bytes of a file, or of its preview. It needs no session: the id of the file is the right to it. */
+  typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -264,10 +271,10 @@ export const ServerMessage = union(
    */
   typed('history', { id: count, room: text, runs: WireRuns, more: flag, later: WireRuns }),
   /**
-   * The answer to `search`. Lines from index `before` on have been searched; ask again for those before it. 0: all have been
-   * searched.
+   * The answer to `search`, newest first. Lines from the position `before` on have been searched; ask again for those before it.
+   * 0: all have been. `indexed`: below 100, the index has only the oldest so many percent of the log.
    */
-  typed('found', { id: count, runs: WireRuns, before: count }),
+  typed('found', { id: count, runs: WireRuns, before: count, indexed: countTo(100) }),
   QueryAnswer,
   typed('why', { id: count, agreement: Agreement }),
   /** All servers in order of their ids, as far as the answering one knows. */
@@ -296,6 +303,10 @@ export const ServerMessage = union(
   typed('alive', {}),
   /** Somebody else writes in one of the person's rooms, or has stopped. `person`: their number. */
   typed('typing', { room: text, nick: text, person: count, on: flag }),
+  /** The answer to `piece`: how many pieces the log has, and how the file has to be cut. */
+  typed('stored', { id: count, pieces: count, pieceBytes: countFrom(1), previewBytes: count }),
+  /** The answer to `content`, maybe with fewer bytes. `media` and `size` are the type and the length of all of it. */
+  typed('content', { id: count, media: text, size: count, bytes }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

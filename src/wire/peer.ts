@@ -58,6 +58,10 @@ export const ServerStatus = record({
   differs: listOf(ServerId, MAX_SERVERS),
   /** How far its clock is ahead of most servers' clocks, milliseconds; negative: behind; 0: no difference that matters. */
   clockAheadMs: difference,
+  /** How many files there are, and how many bytes of their quota they take. */
+  files: count,
+  fileBytes: count,
+  fileQuota: count,
 });
 export type ServerStatus = Of<typeof ServerStatus>;
 
@@ -81,6 +85,8 @@ const StateDigest = typed('StateDigest', {
   equal: listOf(record({ server: ServerId, round: count }), MAX_SERVERS),
   /** The sender has erased all that was deleted up to this position. */
   erased: count,
+  /** What is free on its disk, if it knows. */
+  freeBytes: optional(count),
 });
 export type StateDigest = Of<typeof StateDigest>;
 

@@ -9,7 +9,9 @@
  *   outsider  a member who is in R                 lost      a device of a recovered operator, who is in R and P
  *   guest     is in R                              stranger  has the key file
  */
+
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
+import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { FEATURES } from '../../src/chat/features';
@@ -18,6 +20,7 @@ import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/wire/client';
 import { keyFor, personKey } from '../people';
+import { searchRequest } from '../search/in-memory';
 import { ServerHarness } from '../server/harness';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
@@ -25,6 +28,11 @@ const COMMANDS = `
                   operator  owner  member  outsider  guest  reader  invited  removed  lost  stranger
   lines              R..     RP.    RP.      R..      R..    ...      ...      ...    ...     ...
   tags               R.C     RPC    RPC      R.C      R.C    ...      ...      ...    ...     ...
+  upload             R.C     RPC    RPC      R.C      R.C    ...      ...      ...    ...     ...
+  share              R.C     RPC    RPC      R.C      R.C    ...      ...      ...    ...     ...
+  share:other        ...     ...    ...      ...      ...    ...      ...      ...    ...     ...
+  cancel-upload      yes     yes    yes      yes      yes     .        .        .      .       .
+  cancel-upload:other .       .      .        .        .      .        .        .      .       .
   react              R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   edit               R..     RPC    RP.      R..      R..    ...      ...      ...    ...     ...
   edit:other         ...     ...    ...      ...      ...    ...      ...      ...    ...     ...
@@ -69,6 +77,11 @@ const QUESTIONS = `
                   operator  owner  member  outsider  guest  reader  invited  removed  lost  stranger
   history            R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
   search             R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  search:all         R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  content            R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
+  content:guessed     .       .      .        .        .      .        .        .      .       .
+  piece              yes     yes    yes      yes      yes     .        .        .      .       .
+  piece:other         .       .      .        .        .      .        .        .      .       .
   why                R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
   place              R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..    R..      ...      ...    ...     ...
@@ -129,6 +142,22 @@ const accessOf = (mode: AccessRules['mode'], firstOperator: string) => ({
   guests: true,
 });
 const direct = (nick: string, text: string): Command => ({ type: 'direct', nick, text, kind: 'message' });
+
+const secretOf = (name: string) => idOfSecret(name);
+/** An upload that has all its pieces. */
+const WHOLE = {
+  number: 1,
+  share: '',
+  bytes: 1,
+  previewBytes: 0,
+  pieceBytes: 1,
+  pieces: 1,
+  type: '',
+  after: 0,
+  room: '',
+  line: 0,
+  until: 1e15,
+};
 
 /** Dora says something in each place. */
 function speak({ does }: Stage, when: string): void {
@@ -215,6 +244,9 @@ function commandsFor(room: string): Readonly<Record<string, Command>> {
     ...(['tags', 'leave', 'topic'] as const).map((type) => ({ type, room, text })),
     ...(['appoint', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
     ...(['depart', 'away'] as const).map((type) => ({ type, text })),
+    { type: 'upload', secret: secretOf('new'), room, bytes: 1, previewBytes: 0 },
+    { type: 'share', room, file: idOfSecret(secretOf('whole')), name: 'a', text },
+    { type: 'cancel-upload', file: idOfSecret(secretOf('whole')) },
     { type: 'react', room, index: 1, emoji: 'x', on },
     { type: 'edit', room, index: 1, text },
     { type: 'delete', room, index: 1 },
@@ -284,12 +316,14 @@ describe('the command', () => {
         state.people.get(writer ?? '')?.number,
       ];
       const lines = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
+      const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
+      state.setFile(file);
       const applied = state.apply(world.round, {
         time: 0,
         steady: 0,
         entries: [{ type: 'checked', group, lines, erasedAt: 0 }],
       });
-      const isDone = verdicts(applied)[0] === 'ok';
+      const isDone = name.startsWith('cancel-upload') ? !state.files.get(file.id) : verdicts(applied)[0] === 'ok';
       if (!isDone) expect(applied.runs).toHaveLength(0);
       return isDone;
     });
@@ -322,6 +356,21 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
   setScene(stage);
   for (const who of kinds) knock(stage, who);
   speak(stage, 'later');
+  const upload = (who: Who, name: string) => {
+    stage.does(who, { type: 'upload', secret: secretOf(name), room: '', bytes: name.length, previewBytes: 0 });
+    return idOfSecret(secretOf(name));
+  };
+  for (const who of ['dora', 'operator', 'owner', 'member', 'outsider', 'guest'] as const) upload(who, who);
+  for (const [room, name] of [
+    ['public', 'public'],
+    ['private', 'private'],
+    ['@owner', '@dora'],
+  ] as const) {
+    const file = upload('dora', name);
+    server.request(numberOf('dora'), { type: 'piece', id: 1, file, index: 1, bytes: Buffer.from(name) });
+    server.pass(20);
+    stage.does('dora', { type: 'share', room, file, name: 'file', text: '' });
+  }
   return server;
 }
 
@@ -339,9 +388,28 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
   const page = { id: 1, room, before: 0, limit: 100 };
   switch (question) {
     case 'history':
-    case 'search':
     case 'read':
-      return textsIn(ask({ type: question, ...page, text: 'said', after: 0 })).includes(`said in ${room}`);
+      return textsIn(ask({ type: question, ...page, after: 0 })).includes(`said in ${room}`);
+    case 'search':
+    case 'search:all':
+      return textsIn(ask(searchRequest('said', question === 'search' ? { room } : {}))).includes(`said in ${room}`);
+    case 'content':
+    case 'content:guessed': {
+      // The id is the right to a file. So this is about all ways to learn it.
+      const answers = [
+        ask({ type: 'history', ...page }),
+        ask(searchRequest('', { hasFile: true })),
+        ask({ type: 'read', after: 0 }),
+      ];
+      const ids = question === 'content' ? (JSON.stringify(answers).match(/[0-9a-f]{32}/g) ?? []) : ['0'.repeat(32)];
+      const got = ids.flatMap((file) => ask({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }));
+      return got.some((one) => one.type === 'content' && (room === '' || Buffer.from(one.bytes).toString() === room));
+    }
+    case 'piece':
+    case 'piece:other': {
+      const file = idOfSecret(secretOf(question === 'piece' ? who : 'dora'));
+      return ask({ type: 'piece', id: 1, file, index: 0, bytes: new Uint8Array(0) }).length > 0;
+    }
     case 'deliver':
       return textsIn(server.toldTo(numberOf(who), 'deliver')).includes(`later in ${room}`);
     case 'typing':

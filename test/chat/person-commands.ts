@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { ACCESS_MODES } from '../../src/chat/access';
+import { idOfSecret } from '../../src/chat/attachments';
 import type { Command, Entry, Open } from '../../src/chat/commands';
 import { auditedLines } from '../../src/chat/features/people';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
@@ -14,6 +15,8 @@ import { code, id } from './world';
 /** Hashes of codes for devices. */
 export const CODES = ['one', 'two', 'three'].map(code);
 const hash = fc.constantFrom(...CODES);
+const secret = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
+const file = secret.map(idOfSecret);
 const NAMES = ['laptop', 'phone'];
 /** Sessions that are not open at first, and the keys of their devices, which belong to nobody yet. */
 export const SPARE = [0xd1, 0xd2].map(id);
@@ -111,6 +114,9 @@ export function personCommands(
       emoji: fc.constant('x'),
       on: fc.boolean(),
     }),
+    fc.record({ type: fc.constant('upload' as const), secret, room, bytes: fc.nat(2), previewBytes: fc.nat(1) }),
+    fc.record({ type: fc.constant('cancel-upload' as const), file }),
+    fc.record({ type: fc.constant('share' as const), room, file, name: text, text, isLink: fc.boolean() }),
     fc.record({ type: fc.constant('slow' as const), room, pauseMs: fc.constantFrom(0, 500, 5000) }),
   );
 }

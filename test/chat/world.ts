@@ -4,6 +4,7 @@ import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, type Seen, toGroupCommands } from '../../src/chat/commands';
 import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
 import { eventsOf } from '../../src/chat/events';
+import { LEAST_BYTES } from '../../src/chat/files';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
@@ -25,6 +26,10 @@ export const LIMITS: ChatLimits = {
   people: 8,
   sessionWindow: 16,
   outcomesPerPerson: 8192,
+  fileBytes: 1000,
+  fileQuotaPerPerson: 3 * LEAST_BYTES,
+  fileQuota: 5 * LEAST_BYTES,
+  filePieceBytes: 64,
   roundWork: 2 * 1024 * 1024,
   offlineAfterMs: 1000,
   sessionTtlMs: 10_000,
@@ -56,8 +61,10 @@ export interface Done extends Omit<Applied, 'runs'> {
 }
 
 export function doneBy({ runs, audiences, ...applied }: Applied): Done {
-  const each = runs.flatMap(({ texts }, at) => new Array(texts.count).fill(audiences[at]));
-  return { ...applied, events: eventsOf(runs), audiences: each };
+  const each = runs.flatMap(({ kind, texts }, at) =>
+    kind === 'piece' ? [] : new Array(texts.count).fill(audiences[at]),
+  );
+  return { ...applied, events: eventsOf(runs.filter(({ kind }) => kind !== 'piece')), audiences: each };
 }
 
 export class World {

@@ -65,6 +65,9 @@ function server(id: number, fields: Partial<ServerStatus> = {}): ServerStatus {
     digest: 'd',
     differs: [],
     clockAheadMs: 0,
+    files: 0,
+    fileBytes: 0,
+    fileQuota: 2 ** 30,
     ...fields,
   };
 }

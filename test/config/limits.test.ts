@@ -23,6 +23,9 @@ const BOUNDS = {
   nameChars: [16, 128],
   postsPerSecond: [1, 1_000_000],
   postBurst: [1, 1_000_000],
+  fileBytes: [0, 2 ** 32],
+  fileQuotaPerPerson: [0, 2 ** 38],
+  fileQuota: [0, 2 ** 38],
   batchBytes: [8192, 262_144],
   snapshotBytes: [65_536, 1_073_741_824],
 } as const satisfies Record<keyof LimitSettings, readonly [number, number]>;
@@ -35,8 +38,11 @@ test('every valid configuration gives consistent limits above 0', () => {
     fc.property(fc.record(settings), fc.record(limits), (timeouts, limits) => {
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
-          // With 0, only operators invite.
-          expect([name, name === 'invitedPerPerson' ? value >= 0 : value > 0]).toEqual([name, true]);
+          // With 0, only operators invite, or nobody sends files.
+          expect([name, /^(invitedPerPerson|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0]).toEqual([
+            name,
+            true,
+          ]);
         }
       }
     }),

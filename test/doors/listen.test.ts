@@ -36,7 +36,13 @@ async function visit(port: number, origin?: string, headers = {}): Promise<'let 
 }
 
 test('pages of other web sites are only let in where people have to log in', async () => {
-  listener = await listenForWeb(PLACE, () => SILENT, warn, ircOverWebSocket(false));
+  listener = await listenForWeb(
+    PLACE,
+    () => SILENT,
+    warn,
+    ircOverWebSocket(false),
+    () => undefined,
+  );
   const { port } = listener;
   for (const origin of [undefined, 'http://localhost:8080', 'https://127.0.0.1', 'http://[::1]:3000']) {
     expect([origin, await visit(port, origin)]).toEqual([origin, 'let in']);
@@ -52,7 +58,13 @@ test('pages of other web sites are only let in where people have to log in', asy
   for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
     expect(await visit(port, undefined, headers)).toBe(401);
   await listener.close();
-  listener = await listenForWeb(PLACE, () => SILENT, warn, ircOverWebSocket(true));
+  listener = await listenForWeb(
+    PLACE,
+    () => SILENT,
+    warn,
+    ircOverWebSocket(true),
+    () => undefined,
+  );
   expect(await visit(listener.port, 'https://example.org')).toBe('let in');
 });
 
@@ -77,7 +89,13 @@ test('a door closes though a client does not read', async () => {
 test('a port for WebSockets that is in use is an error like any other', async () => {
   listener = await listenForIrc(PLACE, () => SILENT, warn);
   await expect(
-    listenForWeb({ ...PLACE, port: listener.port }, () => SILENT, warn, ircOverWebSocket(false)),
+    listenForWeb(
+      { ...PLACE, port: listener.port },
+      () => SILENT,
+      warn,
+      ircOverWebSocket(false),
+      () => undefined,
+    ),
   ).rejects.toMatchObject({ code: 'EADDRINUSE' });
 });
 

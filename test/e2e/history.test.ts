@@ -18,7 +18,7 @@ function textsOf(output: string): readonly string[] {
     .map((line) => (JSON.parse(line) as { text: string }).text);
 }
 
-test('prints all lines of a room, a part of them, or those with a text, in order', async () => {
+test('prints all lines of a room, a part of them, or those that a search finds', async () => {
   cluster = await Cluster.create();
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
   cluster.startAll();
@@ -30,13 +30,13 @@ test('prints all lines of a room, a part of them, or those with a text, in order
   const { config } = cluster;
   const history = async (...flags: readonly string[]) =>
     textsOf((await synod(['history', '--config', config, '--room', 'dev', '--json', ...flags])).stdout);
-  const found = texts.filter((text) => text.includes('ine 11'));
+  const found = texts.filter((text) => text.startsWith('Line 11')).reverse();
   const look = async () => {
     expect(await history()).toEqual(texts);
     expect(await history('--from', '700', '--to', '1250')).toEqual(texts.slice(699, 1250));
     expect(await history('--from', '1299')).toEqual(texts.slice(1298));
-    expect(await history('--search', 'INE 11')).toEqual(found);
-    expect(await history('--search', 'INE 11', '--from', '12', '--to', '1149')).toEqual(found.slice(1, 61));
+    expect(await history('--search', '11 LIN')).toEqual(found);
+    expect(await history('--search', 'xx from:alice')).toEqual(texts.toReversed());
   };
   await look();
   // From a snapshot they start with nothing in memory that was before it.

@@ -181,3 +181,21 @@ test('a slow program misses no message, and does not hold them all in memory', a
     console.log(next);`;
   expect(await evaluate(code, key)).toBe('15000');
 });
+
+test('a program sends a file, cancels another, finds the first, and reads it', async () => {
+  const printed = await evaluate(
+    `import { connect } from 'synod';
+    const chat = await connect({ key: process.argv[1], nick: 'sender', room: 'files' });
+    const [content, stop, steps] = [Buffer.alloc(200_000, 'é'), new AbortController(), []];
+    const cancelled = chat.upload('large', Buffer.alloc(9e6), { signal: stop.signal, onProgress: (sent) => sent && stop.abort() });
+    console.log(await cancelled.catch(({ code }) => code));
+    await chat.upload('notes.txt', new Blob([content]), { text: 'the minutes', onProgress: (sent) => steps.push(sent) });
+    const { messages, isComplete } = await chat.search('minu in:files');
+    const parts = [];
+    for await (const part of chat.download(messages[0].file)) parts.push(part);
+    console.log(JSON.stringify([steps.at(-1), isComplete, messages[0].room, messages[0].matches, Buffer.concat(parts).equals(content)]));
+    await chat.close();`,
+    key,
+  );
+  expect(printed.split('\n')).toEqual(['cancelled', '[200000,true,"files",[[4,11]],true]']);
+});

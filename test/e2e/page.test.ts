@@ -584,3 +584,57 @@ testPage(
   },
   { closed: true, door: ['--shared'] },
 );
+
+testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its line', async () => {
+  await cluster.client('ann').joined();
+  const [page, phone] = [await enter(await invite('bob')), await enter(await invite('carol'), PHONE)];
+  await page.evaluate(`(async () => {
+    const canvas = new OffscreenCanvas(2400, 1200), context = canvas.getContext('2d'), clipboardData = new DataTransfer();
+    for (let at = 0; at < 600; at += 1) {
+      context.fillStyle = 'hsl(' + (at % 90 + 180) + ' 60% 55% / 0.4)';
+      context.beginPath(), context.arc((at * 977) % 2400, (at * at * 31) % 1200, 90, 0, 7), context.fill();
+    }
+    clipboardData.items.add(new File([await canvas.convertToBlob()], 'Réunion.png', { type: 'image/png' }));
+    document.querySelector('textarea').dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  })()`);
+  const widthIn = async (one: Page, selector: string) => {
+    await one.locator(selector).waitFor();
+    return one.evaluate(
+      `(async (one) => (await one.decode(), one.naturalWidth))(document.querySelector('${selector}'))`,
+    );
+  };
+  expect(await widthIn(phone, 'figure img')).toBeLessThan(1000);
+  expect(await page.locator('figure img').boundingBox()).toMatchObject({ width: 480, height: 240 });
+  const [whole] = await Promise.all([page.context().waitForEvent('page'), page.click('figure img')]);
+  expect(await widthIn(whole, 'img')).toBe(2400);
+  await whole.close();
+
+  const head = '52494646a43e000057415645666d74201000000001000100401f0000401f00000100080064617461803e0000';
+  const sound = Buffer.concat([Buffer.from(head, 'hex'), Buffer.alloc(16_000, 128)]);
+  await page.locator('[type=file]').setInputFiles([
+    { name: 'beep', mimeType: 'text/plain', buffer: sound },
+    { name: 'logo.png', mimeType: 'image/png', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>') },
+  ]);
+  await sees(page, 'logo.png');
+  expect(
+    await page.evaluate("(async (one) => (await one.play(), one.duration))(document.querySelector('audio'))"),
+  ).toBe(2);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('link', { name: 'logo.png' }).click(),
+  ]);
+  expect([download.suggestedFilename(), await page.locator('figure img').count()]).toEqual(['logo.png', 1]);
+
+  await page.getByRole('textbox', { name: 'Search' }).fill('reun has:file');
+  await page.keyboard.press('Enter');
+  expect(await page.locator('.found mark').innerText()).toBe('Réunion');
+  await inspect(page, 'files');
+  await inspect(phone, 'files-phone');
+  await page.click('.found a');
+  await page.locator('.highlighted img').waitFor();
+  await say(page, '/delete #1');
+  await phone.locator('figure img').waitFor({ state: 'detached' });
+  await page.locator('.found a').waitFor({ state: 'detached' });
+  const cached = 'caches.open("page").then((cache) => cache.keys()).then((all) => all.map(({ url }) => url).join())';
+  expect(await page.evaluate(cached)).not.toContain('/files/');
+});

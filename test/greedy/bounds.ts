@@ -2,7 +2,9 @@
  * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
  * fails here until it has a bound. docs/SECURITY.md says whose share each is, and what frees it.
  */
+
 import { MAX_UNERASED } from '../../src/chat/erasure';
+import { LEAST_BYTES } from '../../src/chat/files';
 import { type ChatLimits, MAX_KEYS } from '../../src/chat/limits';
 import { ChatFacts, LISTS } from '../../src/chat/snapshot';
 import type { ChatState } from '../../src/chat/state';
@@ -15,6 +17,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
   // Folding makes up to three letters of one. A key that was taken gets `#` and a position after it.
   const roomKey = Math.max(3 * name + 17, 1 + 8 * KEY);
+  const files = Math.floor(limits.fileQuota / LEAST_BYTES);
   return {
     'head.birth': 16,
     'head.chain': 16,
@@ -24,6 +27,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'head.unerased.floors': limits.rooms,
     'head.unerased.floors.room': roomKey,
     'head.unerased.authors': limits.people,
+    'head.unerased.files': MAX_UNERASED + files,
     'head.epochs': 256,
     'head.epochs.id': 8,
     'head.cluster.used': 65_535,
@@ -60,6 +64,10 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.speakers': 64,
     'rooms.invited': 500,
     'rooms.formerNames.name': name,
+    files,
+    'files.share': 43,
+    'files.type': 32,
+    'files.room': roomKey,
     'markers.markers': 256,
     'markers.markers.room': roomKey,
   };

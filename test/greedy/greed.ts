@@ -2,6 +2,7 @@
  * What a greedy member sends: the largest and the most of every valid command. The commands come from their descriptions in
  * chat/features, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
  */
+import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, GroupCommand } from '../../src/chat/commands';
 import type { PersonKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
@@ -93,6 +94,8 @@ export class Greed {
         return (nth) => ({ ...type, ...Object.fromEntries(fields.map(([name, make]) => [name, make(nth)])) });
       }
       case 'text':
+        if (field === 'secret') return (nth) => idOfSecret(fresh[nth] ?? '');
+        if (field === 'file') return (nth) => idOfSecret(idOfSecret(fresh[nth] ?? ''));
         if (holds.pattern) break;
         return this.textMaker(field, Math.min(holds.most ?? Number.POSITIVE_INFINITY, this.options.mostBytes), fresh);
       case 'count':

@@ -51,7 +51,7 @@ export class GreedyMember {
     this.clients = Array.from({ length: sessions }, (_, at) => this.connect(at));
   }
 
-  /** Each session that waits for nothing sends a burst, and asks for much. */
+  /** Each session that waits for nothing sends a burst and a file, and asks for much. */
   act(): void {
     const { random, burst } = this.appetite;
     for (const client of this.clients) {
@@ -60,6 +60,12 @@ export class GreedyMember {
       if (client.unanswered === 0) {
         client.ask({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.ask({ type: 'query', what: 'rooms', name: '' });
+        client.ask({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
+      }
+      if (client.transfers.size === 0) {
+        const bytes = Math.min(this.seat.config.limits.chat.fileBytes, 400 * this.appetite.mostBytes);
+        const read = async (_: number, length: number) => new Uint8Array(length).fill(0xff);
+        client.transfers.upload({ room: holdings.rooms[0] ?? '', name: 'file', bytes, read }, 'upload');
       }
       const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
       this.remember(commands.flatMap((one) => (one.type === 'invite-person' ? [one.nick] : [])));

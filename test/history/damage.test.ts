@@ -5,7 +5,6 @@ import { checkHistory, type RoomLines } from '../../src/history/check';
 import { readBlocks, withoutDamage } from '../../src/history/damage';
 import { History } from '../../src/history/history';
 import { isLine, readMissed, readPage } from '../../src/history/reading';
-import { searchRoom } from '../../src/history/search';
 import { type Events, type VolumeInfo, writeVolume } from '../../src/history/volume';
 import { MemoryDisk } from '../../src/storage/memory-disk';
 import { memoryStorage } from '../../src/storage/server-storage';
@@ -72,12 +71,10 @@ test('repaired volumes have every line that can be read, and one of its own kind
         expect(positions).toEqual([...new Set(positions)].sort((a, b) => a - b));
         const atPosition = new Map(own.map((event) => [event.position, event]));
         for (const event of page) if (event.kind !== 'lost') expect(event).toEqual(atPosition.get(event.position));
-        // Whoever was away goes on without them, and a search does not find them.
+        // Whoever was away goes on without them.
         const isLeft = (event: ChatEvent) => event.kind !== 'lost';
         const missed = await run(readMissed(after, [{ room, from: 1, to: 1e9 }], 0, PAGE));
         expect(missed.events).toEqual(page.filter(({ position }) => position <= missed.through).filter(isLeft));
-        const search = { room, text: '', ...EVERYTHING };
-        expect((await run(searchRoom(after, search))).events).toEqual(page.filter(isLine).filter(isLeft).slice(-1e6));
       }
     }),
     { numRuns: 25 },

@@ -2,8 +2,7 @@
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../src/chat/events';
-import { MAX_LATER, readPageWithLater } from '../../src/history/reading';
-import { searchRoom } from '../../src/history/search';
+import { editedLine, MAX_LATER, readPageWithLater } from '../../src/history/reading';
 import { MAX_OF_AUTHOR } from '../../src/history/targets';
 import { readVolume, writeVolume } from '../../src/history/volume';
 import { erase, filled, forget } from './store';
@@ -138,9 +137,7 @@ test('a page and a search have the latest text of a line, which no reactions cro
     ['line 8', undefined],
   ]);
   expect(later.map(({ kind }) => kind)).not.toContain('edit');
-  const found = (text: string) =>
-    store.run(searchRoom(history, { ...pageOf(10, 10), text })).events.map(({ index }) => index);
-  expect(['line 7', 'second', 'third'].map(found)).toEqual([[], [], [7]]);
+  expect(store.run(editedLine(history, pageOf(10, 10).room, 7))?.texts.at(0)).toBe('third');
 });
 
 test('a line comes with the indexes of its replies', () => {

@@ -7,6 +7,7 @@ import { eventsOf } from '../../src/chat/events';
 import { KINDS } from '../../src/storage/files';
 import { carryOut } from '../../src/storage/work';
 import { personKey } from '../people';
+import { searchRequest } from '../search/in-memory';
 import { LIMITS, ServerHarness, say } from './harness';
 
 const [ANN, BOB] = [1, 2];
@@ -47,7 +48,7 @@ class Scene extends ServerHarness {
   answers(): string {
     const before = this.told.length;
     this.request(ANN, { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 });
-    this.request(ANN, { type: 'search', id: 2, room: 'lobby', text: 'tulip', before: 0, limit: 50 });
+    this.request(ANN, searchRequest('tulip'));
     this.request(ANN, { type: 'read', after: 0 });
     const messages = this.told.slice(before).map(({ message }) => message);
     expect(messages.map(({ type }) => type)).toEqual(['history', 'found', 'page']);

@@ -17,6 +17,7 @@ import { encodeEntry } from '../../src/wire/batch';
 import type { AckRun, ClientRequest, ServerMessage } from '../../src/wire/client';
 import type { Addressee } from '../../src/wire/frames';
 import { openRequest, sessionId } from '../people';
+import { memoryDatabase } from '../search/in-memory';
 
 export const LIMITS = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
 
@@ -37,6 +38,7 @@ export class ServerHarness {
   readonly storage = memoryStorage(this.disk);
   /** Work on files that is not done yet. */
   readonly files: Extract<ServerEffect, { readonly type: 'files' }>[] = [];
+  readonly index = memoryDatabase();
   readonly core: ServerCore;
 
   constructor(
@@ -187,6 +189,8 @@ export class ServerHarness {
       if (effect.type === 'persist') this.waiting.push(effect);
       if (effect.type === 'files') this.files.push(effect);
     }
+    for (const effect of effects)
+      if (effect.type === 'index') this.perform(this.core.onIndex(effect.id, this.index.run(effect.task)));
     if (this.diskWorks && this.waiting.length > 0) this.sync();
   }
 }

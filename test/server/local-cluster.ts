@@ -1,4 +1,5 @@
 /** A whole cluster in this process, on real sockets. Published messages get lost on purpose. */
+
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type ClusterReport, look } from '../../src/cli/status';
@@ -14,6 +15,7 @@ import { memoryStorage } from '../../src/storage/server-storage';
 import type { Storage } from '../../src/storage/storage';
 import type { Transport } from '../../src/transport/transport';
 import { person } from '../people';
+import { memoryIndex } from '../search/in-memory';
 import { createTestTransport } from '../transport/limits';
 import { type LossPolicy, type LossyTransport, lossyTransport } from '../transport/lossy';
 import { freeAddress } from '../transport/until';
@@ -63,7 +65,9 @@ export class LocalCluster {
       cluster.transports.push(transport);
       const random = seededRandom(id);
       const storage = storageOf(id);
-      cluster.servers.push(await runServer({ config, id, storage, transport, machine: thisMachine, random, log }));
+      cluster.servers.push(
+        await runServer({ config, id, storage, index: memoryIndex(), transport, machine: thisMachine, random, log }),
+      );
     }
     return cluster;
   }

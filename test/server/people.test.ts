@@ -1,10 +1,12 @@
 /** What a server tells the clients of people who are removed or recovered, and of rooms and authors with new names. */
+
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import type { WireRun } from '../../src/wire/client';
 import { hashOfCode } from '../../src/wire/proof';
 import { personKey } from '../people';
+import { searchRequest } from '../search/in-memory';
 import { ServerHarness, say } from './harness';
 
 const REMOVE: Command = { type: 'remove-person', who: 'bob', text: '' };
@@ -133,7 +135,7 @@ test('of a deleted room a server gives out only that it was deleted, also when i
   expect(server.toldTo(2, 'error')).toMatchObject([{ code: 'no-such-room' }]);
   server.submit(2, 2, 2, [{ type: 'join', room: 'lobby' }, say('no secret')]);
   server.request(2, { type: 'history', ...page });
-  server.request(2, { type: 'search', ...page, text: 'secret' });
+  server.request(2, searchRequest('secret'));
   for (const type of ['history', 'found'] as const) {
     const lines = eventsIn(server.toldTo(2, type)).filter(({ kind }) => kind === 'message');
     expect(lines).toMatchObject([{ room: 'lobby', index: 1, text: 'no secret' }]);

@@ -9,6 +9,7 @@ import type { ChatLimits } from '../../src/chat/limits';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { loadStored } from '../../src/data-folder/stored';
 import { seededRandom } from '../../src/lib/prng';
+import type { IndexDatabase } from '../../src/search/database';
 import { ServerCore } from '../../src/server/core';
 import type { ServerLimits } from '../../src/server/limits';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
@@ -23,6 +24,7 @@ import type { ServerMessage } from '../../src/wire/client';
 import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
 import { NONCE_BYTES } from '../../src/wire/proof';
 import { openRequest, personKey, sessionId } from '../people';
+import { memoryDatabase } from '../search/in-memory';
 import { FAST, say } from './harness';
 import { storageOn } from './storage';
 
@@ -52,8 +54,11 @@ export interface VirtualOptions {
 export class VirtualCluster {
   nowMs = 1000;
   readonly ids: readonly number[];
+  /** How long an index takes for a task, milliseconds. */
+  indexMs = 0;
   private readonly nodes = new Map<number, Node>();
   private readonly disks = new Map<number, MemoryDisk>();
+  private readonly indexes = new Map<number, IndexDatabase>();
   private readonly codec = createPeerCodec('test');
   private agenda: (() => Promise<void>)[] = [];
   private later: { readonly atMs: number; readonly task: () => Promise<void> }[] = [];
@@ -89,6 +94,13 @@ export class VirtualCluster {
   /** What a server that stopped now would find. */
   storage(id: number): Promise<Storage> {
     return storageOn(this.disk(id));
+  }
+
+  /** It stays when the disk is wiped. */
+  index(id: number): IndexDatabase {
+    const index = this.indexes.get(id) ?? memoryDatabase();
+    this.indexes.set(id, index);
+    return index;
   }
 
   disk(id: number): MemoryDisk {
@@ -307,6 +319,11 @@ export class VirtualCluster {
         });
         break;
       }
+      case 'index':
+        this.after(this.indexMs, async () => {
+          if (isAlive()) this.perform(id, core.onIndex(effect.id, this.index(id).run(effect.task)));
+        });
+        break;
       case 'broadcast':
         for (const peer of this.ids) if (peer !== id) this.deliver(id, peer, effect.message);
         break;

@@ -1,6 +1,7 @@
 /**
- * An author who replies, edits and deletes while the faults come, and a reader in the same room. Both draw the room with the real
- * model. In the end their screens and a fresh page are equal, and no disk has a byte of what was deleted.
+ * An author who replies, edits, deletes and sends files while the faults come, and a reader in the same room. Both draw the room with the real
+ * model. In the end their screens and a fresh page are equal, a search finds the lines that are left, their files are whole, and no disk has a
+ * byte of what was deleted.
  */
 import type { Command } from '../../src/chat/commands';
 import { passToSession, type Updated } from '../../src/client/model/effects';
@@ -8,7 +9,7 @@ import type { ChatModel } from '../../src/client/model/model';
 import { onEvent } from '../../src/client/model/on-event';
 import { opening } from '../../src/client/model/update';
 import { Client } from '../../src/client/session/client';
-import type { ClientEvent, MessageEvent } from '../../src/client/session/events';
+import type { ClientEvent, FoundEvent, MessageEvent } from '../../src/client/session/events';
 import { type Random, randomInt } from '../../src/lib/prng';
 import { person } from '../people';
 import type { VirtualCluster } from './cluster';
@@ -22,9 +23,17 @@ const ACT_MS = 200;
 /** Each version of a line has the line's mark. */
 const MARKS = /erasable-\d+!/g;
 const FORGED = 'forged';
+/** How many lines are searched for at the end, and how many files are read. */
+const [FOUND, FILES] = [15, 3];
 const LAST_PAGE = 'last page';
-/** The line was deleted just before, or is somebody else's. */
-const EXPECTED_ERRORS = ['no-such-line', 'not-author'];
+/** The line was deleted just before, or is somebody else's; or the author has cancelled an upload. */
+const EXPECTED_ERRORS = ['no-such-line', 'not-author', 'cancelled'];
+
+/** It is no text, and has its mark in each piece. */
+function contentOf(mark: string): Buffer {
+  const parts = 1 + ((37 * Number(mark.replace(/\D/g, ''))) % 60);
+  return Buffer.from(Array.from({ length: parts }, (_, at) => `\xff${at} ${mark}`).join(''), 'latin1');
+}
 
 class Seat {
   readonly process: VirtualProcess;
@@ -34,6 +43,7 @@ class Seat {
   readonly deleted = new Set<string>();
   private readonly marks = new Map<number, string>();
   lastPage: readonly MessageEvent[] | undefined;
+  found: FoundEvent | undefined;
   /** The last report on an erasure: its position, and whether all servers have done it. */
   report = { position: 0, isOnAll: false };
   lastDeletion = 0;
@@ -79,6 +89,7 @@ class Seat {
       this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
       this.lastDeletion = event.position;
     }
+    if (event.type === 'found') this.found = event;
     if (event.type === 'erased') this.report = { position: event.position, isOnAll: event.erased === event.servers };
     if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code))
       throw new Violation('no errors', `${this.nick} was told ${event.code}: ${event.message}`);
@@ -94,6 +105,8 @@ export class Author {
   private readonly random: Random;
   private made = 0;
   private isCalm = false;
+  /** What the reader has got of the last files, by their marks; undefined until all have come. */
+  private downloads: ReadonlyMap<string, Buffer | Error> | undefined;
 
   constructor(
     private readonly cluster: VirtualCluster,
@@ -110,7 +123,8 @@ export class Author {
     const { author, reader, cluster } = this;
     let step: 'post' | 'delete' | 'erase' | 'read' = 'post';
     this.isCalm = true;
-    const isSettled = () => this.isReady && author.client.unanswered + reader.client.unanswered === 0;
+    const isSettled = () =>
+      this.isReady && author.client.unanswered + reader.client.unanswered + author.client.transfers.size === 0;
     const next = (act: () => void, then: typeof step) => {
       step = then;
       author.process.guard(act)();
@@ -124,7 +138,10 @@ export class Author {
         const isLast = last?.text.includes(this.mark) === true;
         return isLast && next(() => this.post({ type: 'delete', room: ROOM, index: last.index }), 'erase');
       }
-      if (step === 'read') return author.lastPage !== undefined;
+      if (step === 'read') {
+        if (reader.found?.indexed !== undefined) return next(() => this.search(), 'read');
+        return author.lastPage !== undefined && reader.found !== undefined && this.downloads !== undefined;
+      }
       const isTold = author.deleted.has(this.mark) && author.report.position === author.lastDeletion;
       if (!isTold || reader.lastDeletion !== author.lastDeletion) return false;
       if (author.report.isOnAll) cluster.checks.paths.take('an author told that all servers have erased');
@@ -132,7 +149,12 @@ export class Author {
         return core.figures().servers.some((one) => one.id === id && one.erased >= author.lastDeletion);
       });
       const question = { type: 'history', room: ROOM, before: 0, limit: 20 } as const;
-      return isErased && next(() => author.client.ask(question, { id: LAST_PAGE, line: 0 }), 'read');
+      const read = () => {
+        author.client.ask(question, { id: LAST_PAGE, line: 0 });
+        this.search();
+        void this.download();
+      };
+      return isErased && next(read, 'read');
     };
   }
 
@@ -151,6 +173,16 @@ export class Author {
       const other = drawn(lines);
       const differs = other.find((line, at) => line !== screen.at(at - other.length));
       if (differs) throw new Violation('equal screens', `${what} has ${differs}, which the author has not`);
+    }
+    const left = author.lines.filter(({ deleted }) => !deleted).slice(-FOUND);
+    const [wanted, found] = [left, (reader.found?.lines ?? []).toReversed()].map((lines) =>
+      lines.map(({ text }) => text).join(),
+    );
+    if (wanted !== found) throw new Violation('found', `a search finds ${found}, and not ${wanted}`);
+    for (const [mark, got] of this.downloads ?? []) {
+      if (got instanceof Error || !got.equals(contentOf(mark)))
+        throw new Violation('whole files', `the file of ${mark} is ${got}`);
+      cluster.checks.paths.take('a file read back');
     }
     for (const { id, disk } of cluster.running) {
       for (const path of disk?.files.paths() ?? []) {
@@ -185,6 +217,7 @@ export class Author {
     const kept = this.author.lines.filter(({ deleted }) => !deleted);
     const line = kept[randomInt(this.random, 0, Math.max(1, kept.length))];
     const dice = this.random.next();
+    if (dice > 0.42 && dice < 0.5) return this.upload();
     if (!line || dice < 0.5) return this.say(dice < 0.2 ? line?.index : undefined);
     const { index } = line;
     const edit: Command = {
@@ -204,6 +237,38 @@ export class Author {
   private say(target?: number): void {
     this.made += 1;
     this.post({ type: 'say', room: ROOM, text: this.mark, kind: 'message', target });
+  }
+
+  private upload(): void {
+    const { transfers } = this.author.client;
+    if (transfers.size > 1) return;
+    this.made += 1;
+    const [text, content] = [this.mark, contentOf(this.mark)];
+    const read = async (offset: number, length: number) => content.subarray(offset, offset + length);
+    transfers.upload({ room: ROOM, name: 'file', text, bytes: content.length, read }, text);
+    if (this.random.next() < 0.2)
+      this.author.process.timers.after(20 * this.random.next(), () => transfers.cancel(text));
+  }
+
+  private search(): void {
+    this.reader.found = undefined;
+    this.reader.client.ask({ type: 'search', room: '', text: 'ERAS from:author', before: 0, limit: FOUND });
+  }
+
+  private async download(): Promise<void> {
+    const got = new Map<string, Buffer | Error>();
+    for (const { file, text } of this.reader.lines.filter((line) => line.file).slice(-FILES)) {
+      const [mark = ''] = text.match(MARKS) ?? [];
+      const parts: Uint8Array[] = [];
+      try {
+        for await (const part of this.reader.client.transfers.download(file?.id ?? '', 0, file?.bytes ?? 0))
+          parts.push(part);
+        got.set(mark, Buffer.concat(parts));
+      } catch (error) {
+        got.set(mark, error as Error);
+      }
+    }
+    this.downloads = got;
   }
 
   private post(...commands: readonly Command[]): void {

@@ -535,7 +535,9 @@ export class Checks {
         throw new Violation('time', `what round ${round} says is of ${backMs} ms before what was said before it`);
       }
       this.made += this.repeats.check(outcomes);
-      for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(runs)) {
+      for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(
+        runs.filter(({ kind }) => kind !== 'piece'),
+      )) {
         const isGreedy = author === this.reference.people.get(GREEDY_KEY)?.number;
         if (kind === 'message') this.posts.push(isGreedy ? `${session} ${seq}` : text);
         if (kind === 'message') this.lines.set(position, text);

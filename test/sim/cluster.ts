@@ -10,6 +10,8 @@ import { InvariantError } from '../../src/lib/assert';
 import { EXIT, ExitError } from '../../src/lib/exit';
 import type { Logger } from '../../src/lib/log';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
+import type { IndexDatabase } from '../../src/search/database';
+import type { SearchIndex } from '../../src/search/tasks';
 import { runServer } from '../../src/server/process';
 import type { Disk } from '../../src/storage/disk';
 import { KINDS } from '../../src/storage/files';
@@ -19,6 +21,7 @@ import type { Frames, Transport } from '../../src/transport/transport';
 import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { createPeerCodec } from '../../src/wire/peer';
 import { person } from '../people';
+import { memoryDatabase } from '../search/in-memory';
 import { Agenda } from './agenda';
 import { Checks, type OpenedShell, type Watched } from './checks';
 import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
@@ -32,6 +35,9 @@ import { tell } from './telling';
 import { type Trace, Violation } from './trace';
 import { VirtualTransport } from './virtual-transport';
 import { type Channel, Weather } from './weather';
+
+/** How long each task of an index takes, milliseconds. */
+const INDEX_MS = 2;
 
 /** A server's host, and its process while there is one. */
 export interface ServerSlot {
@@ -64,6 +70,8 @@ export interface BalancerSlot {
 }
 
 export class VirtualCluster {
+  /** By the ids of the servers. Whoever ends the run closes them: the garbage collector does not. */
+  readonly indexes = new Map<number, IndexDatabase>();
   readonly agenda = new Agenda();
   readonly weather: Weather;
   readonly network: Network;
@@ -301,6 +309,7 @@ export class VirtualCluster {
         config,
         id: slot.id,
         storage,
+        index: this.indexOf(slot, process),
         speaks,
         transport: this.transportOf(process),
         machine: process,
@@ -321,6 +330,16 @@ export class VirtualCluster {
       this.onEnded(slot, process, new ExitError(status, error.message, { cause: error }));
       await storage?.close();
     }
+  }
+
+  /** The index of a host outlives its processes, and even its disk. So a server has to notice when that is of no use. */
+  private indexOf({ id }: ServerSlot, process: VirtualProcess): SearchIndex {
+    const database = this.indexes.get(id) ?? memoryDatabase();
+    this.indexes.set(id, database);
+    return {
+      run: (task) => new Promise((resolve) => process.timers.after(INDEX_MS, () => resolve(database.run(task)))),
+      close: async () => {},
+    };
   }
 
   private async open(slot: ServerSlot, process: VirtualProcess): Promise<Storage> {

@@ -45,7 +45,15 @@ function limits({ snapshotBytes, snapshotRounds, pageRounds, windowRounds, pipel
   return {
     ...others,
     // A greedy member reaches its shares, and rounds their budget.
-    chat: { ...chat, textBytes: 1024, roomsPerPerson: 12, foundedPerPerson: 24, rooms: 200, roundWork: 4096 },
+    chat: {
+      ...chat,
+      textBytes: 1024,
+      roomsPerPerson: 12,
+      foundedPerPerson: 24,
+      rooms: 200,
+      roundWork: 4096,
+      filePieceBytes: 300,
+    },
     // What comes in pages comes in several.
     paxos: {
       ...paxos,

@@ -340,6 +340,7 @@ export class Member {
       case 'place':
       case 'markers':
       case 'invited':
+      case 'upload':
         break;
       case 'discontinuity':
         throw new Violation(

@@ -367,7 +367,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('an-erasure-misses-later-edits', {
     path: 'src/history/erasing.ts',
-    from: 'indexes.add(hashOf(indexKey(room, index)));',
+    from: 'keys.add(hashOf(indexKey(room, index)));',
     to: 'void [room, index];',
   }),
   mutant('anybody-edits', {

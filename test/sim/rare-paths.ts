@@ -47,6 +47,7 @@ export const RARE_PATHS = [
   'a volume dropped as all of it was deleted',
   'a line deleted',
   'an author told that all servers have erased',
+  'a file read back',
   'commands out of order refused as a gap',
   'the members changed',
   'a backup restored',

@@ -124,6 +124,7 @@ class Run {
       if (plan.allOldCopies && !cluster.violation) await this.goOnFromCopies();
       if (plan.restores && !cluster.violation) await this.goOnFromBackup();
     }
+    for (const index of cluster.indexes.values()) index.close();
     return this.result(calmAfterMs);
   }
 

@@ -1,4 +1,5 @@
 /** A client that knows only docs/PROTOCOL.md: it uses none of our codecs, and sends each example of that page to a cluster. */
+
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,7 @@ import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { runServer } from '../../src/server/process';
 import { memoryStorage } from '../../src/storage/server-storage';
+import { memoryIndex } from '../search/in-memory';
 import { createTestTransport } from '../transport/limits';
 
 const page = readFileSync(path.join(__dirname, '../../docs/PROTOCOL.md'), 'utf8');
@@ -55,7 +57,13 @@ async function startCluster() {
   };
   const balancer = await runBalancer(await optionsOf('balancer'));
   const storage = memoryStorage();
-  const server = await runServer({ ...(await optionsOf('server-1')), id: 1, storage, random: seededRandom(1) });
+  const server = await runServer({
+    ...(await optionsOf('server-1')),
+    id: 1,
+    storage,
+    index: memoryIndex(),
+    random: seededRandom(1),
+  });
   cleanUps.push(() => server.close().then(() => balancer.close()));
   return JSON.parse(readFileSync(path.join(out, 'keys/client.key'), 'utf8'));
 }

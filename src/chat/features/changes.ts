@@ -47,6 +47,8 @@ const deleteLine = command('delete', { room: text, index: count }, (request, { r
     return { code: 'list-full', message: 'too many deleted lines wait to be erased; try again in a minute' };
   }
   state.unerased.addLine({ room: room.key, index: found.index, position: found.position, by: person.number });
+  const file = state.files.ofLine(room.key, found.index);
+  if (file) state.dropFiles([file]);
   return request.emit(room, { kind: 'delete', target: found.index });
 });
 
@@ -72,7 +74,14 @@ type Edited = { readonly edited?: boolean };
 type Answered = { readonly replies?: readonly number[] };
 
 /** What is left of a line that was deleted. */
-export const DELETED = { text: '', deleted: true, edited: undefined, reactions: undefined, tags: undefined } as const;
+export const DELETED = {
+  text: '',
+  deleted: true,
+  edited: undefined,
+  reactions: undefined,
+  tags: undefined,
+  file: undefined,
+} as const;
 
 export const changes = feature({
   commands: [aboutLine(edit), aboutLine(deleteLine)],

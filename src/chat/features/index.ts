@@ -15,6 +15,7 @@ import { retention } from './retention';
 import { roomLife } from './room-life';
 import { roomRules } from './room-rules';
 import { topic } from './topic';
+import { uploads } from './uploads';
 
 export const FEATURES = [
   lines,
@@ -33,4 +34,5 @@ export const FEATURES = [
   roomLife,
   changes,
   attention,
+  uploads,
 ] as const;

@@ -2,6 +2,7 @@
 
 import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import type { Application } from '../apply';
+import { Attachment } from '../attachments';
 import { noSuchLine, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
 import type { Refusal } from '../events';
 import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
@@ -87,7 +88,7 @@ const conversations = query(
 export const lines = feature({
   commands: [Lines, internal(direct), internal(sendTags)],
   events: [
-    line('message', 'posted', DETAILS),
+    line('message', 'posted', { ...DETAILS, file: optional(Attachment) }),
     line('action', 'posted', DETAILS),
     line('notice', 'posted', DETAILS),
     // Stands in the history for a line whose file was damaged, so that no other gets its index. Never in the log.
@@ -106,7 +107,7 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
 type Answering = Pick<Lines, 'tags' | 'target'>;
 
 /** An IRC client may name any id in its tags, and its line matters more than they do. */
-function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: Answering): Result {
+export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: Answering): Result {
   const { lines = 0 } = room ?? {};
   return target > lines && tags === undefined ? noSuchLine({ lines }, name, target) : undefined;
 }
@@ -116,7 +117,7 @@ function targetIn({ lines }: Room, { target }: Answering): number | undefined {
 }
 
 /** The key of the conversation with these people. It begins only if all would read it, and goes on while one of them would. */
-function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
+export function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
   const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed';
   const nicks = nicksIn(`@${named}`);
   const found = state.conversationWith(key, named);

@@ -103,6 +103,7 @@ const erasePerson = operatorCommand(
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
     if (state.people.has(key)) state.editPerson(key).lines = 0;
     state.unerased.addAuthor(number, state.position);
+    state.dropFiles(state.files.all.filter(({ author }) => author === number));
     return `erased ${nick} with ${lines}`;
   },
 );

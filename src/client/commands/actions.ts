@@ -33,8 +33,12 @@ export type WindowCommand =
   | { readonly type: 'ignore'; readonly nick: string }
   | { readonly type: 'unignore'; readonly nick: string }
   | { readonly type: 'clear' }
-  /** Searches all rooms. */
-  | { readonly type: 'search-all'; readonly text: string }
+  /** Shows again what the last search has found. */
+  | { readonly type: 'found' }
+  /** Sends a file to this room. `path`: as it was typed. */
+  | { readonly type: 'upload'; readonly path: string }
+  /** Saves the file of a line. `index` 0: the one that is meant. `path`: '' for the folder of downloads. */
+  | { readonly type: 'save'; readonly index: number; readonly path: string }
   /** Shows a place in the past. `place`: as it was typed. */
   | { readonly type: 'goto'; readonly place: string }
   /** Opens a link of this room, counted from its end. */

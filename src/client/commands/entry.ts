@@ -8,7 +8,7 @@ export type Mode = 'window' | 'plain' | 'json';
 export interface CommandEntry {
   readonly name: string;
   /**
-   * The arguments after the name, one word each; optional ones are in brackets. TEXT, WHY, VALUE and PLACE may be many words.
+   * The arguments after the name, one word each; optional ones are in brackets. TEXT, WHY, VALUE, PLACE and PATH may be many words.
    * If there is a choice (`on|off`), the command itself checks the argument.
    */
   readonly usage: string;

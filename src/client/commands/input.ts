@@ -8,7 +8,7 @@ import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
 import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './table';
 
 /** Arguments that may be many words. */
-const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE)$/;
+const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
 
 /** What follows the slash of a path, a pattern or a comment. */
 const NO_COMMAND = /[^a-z?-]|^(bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)$/i;
@@ -27,10 +27,8 @@ export function parseInput(line: string, room: string, mode: Mode): Action {
   if (before.includes('$') && first === '') return needs(name, entry.usage.replace(/\W*(\w+).*/, '$1'));
   const all = before.includes('$') ? `${before.replace('$', () => first)} ${rest}` : `${before} ${typed}`;
   const action = withArguments(entry, all.trim(), room);
-  const isOfAll = action.type === 'window' && action.command.type === 'search-all';
-  return isOfAll && mode !== 'window'
-    ? problem('/search -all is for windows: search one room after the other')
-    : action;
+  const isAgain = action.type === 'window' && action.command.type === 'found';
+  return isAgain && mode !== 'window' ? needs(name, 'TEXT') : action;
 }
 
 /** Whether a line is a command, and not just a text that begins with a slash. */

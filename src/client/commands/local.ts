@@ -39,7 +39,7 @@ export const LOCAL: readonly CommandEntry[] = [
     name: 'open',
     usage: '[NUMBER]',
     ...onlyInWindow('your terminal opens links'),
-    help: 'open the last link of this room in the browser, or the NUMBER-th from the end',
+    help: 'open the link or file of the line that you picked, or the last one of this room, or the NUMBER-th from the end',
     action: (back) => {
       return /^([1-9]\d{0,3})?$/.test(back)
         ? window({ type: 'open', back: Number(back || 1) })

@@ -1,6 +1,7 @@
 /** Commands that ask the servers: about people and rooms, for earlier lines, and about the log itself. */
 
 import { count, optional, text } from '../../lib/schema';
+import type { Question } from '../session/questions';
 import { type Action, ask, bareNick, inRoom, problem, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
@@ -9,7 +10,7 @@ import { PEOPLE } from './people';
 export const MAX_HISTORY = 500;
 const DEFAULT_HISTORY = 50;
 /** How many lines a search shows, unless it asks for another number. */
-export const DEFAULT_FOUND = 20;
+const DEFAULT_FOUND = 20;
 
 export const LOOK_UPS: readonly CommandEntry[] = [
   {
@@ -57,17 +58,13 @@ export const LOOK_UPS: readonly CommandEntry[] = [
   },
   {
     name: 'search',
-    usage: 'TEXT',
-    help: 'find the latest lines of this room that contain a text; -all TEXT: those of all your rooms',
-    action: (text, _, room) => {
-      const [, inAll] = /^-all\s+(.+)$/s.exec(text) ?? [];
-      if (inAll !== undefined) return window({ type: 'search-all', text: inAll });
-      return inRoom(room, (name) => ask({ type: 'search', room: name, text, before: 0, limit: DEFAULT_FOUND }));
-    },
+    usage: '[TEXT]',
+    help: 'find lines in all that you may read: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
+    action: (text) => (text === '' ? window({ type: 'found' }) : ask(searchFor(text))),
     json: jsonForm(
       'search',
       { text, room: optional(text), before: optional(count), limit: optional(count) },
-      ({ text, ...fields }, room) => ask({ type: 'search', room, text, ...pageOf(fields, DEFAULT_FOUND) }),
+      ({ text, room = '', ...fields }) => ask({ type: 'search', room, text, ...pageOf(fields, DEFAULT_FOUND) }),
     ),
   },
   {
@@ -89,6 +86,10 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     json: jsonForm('cluster', {}, () => ask({ type: 'cluster' })),
   },
 ];
+
+export function searchFor(text: string, before = 0): Question {
+  return { type: 'search', room: '', text, before, limit: DEFAULT_FOUND };
+}
 
 export function askHistory(name: string, room: string, typed: string): Action {
   const limit = typed === '' ? DEFAULT_HISTORY : Number(typed);

@@ -108,6 +108,23 @@ export const TALK: readonly CommandEntry[] = [
     onLine: { title: 'Copy', key: 'w' },
   },
   {
+    name: 'upload',
+    usage: 'PATH',
+    ...onlyInWindow('use synod post --file PATH'),
+    help: 'send a file; /cancel stops that',
+    action: (path, _, room) => inRoom(room, () => window({ type: 'upload', path })),
+  },
+  {
+    name: 'save',
+    usage: '[#INDEX] [PATH]',
+    ...onlyInWindow('its line has a link'),
+    help: 'save the file of the line that you picked, or the last one; without a path: in your folder for downloads',
+    action: (typed) => {
+      const [, index = '0', path = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
+      return window({ type: 'save', index: Number(index), path });
+    },
+  },
+  {
     name: 'more',
     usage: '[#INDEX]',
     ...onlyInWindow('long messages are printed whole'),

@@ -144,6 +144,7 @@ function linesOf(
     case 'place': // Nobody can ask for these here.
     case 'markers':
     case 'typing':
+    case 'upload':
     case 'ended':
       return [];
     case 'invited':

@@ -1,8 +1,8 @@
 /** Lines that change after they were shown, and the lines that replies quote. No copy of a deleted text may stay. Pure. */
 import { fold } from '../../chat/names';
-import type { FoundEvent, HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../session/events';
+import type { HistoryEvent, MessageEvent, RoomEvent, ThreadEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
-import { foundLines, threadLines } from '../text/events';
+import { threadLines } from '../text/events';
 import { isInSameRoom } from '../text/recent';
 import { ask, type Effect, noEffects, type Updated } from './effects';
 import { appendNotice, findMessage, type Line, lastLogLine, type NoticeLine, replaceMessage } from './lines';
@@ -31,7 +31,7 @@ export function changeLines(model: ChatModel, event: RoomEvent): ChatModel {
   const listed = changeRooms(changed, (one) => changeListings(one, event, model));
   return {
     ...listed,
-    search: search && { ...search, lines: changeList(search.lines, event) },
+    search: search && { ...search, lines: search.lines.filter((line) => changeList([line], event)[0] === line) },
     inbox: inbox && { ...inbox, lines: changeList(inbox.lines, event) },
   };
 }
@@ -60,15 +60,14 @@ function withLines(room: RoomModel, change: (line: Line) => Line): RoomModel {
 
 // ---- Lists of lines -----------------------------------------------------------------------------------------------
 
-/** Shows what a search has found, or a thread. */
-export function showListing(model: ChatModel, listing: FoundEvent | ThreadEvent): ChatModel {
+/** Shows a thread. */
+export function showListing(model: ChatModel, listing: ThreadEvent): ChatModel {
   const line = listingLine(listing, model, model.time);
   return changeCurrent(model, (room) => ({ ...appendNotice(room, line, line.text), hasListing: true }));
 }
 
-function listingLine(listing: FoundEvent | ThreadEvent, { preferences }: ChatModel, time: number): NoticeLine {
-  const rows =
-    listing.type === 'found' ? foundLines(listing, preferences.ignored) : threadLines(listing, preferences.ignored);
+function listingLine(listing: ThreadEvent, { preferences }: ChatModel, time: number): NoticeLine {
+  const rows = threadLines(listing, preferences.ignored);
   return { type: 'notice', text: rows.join('\n'), time, listing };
 }
 

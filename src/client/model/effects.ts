@@ -1,5 +1,6 @@
 /** What the model wants done. The terminal or the page carries it out, in order. */
 
+import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
@@ -18,7 +19,7 @@ type SessionEffect =
   | { readonly type: 'read'; readonly room: string; readonly index: number }
   /** The person writes in a room, or has stopped. */
   | { readonly type: 'typing'; readonly room: string; readonly on: boolean }
-  /** Take back a post that was never sent. */
+  /** Take back a post that was never sent, or an upload. */
   | { readonly type: 'cancel'; readonly id: string }
   /** Make a code for a new device. */
   | { readonly type: 'invite'; readonly invitation: Invitation }
@@ -32,6 +33,11 @@ type ViewEffect =
   | { readonly type: 'notify'; readonly how: Preferences['notify']; readonly title: string; readonly text: string }
   /** Put a text on the clipboard, and say so. */
   | { readonly type: 'copy'; readonly text: string }
+  /** Show what the search finds. */
+  | { readonly type: 'found' }
+  /** Read a file, and give it to the session. `path`: as it was typed. */
+  | { readonly type: 'upload'; readonly room: string; readonly path: string }
+  | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
   /** List the commands: those for operators, or all others. */

@@ -79,7 +79,7 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   return { model: joining, effects: [joinRoom(room, false), question] };
 }
 
-/** A link names its room. A position may be of a line that `/search -all` found in another room. */
+/** A link names its room. A position may be of a line that a search has found in another room. */
 function roomOfPlace({ search, current, nick }: ChatModel, place: Place): string | undefined {
   if (place.type !== 'position') return current.name;
   const found = search?.lines.find(({ position }) => position === place.position);

@@ -3,7 +3,7 @@
  * Lines are never changed in place, so a view sees what to draw again by comparing them. Pure.
  */
 import type { Preferences } from '../../config/preferences';
-import type { FoundEvent, MessageEvent, OutageEvent, RoomEvent, ThreadEvent } from '../session/events';
+import type { MessageEvent, OutageEvent, RoomEvent, ThreadEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
 import type { List } from './list';
 import type { RoomModel } from './room';
@@ -20,7 +20,7 @@ export interface NoticeLine {
   readonly time: number;
   readonly isError?: true;
   /** The lines that the text lists. It is written again when one of them changes. */
-  readonly listing?: FoundEvent | ThreadEvent;
+  readonly listing?: ThreadEvent;
 }
 
 /** Shows that the client changed from one server to another. */
@@ -33,7 +33,7 @@ export interface OutageLine {
 /** What somebody said, and how. */
 export type Said = Pick<
   MessageEvent,
-  'nick' | 'nickNow' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted'
+  'nick' | 'nickNow' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted' | 'file'
 >;
 
 /** An old line has the present nick of its author, as somebody else may have the old one now. */

@@ -4,6 +4,7 @@
  */
 
 import type { PreferenceName, Preferences } from '../../config/preferences';
+import type { UploadEvent } from '../session/events';
 import type { Attention } from './attention';
 import type { Completion } from './completion';
 import type { Connection } from './connection';
@@ -13,7 +14,7 @@ import type { Joining } from './joining';
 import type { ReadMarkers } from './read-markers';
 import type { RoomModel } from './room';
 import type { Posting } from './run-command';
-import type { SearchInAll } from './search-all';
+import type { Search } from './search';
 
 /** Each part is described in the file that changes it. */
 export interface ChatModel extends Attention, Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
@@ -38,8 +39,9 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
   readonly destination: Destination | undefined;
-  /** The last `/search -all`. */
-  readonly search: SearchInAll | undefined;
+  readonly search: Search | undefined;
+  /** In the order in which they are sent. */
+  readonly uploads: readonly UploadEvent[];
   /** The time of the last event, milliseconds since the epoch. */
   readonly time: number;
   /** The highest position of the log that was seen. */

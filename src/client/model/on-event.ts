@@ -39,7 +39,8 @@ import {
   replaceRoom,
   roomsOf,
 } from './rooms';
-import { onFoundInOne } from './search-all';
+import { onFound, onSearchError } from './search';
+import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
@@ -68,7 +69,9 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [ask({ type: 'query', what: 'similar', name: model.joining.room })] };
       }
-      return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : model, event));
+      return noEffects(
+        onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event.id ?? ''), event),
+      );
     case 'answer':
       return noEffects(onAnswer(model, event));
     case 'markers':
@@ -84,7 +87,9 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(changeCurrent(model, (room) => appendNotice(room, line, outageText(event))));
     }
     case 'found':
-      return noEffects(onFoundInOne(model, event) ?? showListing(model, event));
+      return noEffects(onFound(model, event));
+    case 'upload':
+      return noEffects(onUpload(model, event));
     case 'thread':
       return noEffects(showListing(model, event));
     case 'inbox':
@@ -133,6 +138,7 @@ function forgetLogs(model: ChatModel): ChatModel {
 function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const { id = '', code, message } = event;
   const { leaving } = model;
+  if (code === 'cancelled') return notice(model, message);
   // Somebody has removed the person from the room, so only this client still has it.
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
   // The first room is shown before it is joined. It stays if the person has said something there, so that they see it fail.
@@ -140,11 +146,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     JOIN_REFUSALS.includes(code) &&
     roomsOf(model).find(({ name, echoes }) => id === joinId(name) && echoes.length === 0);
   if (refused) return errorNotice(leaveRoom(model, refused.name), `error: ${message}`);
-  const asked =
-    onFetchError(model, event) ??
-    onGotoError(model, id, message) ??
-    onFoundInOne(model, { id }) ??
-    onQuoted(model, { id });
+  const asked = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
   if (asked) return asked;
   const request = model.deletion;
   if (code === 'deletes-lines' && request?.id === id) {

@@ -21,13 +21,13 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
 import { fetchHistory } from './fetch-lines';
 import { goToPlace } from './goto';
-import { findMessage, type Line, lastMessageOf, logLineBefore, scrollToEnd } from './lines';
+import { findMessage, lastMessageOf, logLineBefore, scrollToEnd } from './lines';
 import { List } from './list';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import type { RoomModel } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
-import { searchAll } from './search-all';
+import { startSearch } from './search';
 import { markAllRead } from './unread';
 
 export interface Posting {
@@ -264,6 +264,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 /** Asks the servers. Earlier lines are added to the room; other answers are printed. */
 function askServer(model: ChatModel, question: Question): Updated {
   if (question.type === 'history' && question.room === model.current.name) return fetchHistory(model, question.limit);
+  if (question.type === 'search') return startSearch(model, question.text);
   if (question.type === 'why') {
     // Without a place, the question is about the message that `/goto` highlighted.
     const { highlighted } = model.current;
@@ -299,10 +300,11 @@ function retry(model: ChatModel, which: string): Updated {
   }, without);
 }
 
-/** Takes back posts of this room that were never sent. @param which as for `retry` */
+/** Takes back uploads, or else posts of this room that were never sent. @param which as for `retry` */
 function cancel(model: ChatModel, which: string): Updated {
   const { echoes } = model.current;
-  const queued = echoes.filter(({ state }) => state === 'queued');
+  const queued: readonly { readonly id: string }[] =
+    model.uploads.length > 0 ? model.uploads : echoes.filter(({ state }) => state === 'queued');
   const chosen = choose(queued, which);
   if (typeof chosen !== 'string') return { model, effects: chosen.map(({ id }) => ({ type: 'cancel', id })) };
   const none = echoes.length > 0 ? 'it was sent already' : 'nothing is waiting to be sent here';
@@ -333,8 +335,12 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return noEffects(changeCurrent(model, clear));
     case 'goto':
       return goToPlace(model, command.place);
-    case 'search-all':
-      return searchAll(model, command.text);
+    case 'found':
+      return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
+    case 'upload':
+      return { model, effects: [{ ...command, room: model.current.name }] };
+    case 'save':
+      return save(model, command.index, command.path);
     case 'open':
       return openLink(model, command.back);
     case 'copy':
@@ -354,16 +360,26 @@ function copy(model: ChatModel, index: number): Updated {
   return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(line.text) }] };
 }
 
+/** Without a line that is named or picked, it is about the last file in view. */
+function save(model: ChatModel, asked: number, path: string): Updated {
+  const line = namedOrLast(model.current, asked, (one) => one.file !== undefined);
+  if (!line?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
+  return { model: pick(model, undefined), effects: [{ type: 'save', file: line.file, path }] };
+}
+
+/** The line that is named or picked, or else the last one in view of which this is true. */
+function namedOrLast(room: RoomModel, asked: number, is: (line: MessageEvent) => boolean): MessageEvent | undefined {
+  const { lines, scrolled, highlighted } = room;
+  const named = asked || highlighted;
+  const candidates = named ? [messageAt(room, named)] : [...lines.first(lines.length - (scrolled?.below ?? 0))];
+  return candidates.findLast((line): line is MessageEvent => line?.type === 'message' && is(line));
+}
+
 /** Without a line that is named or picked, it is about the last long one in view. */
 function toggleFold(model: ChatModel, asked: number): ChatModel {
-  const { lines, scrolled, highlighted, unfolded } = model.current;
-  const isLong = (line: Line | undefined): line is MessageEvent =>
-    line?.type === 'message' && folded(line.text) !== undefined;
-  const named = asked || highlighted;
-  const line = named
-    ? messageAt(model.current, named)
-    : [...lines.first(lines.length - (scrolled?.below ?? 0))].findLast(isLong);
-  if (!isLong(line)) return errorNotice(model, 'there is no long message to show more of');
+  const { scrolled, unfolded } = model.current;
+  const line = namedOrLast(model.current, asked, ({ text }) => folded(text) !== undefined);
+  if (!line) return errorNotice(model, 'there is no long message to show more of');
   const others = unfolded.filter((index) => index !== line.index);
   const next = others.length < unfolded.length ? others : [...others, line.index].slice(-MAX_UNFOLDED);
   return changeCurrent(model, (room) => ({
@@ -373,14 +389,14 @@ function toggleFold(model: ChatModel, asked: number): ChatModel {
   }));
 }
 
-/** @param back 1 for the last link of the room */
+/** @param back 1 for the last link of the room, or of the line that is picked */
 function openLink(model: ChatModel, back: number): Updated {
-  const { lines } = model.current;
+  const { lines, highlighted = 0 } = model.current;
   let left = back;
-  for (let at = lines.length - 1; at >= 0; at -= 1) {
+  for (let at = findMessage(lines, highlighted) ?? lines.length - 1; at >= 0; at -= 1) {
     const line = lines.at(at);
     if (!line || !('nick' in line) || isIgnored(model.preferences.ignored, line.nick)) continue;
-    const links = linksIn(line.type === 'presence' ? eventText(line) : line.text);
+    const links = linksIn(line.type === 'presence' ? eventText(line) : `${line.text} ${line.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);
     left -= links.length;

@@ -95,6 +95,7 @@ function emptyModel(how: Opening, time: number): ChatModel {
     notifiedAt: 0,
     destination: undefined,
     search: undefined,
+    uploads: [],
     time,
     position: 0,
   };

@@ -1,12 +1,22 @@
 /** A client with promises: each command and question gives one of its outcome. The library, the doors and the commands use it. */
 
+import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import type { Client, ConnectOptions } from './client';
-import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent, MessageEvent, WelcomeEvent } from './events';
+import type {
+  AckEvent,
+  ClientEvent,
+  ErrorEvent,
+  InvitedEvent,
+  MessageEvent,
+  UploadEvent,
+  WelcomeEvent,
+} from './events';
 import type { Invitation } from './invitations';
 import type { Question } from './questions';
 import type { SavedSession } from './saved-session';
+import type { FileToSend } from './transfers';
 
 export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
 
@@ -35,6 +45,8 @@ export class ChatSession {
   /** Who wants to know own lines when they are read from the log: first by the id of the post, then by position. */
   private readonly posted = new Map<string, OnOwnLine>();
   private readonly awaited = new Map<number, (line: MessageEvent) => void>();
+  /** Who wants to know the steps of an upload, by its id. */
+  private readonly uploading = new Map<string, (step: UploadEvent) => void>();
   private lastId = 0;
   private sessionId = '';
   private onOpened: (how: WelcomeEvent | ErrorEvent) => void = () => {};
@@ -105,6 +117,24 @@ export class ChatSession {
     });
   }
 
+  /** Sends a file. @param onStep gets its progress @param signal cancels it */
+  upload(file: FileToSend, onStep: (step: UploadEvent) => void, signal?: AbortSignal): Promise<AckEvent | ErrorEvent> {
+    let cancel = () => {};
+    const outcome = this.withId<AckEvent | ErrorEvent>((id) => {
+      cancel = () => void this.client.transfers.cancel(id);
+      this.uploading.set(id, onStep);
+      this.client.transfers.upload(file, id);
+    });
+    if (signal?.aborted) cancel();
+    signal?.addEventListener('abort', cancel);
+    return outcome.finally(() => signal?.removeEventListener('abort', cancel));
+  }
+
+  /** @see Transfers.download */
+  download({ id, bytes }: Pick<Attachment, 'id' | 'bytes'>): AsyncGenerator<Uint8Array> {
+    return this.client.transfers.download(id, 0, bytes);
+  }
+
   /** Lets a new device in. @param room for the link */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.withId((id) => this.client.invite(invitation, { id, line: 0 }, room));
@@ -155,6 +185,11 @@ export class ChatSession {
   }
 
   private take(event: ClientEvent): void {
+    if (event.type === 'upload') {
+      this.uploading.get(event.id)?.(event);
+      if (event.isOver) this.uploading.delete(event.id);
+      return;
+    }
     const id = 'id' in event ? event.id : undefined;
     const resolve = id === undefined ? undefined : this.waiting.get(id);
     if (id !== undefined && resolve) {

@@ -1,5 +1,6 @@
 /** A client's session on a socket and a clock, as the window, the line modes, the library and the benchmarks use it. */
 
+import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
 import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
@@ -13,6 +14,7 @@ import { type Invitation, linkOf, newCode } from './invitations';
 import type { Question } from './questions';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
+import { Transfers } from './transfers';
 
 const TICK_MS = 100;
 const NO_PAYLOAD = new Uint8Array(0);
@@ -24,7 +26,7 @@ export interface ConnectOptions
   readonly transport: ClientTransport;
   readonly machine: Machine;
   readonly onEvent: (event: ClientEvent) => void;
-  /** What all links to the cluster have (keys/link.ts). Without it, an invitation is only a code. */
+  /** What all links to the cluster have (keys/link.ts). Without it, an invitation is only a code, and a file has no `url`. */
   readonly wayIn?: () => string;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;
@@ -36,6 +38,7 @@ export interface ConnectOptions
 
 /** A connected client. It reports everything that happens through `onEvent`. */
 export class Client {
+  readonly transfers: Transfers;
   private readonly session: ClientSession;
   private readonly dealer: Dealer;
   private readonly stopTicking: Cancel;
@@ -55,6 +58,12 @@ export class Client {
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
     this.session = new ClientSession({ ...options, endpoint, random: freshRandom(machine), newSalt, balancerKey });
+    this.transfers = new Transfers({
+      post: (command, id) => this.post(command, id),
+      ask: (question, then) => this.perform(this.session.askTransfer(this.now(), question, then)),
+      emit: options.onEvent,
+      randomBytes: (count) => machine.randomBytes(count),
+    });
     this.codec = createClientCodec(options.cluster);
     this.dealer = connectBalancers(
       options,
@@ -145,9 +154,9 @@ export class Client {
     this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
   }
 
-  /** Takes back a post that was never sent. */
+  /** Takes back a post that was never sent, or an upload. */
   cancel(id: string): void {
-    this.perform(this.session.cancel(id, this.now()));
+    if (!this.transfers.cancel(id)) this.perform(this.session.cancel(id, this.now()));
   }
 
   /** The person has read a room up to this index. Their other clients will know it. */
@@ -206,11 +215,23 @@ export class Client {
 
   private perform(effects: readonly SessionEffect[]): void {
     for (const effect of effects) {
-      if (effect.type === 'event') this.options.onEvent(this.asInvited(effect.event));
+      if (effect.type === 'event') this.emit(effect.event);
       else if (effect.type === 'save') this.save(effect.saved);
       else if (effect.type === 'send') this.send(effect.frame, effect.request);
       else void effect.request.then((request) => this.send(effect.frame, request));
     }
+  }
+
+  private emit(event: ClientEvent): void {
+    if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));
+  }
+
+  /** The session does not know where the page is. */
+  private withUrls<Event extends ClientEvent>(event: Event): Event {
+    const { wayIn } = this.options;
+    if (wayIn && event.type === 'message' && event.file)
+      return { ...event, file: { ...event.file, url: urlOfFile(wayIn(), event.file) } };
+    return wayIn && 'lines' in event ? { ...event, lines: event.lines.map((line) => this.withUrls(line)) } : event;
   }
 
   private send(frame: ClientFrame, request: ClientRequest | undefined): void {

@@ -3,9 +3,11 @@
  * are milliseconds since the epoch.
  */
 
+import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, LineMarks } from '../../chat/kinds';
 import type { Answer, QueryKind } from '../../chat/queries';
+import type { Range } from '../../search/words';
 import type { ServerGlance, StepKind } from '../../wire/client';
 import type { Invitation } from './invitations';
 
@@ -57,6 +59,8 @@ export interface MessageEvent extends LineMarks {
   readonly seq: number;
   /** The index of the line that it answers. */
   readonly target?: number;
+  /** The file that was sent with it. If its sender wrote nothing, `text` is its name. */
+  readonly file?: Attachment | undefined;
   /** Posted with `/me`. */
   readonly action?: true;
   /** Posted with `/notice`: no bot answers it. */
@@ -218,16 +222,38 @@ export interface HistoryEvent {
   readonly id?: string;
 }
 
-/** Lines of a room that contain a text. */
+/** A line that a search has found. `matches`: where its text has the words, each from one offset up to another, in UTF-16 units. */
+export type FoundLine = MessageEvent & { readonly matches: readonly Range[] };
+
+/** What a search has found. */
 export interface FoundEvent {
   readonly type: 'found';
+  /** '' for all that the person may read. */
   readonly room: string;
+  /** As it was typed. */
   readonly text: string;
-  readonly lines: readonly MessageEvent[];
-  /** Lines before this index were not searched; 0: the whole room was searched. */
+  /** Newest first. */
+  readonly lines: readonly FoundLine[];
+  /** Lines before this position were not searched; 0: all were. */
   readonly before: number;
+  /** Only while the server builds its index: the oldest so many percent of the log were searched. */
+  readonly indexed?: number;
   /** The id of the question. */
   readonly id?: string;
+}
+
+/** How far a file is sent. Line modes do not use this event. */
+export interface UploadEvent {
+  readonly type: 'upload';
+  /** The id of the upload, which its outcome has too; and that of the file. */
+  readonly id: string;
+  readonly file: string;
+  readonly name: string;
+  /** Bytes that a majority has, of so many. */
+  readonly sent: number;
+  readonly bytes: number;
+  /** Its outcome follows. */
+  readonly isOver?: true;
 }
 
 /** A line with all that it answers and all that answers it, in their order. */
@@ -401,6 +427,7 @@ export type ClientEvent =
   | ErrorEvent
   | HistoryEvent
   | FoundEvent
+  | UploadEvent
   | ThreadEvent
   | InboxEvent
   | TypingEvent

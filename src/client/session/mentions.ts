@@ -2,10 +2,12 @@
 
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
+import { ANYTHING } from '../../search/query';
 import { splitAtCode } from '../text/code';
-import { type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
-import { MAX_NAME_UNITS, MAX_PAGE_LINES, MAX_QUESTIONS } from './limits';
+import { type FoundLine, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
+import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
 import type { Questions } from './questions';
+import { findLines } from './searches';
 
 /** Not the middle of an address for mail, or of a link. */
 const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})/gu;
@@ -18,9 +20,8 @@ const NEAR_UNITS = 3;
 /** After this time the writer hears again that somebody is absent, milliseconds. */
 const AGAIN_MS = 5 * 60_000;
 const MAX_REMEMBERED = 64;
-/** How many rooms are searched for the inbox, with how many questions each, and how many lines it has. */
-const INBOX_QUESTIONS = 8;
-const INBOX_ROOMS = 100;
+/** How many lines with the nick are looked at for the inbox, and how many it has. */
+const INBOX_FOUND = 400;
 const INBOX_LINES = 50;
 
 /** Whether a text has one of these words outside of code. Ignores upper and lower case. */
@@ -74,30 +75,24 @@ export class Mentions {
     if (this.questions.size < MAX_QUESTIONS) this.questions.askAbsent(name);
   }
 
-  /** Searches the last lines of each room for the nick, and on through its unread ones, one room after the other. */
+  /** Searches the person's rooms for their nick. */
   inbox(nick: string, asking: { readonly after: number; readonly origin: Origin }): void {
     const { questions } = this;
     questions.askUnread(asking, (all) => {
       const conversations = all
         .filter(({ name }) => isConversation(name))
         .map(({ name, lines, read }) => ({ room: name, unread: lines - read }));
-      const rooms = all.filter(({ name, lines }) => !isConversation(name) && lines > 0);
-      // Those with unread lines come last, and are searched first.
-      const left = rooms.sort((a, b) => Number(a.read < a.lines) - Number(b.read < b.lines)).slice(-INBOX_ROOMS);
-      const searchOn = (lines: InboxEvent['lines'], before = 0, asked = 1): void => {
-        const room = left.at(-1);
-        if (!room) return this.emit({ type: 'inbox', conversations, lines, ...idOf(asking.origin) });
-        questions.askLines({ room: room.name, text: nick, before, limit: MAX_PAGE_LINES }, (found, next) => {
-          const mentions = found
-            .filter((line) => (line.nickNow ?? line.nick) !== nick && hasWord(line.text, [nick]))
-            .map((line) => (line.index > room.read ? { ...line, unread: true as const } : line));
-          const all = latestOf([...lines, ...mentions]);
-          if (next > room.read + 1 && asked < INBOX_QUESTIONS) return searchOn(all, next, asked + 1);
-          left.pop();
-          searchOn(all);
-        });
+      const readIn = new Map(all.map(({ name, read }) => [name, read]));
+      const query = { ...ANYTHING, text: `"${nick}"`, onlyJoined: true, before: 0, limit: INBOX_FOUND };
+      const tell = (found: readonly FoundLine[]) => {
+        const mentions = found
+          .filter((line) => readIn.has(line.room) && (line.nickNow ?? line.nick) !== nick && hasWord(line.text, [nick]))
+          .map(({ matches, ...line }) =>
+            line.index > (readIn.get(line.room) ?? 0) ? { ...line, unread: true as const } : line,
+          );
+        this.emit({ type: 'inbox', conversations, lines: latestOf(mentions), ...idOf(asking.origin) });
       };
-      searchOn([]);
+      findLines(questions, query, { onError: () => tell([]) }, ({ lines }) => tell(lines));
     });
   }
 }

@@ -8,7 +8,6 @@
 
 import { eventsOf } from '../../chat/events';
 import type { RowOf } from '../../chat/queries';
-import { utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
@@ -22,7 +21,7 @@ import type { EffectQueue } from './effects';
 import {
   type AnswerEvent,
   type ClientEvent,
-  type FoundEvent,
+  type ErrorEvent,
   idOf,
   type MessageEvent,
   NO_ORIGIN,
@@ -31,27 +30,26 @@ import {
 import { type ClientLimits, MAX_NAME_UNITS, MAX_QUESTIONS, MAX_THREAD_LINES } from './limits';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
+import type { SearchQuestion } from './searches';
 
 type SentQuestion = Extract<
   ClientRequest,
-  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' }
+  { readonly type: 'history' | 'search' | 'query' | 'why' | 'cluster' | 'place' | 'piece' | 'content' }
 >;
 type WithoutId<Full> = Full extends SentQuestion ? Omit<Full, 'id'> : never;
-/**
- * A question without its id, which `ask` assigns. `once`: a search asks only once, and so does not reach
- * far into a long room.
- */
-export type Question = SingleQuestion | ThreadQuestion | { readonly type: 'inbox' };
-type SingleQuestion = WithoutId<SentQuestion> & { readonly once?: true };
+/** A question without its id, which `ask` assigns. */
+export type Question = PlainQuestion | SearchQuestion | ThreadQuestion | { readonly type: 'inbox' };
+export type TransferQuestion = Extract<SingleQuestion, { readonly type: 'piece' | 'content' }>;
+type SingleQuestion = WithoutId<SentQuestion>;
+type PlainQuestion = Exclude<SingleQuestion, TransferQuestion | { readonly type: 'search' }>;
 /** The thread of the line with this index; 0: of the last line. */
 type ThreadQuestion = { readonly type: 'thread'; readonly room: string; readonly index: number };
 
 export type Answer = Extract<
   ServerMessage,
-  { readonly type: 'history' | 'found' | 'answer' | 'why' | 'cluster' | 'place' }
+  { readonly type: 'history' | 'found' | 'answer' | 'why' | 'cluster' | 'place' | 'stored' | 'content' }
 >;
 type ErrorAnswer = Extract<ServerMessage, { readonly type: 'error' }>;
-type SearchQuestion = Extract<Question, { readonly type: 'search' }>;
 
 /** A page of a room's lines: those before an index, or the latest for index 0. */
 export type HistoryPage = Omit<Extract<Question, { readonly type: 'history' }>, 'type'>;
@@ -66,14 +64,14 @@ export type AskHistory = (page: HistoryPage, onEvents: OnEvents) => number | und
 type OnEvents = (events: readonly WireEvent[], later: readonly WireEvent[]) => void;
 
 /** How a question is asked. */
-interface Asking {
+export interface Asking {
   /** The sequence number of the command whose outcome the question waits for; 0 for none. */
   readonly after?: number;
   readonly origin?: Origin;
   /** Gets the answer. Then no event is emitted. */
   readonly onAnswer?: (answer: Answer) => void;
   /** Called if there is no answer. Then no error is emitted. */
-  readonly onError?: () => void;
+  readonly onError?: (code: string, message: string) => void;
 }
 
 interface Pending extends Asking {
@@ -95,7 +93,6 @@ export interface OwnKnowledge {
 export class Questions {
   private readonly pending = new Map<number, Pending>();
   private readonly again: Retry;
-  private readonly textBytes: number;
   private readonly atOnce: number;
   private lastId = 0;
   /** Commands up to this sequence number have an outcome. */
@@ -103,7 +100,7 @@ export class Questions {
 
   /** @param send returns false if questions of this kind cannot be sent now */
   constructor(
-    { resendMs, resendMostMs, textBytes, questionsAtOnce }: ClientLimits,
+    { resendMs, resendMostMs, questionsAtOnce }: ClientLimits,
     random: Random,
     private readonly out: EffectQueue,
     private readonly nowMs: () => number,
@@ -111,7 +108,6 @@ export class Questions {
     private readonly own: OwnKnowledge,
   ) {
     this.again = new Retry(resendMs, resendMostMs, random);
-    this.textBytes = textBytes;
     this.atOnce = questionsAtOnce;
   }
 
@@ -163,16 +159,6 @@ export class Questions {
     this.ask({ type: 'query', what: 'unread', name: '' }, { ...asking, onAnswer });
   }
 
-  /** Searches a part of a room. @param onLines gets none without an answer */
-  askLines(
-    question: Omit<SearchQuestion, 'type'>,
-    onLines: (lines: readonly MessageEvent[], before: number) => void,
-  ): void {
-    const onAnswer = (answer: Answer) =>
-      answer.type === 'found' ? onLines(foundIn(answer), answer.before) : onLines([], 0);
-    this.ask({ type: 'search', ...question }, { onAnswer, onError: () => onLines([], 0) });
-  }
-
   /** Each line names the one that it answers, and those that answer it. So this asks for one after the other, the nearest first. */
   thread({ room, index }: ThreadQuestion, asking: Pick<Asking, 'after' | 'origin'>): void {
     const found: MessageEvent[] = [];
@@ -197,21 +183,12 @@ export class Questions {
     askFor(indexes.next().value as number);
   }
 
-  /** A server searches only a part of the room for each question, so one search may take several questions. */
-  search(
-    { once, ...question }: SearchQuestion,
-    asking: Pick<Asking, 'after' | 'origin'>,
-    later: FoundEvent['lines'] = [],
-  ): void {
-    const { room, text, limit } = question;
-    const onAnswer = (answer: Answer) => {
-      if (answer.type !== 'found') return;
-      const lines = [...foundIn(answer), ...later];
-      const { before } = answer;
-      if (before > 0 && lines.length < limit && !once) this.search({ ...question, before }, asking, lines);
-      else this.out.emit({ type: 'found', room, text, lines, before, ...idOf(asking.origin) });
-    };
-    this.ask({ ...question, limit: limit - later.length }, { ...asking, onAnswer });
+  /** Asks for a transfer of a file. @param then gets the answer or the error, and no event is emitted */
+  askTransfer(question: TransferQuestion, then: (answer: Answer | ErrorEvent) => void): void {
+    const onError = (code: string, message: string) => then({ type: 'error', code, message });
+    const refusal = this.refusalOf(question);
+    if (refusal) onError(refusal.code, refusal.message);
+    else this.ask(question, { onAnswer: then, onError });
   }
 
   /** Drops a question whose answer is no longer needed. */
@@ -234,7 +211,7 @@ export class Questions {
   onError({ id, code, message }: ErrorAnswer): void {
     if (code === TOO_MANY_QUESTIONS) return; // It is asked again later.
     const asked = this.settle(id);
-    if (asked?.onError) asked.onError();
+    if (asked?.onError) asked.onError(code, message);
     else if (asked || id === 0) this.out.emitError(code, message, asked?.origin);
   }
 
@@ -297,12 +274,7 @@ export class Questions {
     if (name.length > MAX_NAME_UNITS || !name.isWellFormed()) {
       return { code: 'not-found', message: `there is no ${name.slice(0, 32).toWellFormed()}…` };
     }
-    const text = question.type === 'search' ? question.text : '';
-    if (text.isWellFormed() && utf8Length(text) <= this.textBytes) return undefined;
-    return {
-      code: 'bad-text',
-      message: `a text to search for has at most ${this.textBytes} bytes of valid Unicode`,
-    };
+    return undefined;
   }
 
   /** The event for an answer; undefined if the server answered something else than was asked. */
@@ -345,16 +317,12 @@ export class Questions {
         const { index, position } = answer;
         return { type: 'place', room: question.room, time: question.time, index, ...(position > 0 && { position }) };
       }
-      case 'found': // Searches take their answers themselves.
+      case 'found': // Searches and transfers take their answers themselves.
+      case 'stored':
+      case 'content':
         return undefined;
     }
   }
-}
-
-function foundIn({ runs }: Extract<Answer, { readonly type: 'found' }>): readonly MessageEvent[] {
-  return eventsOf(runs)
-    .map(eventOf)
-    .filter((event) => event?.type === 'message');
 }
 
 function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' }>): MessageEvent | undefined {
@@ -366,8 +334,7 @@ function lastLineIn({ runs, later }: Extract<Answer, { readonly type: 'history' 
 
 /** The name of the room or person that a question is about; '' for none. */
 function nameIn(question: SingleQuestion): string {
-  if (question.type === 'cluster') return '';
-  return question.type === 'query' ? question.name : question.room;
+  return 'name' in question ? question.name : 'room' in question ? question.room : '';
 }
 
 /** `counter.server`; '' for none. */

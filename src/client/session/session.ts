@@ -36,6 +36,7 @@ import { LogReader } from './reader';
 import { Retry } from './retry';
 import { Rooms, type RoomsOptions } from './rooms';
 import { type Outbox, type SavedSession, SessionSaver } from './saved-session';
+import { search } from './searches';
 
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
   /** The cluster's name; '' for any. */
@@ -51,6 +52,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly limits: ClientLimits;
   /** If given, the session saves what the next process needs to resume it. Otherwise posts without an outcome are lost. */
   readonly outbox?: Pick<Outbox, 'saved'>;
+  /** It opens no session, and only gets files by their ids. */
+  readonly withoutSession?: boolean;
   /** A `snapshot` to go on from, for an owner that saves the session itself. */
   readonly resumed?: SavedSession | undefined;
 }
@@ -113,7 +116,9 @@ export class ClientSession {
       () => this.nowMs,
       (question) => {
         // A server that cannot open a session yet can already say how the servers are.
-        const canAsk = this.stage === 'reading' || (this.stage === 'opening' && question.type === 'cluster');
+        const canAsk =
+          this.stage === 'reading' ||
+          (this.stage === 'opening' && (question.type === 'cluster' || !!options.withoutSession));
         if (canAsk) request(question);
         return canAsk;
       },
@@ -253,10 +258,17 @@ export class ClientSession {
     // Read markers may be on their way, such as the last ones of the window before this one.
     const markers = question.type === 'query' && question.what === 'markers' ? this.posts.sentThrough : 0;
     const asking = { after: Math.max(this.posts.lastChange, markers), origin };
-    if (question.type === 'search') this.questions.search(question, asking);
+    if (question.type === 'search') search(this.questions, this.out, question, asking);
     else if (question.type === 'thread') this.questions.thread(question, asking);
     else if (question.type === 'inbox') this.mentions.inbox(this.nick, asking);
     else this.questions.ask(question, asking);
+    return this.out.take();
+  }
+
+  /** @see Questions.askTransfer */
+  askTransfer(nowMs: number, ...asked: Parameters<Questions['askTransfer']>): Effects {
+    this.nowMs = nowMs;
+    this.questions.askTransfer(...asked);
     return this.out.take();
   }
 
@@ -392,8 +404,10 @@ export class ClientSession {
   private open(): void {
     this.stage = 'opening';
     this.reader.pause();
-    this.openAgain.arm(this.nowMs);
-    this.link.request({ type: 'greet' }, this.nowMs);
+    if (!this.options.withoutSession) {
+      this.openAgain.arm(this.nowMs);
+      this.link.request({ type: 'greet' }, this.nowMs);
+    }
     this.questions.askAll();
   }
 
@@ -522,7 +536,7 @@ export class ClientSession {
       case 'cluster':
         return this.questions.onAnswer(message);
     }
-    if (this.stage === 'opening') return; // It is about the session before.
+    if (this.stage === 'opening' && !this.options.withoutSession) return; // It is about the session before.
     switch (message.type) {
       case 'acks':
         return this.onAcks(message.runs);
@@ -542,6 +556,8 @@ export class ClientSession {
       case 'answer':
       case 'place':
       case 'why':
+      case 'stored':
+      case 'content':
         return this.questions.onAnswer(message);
       case 'error':
         if (message.code === 'not-open') return this.open();

@@ -21,6 +21,8 @@ export interface WindowState {
   readonly kills: KillRing;
   /** What covers the conversation. */
   readonly overlay: Overlay | undefined;
+  /** Which line of the last search was last opened. */
+  readonly foundAt: number;
   /**
    * The room whose lines are shown without anything around them, as it was when F3 was pressed: new lines would end a selection.
    */
@@ -35,7 +37,7 @@ export interface WindowState {
 
 /** What `window.ts` carries out: the effects of the model that need more than the window's state, and those of a terminal. */
 export type WindowEffect =
-  | Exclude<Effect, { readonly type: 'help' | 'reveal' }>
+  | Exclude<Effect, { readonly type: 'help' | 'reveal' | 'found' }>
   /** Leave without waiting any longer. */
   | { readonly type: 'quit' }
   /** Ctrl-Z: give the terminal back to the shell. */

@@ -22,6 +22,7 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
   for (const effect of wanted) {
     if (effect.type === 'help') state = { ...state, overlay: { type: 'help', operators: effect.operators, top: 0 } };
     else if (effect.type === 'reveal') state = reveal(state, effect.room);
+    else if (effect.type === 'found') state = showFound(state);
     else effects.push(effect);
   }
   return { model: state, effects };
@@ -38,6 +39,12 @@ function followDrafts(before: ChatModel, state: WindowState): WindowState {
   const next = isOrphaned ? { ...state, kills: addKill(state.kills, orphanedDraft.text) } : state;
   if (current.draft === before.current.draft) return next;
   return { ...next, editors: new Map(state.editors).set(current.draftId, editorOf(state)) };
+}
+
+/** Shows the last search, at the line that was last opened. */
+function showFound(state: WindowState): WindowState {
+  const at = state.chat.search?.lines.length ? state.foundAt : 0;
+  return { ...state, foundAt: at, overlay: { type: 'found', at, top: Math.max(0, at - 1) } };
 }
 
 /** Makes the highlighted message of a room the first visible one. */

@@ -54,6 +54,7 @@ export function openWindow(how: Opening, size: Size, time: number): WindowUpdate
     editors: new Map(),
     kills: EMPTY_KILL_RING,
     overlay: undefined,
+    foundAt: 0,
     bareRoom: undefined,
     servers: undefined,
     roomNumber: undefined,
@@ -64,7 +65,9 @@ export function openWindow(how: Opening, size: Size, time: number): WindowUpdate
 
 export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   const now = 'time' in event ? { ...before, chat: { ...before.chat, time: event.time } } : before;
-  return andThen(handle(now, event), (state) => {
+  return andThen(handle(now, event), (handled) => {
+    const isOver = handled.overlay?.type === 'found' && !handled.chat.search;
+    const state = isOver ? { ...handled, overlay: undefined } : handled;
     const covered = state.overlay !== undefined || state.bareRoom !== undefined;
     const chat = covered === state.chat.covered ? state.chat : { ...state.chat, covered };
     const cause = event.type === 'client' ? event.event : undefined;

@@ -4,6 +4,7 @@
  */
 
 import { constants } from 'node:os';
+import type { Attachment } from '../../chat/attachments';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
@@ -12,12 +13,14 @@ import { passToSession, type SessionOfView } from '../model/effects';
 import { hasUnread } from '../model/read-markers';
 import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
-import { type ClientEvent, UNCONFIRMED } from '../session/events';
+import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
+import type { Transfers } from '../session/transfers';
 import { inertLine } from '../text/inert';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
+import { fileAt, pathOf, saveFile } from './own-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
 import { openWindow, update, type WindowEvent } from './update';
@@ -33,6 +36,7 @@ export interface WindowClient extends SessionOfView {
   readonly nextTryMs: number | undefined;
   /** The file that keeps posts without an outcome for the next window; '' for none. */
   readonly savedIn: string;
+  readonly transfers: Pick<Transfers, 'upload' | 'download'>;
   dispose(): void;
 }
 
@@ -68,6 +72,8 @@ const STOPPED_MS = 100;
 const TICK_MS = 1000;
 /** How long events of the cluster may keep the event loop busy before keys get their turn, milliseconds. */
 const BUSY_MS = 8;
+/** To save a larger file takes a moment. */
+const SLOW_BYTES = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
 /** Runs until the person leaves. @returns the exit status */
@@ -99,6 +105,9 @@ class ChatWindow {
   private state;
   private drawing: NodeJS.Timeout | undefined;
   private lastError = '';
+  private uploads = 0;
+  /** The uploads that were under way when the person left. */
+  private unsent: readonly UploadEvent[] = [];
   /** Whether the terminal belongs to the shell or to the person's editor for a while. */
   private suspended = false;
   /** Whether the terminal was given back for good. */
@@ -153,6 +162,7 @@ class ChatWindow {
     const { unconfirmedLines: lines, savedIn } = this.client;
     this.client.dispose();
     if (ended === EXIT.unconfirmed || (savedIn !== '' && lines > 0)) complain(unconfirmedInWords(lines, savedIn));
+    for (const { name } of this.unsent) complain(`${name} was not sent`);
     if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
     return ended;
   }
@@ -220,6 +230,7 @@ class ChatWindow {
     for (const effect of effects) {
       switch (effect.type) {
         case 'close':
+          this.unsent = this.state.chat.uploads;
           this.client.close();
           this.after(CLOSE_MS, () => this.leave());
           break;
@@ -239,6 +250,12 @@ class ChatWindow {
         case 'open-link':
           openInBrowser(effect.address, process.env, (text) => this.notice(text));
           break;
+        case 'upload':
+          this.upload(effect.room, effect.path).catch(this.onFileError);
+          break;
+        case 'save':
+          this.save(effect.file, effect.path).catch(this.onFileError);
+          break;
         case 'suspend':
           this.suspend();
           break;
@@ -253,6 +270,20 @@ class ChatWindow {
       }
     }
   }
+
+  private async upload(room: string, typed: string): Promise<void> {
+    const file = await fileAt(pathOf(typed));
+    this.uploads += 1;
+    this.client.transfers.upload({ ...file, room }, `upload ${this.uploads}`);
+  }
+
+  private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {
+    if (bytes > SLOW_BYTES) this.notice(`saving ${name}`);
+    this.notice(`saved as ${await saveFile(pathOf(typed), name, this.client.transfers.download(id, 0, bytes))}`);
+  }
+
+  private readonly onFileError = ({ message }: Error) =>
+    this.handle({ type: 'client', event: { type: 'error', code: 'bad-file', message }, time: this.parts.wallMs() });
 
   private setPreference(key: string, text: string): void {
     const result = this.parts.prefer(this.state.chat.preferences, key, text);

@@ -1,15 +1,17 @@
 /** Events in words, for the window and for `--plain`. Text of others is made harmless for a terminal. */
 
+import type { Attachment } from '../../chat/attachments';
 import { wordsOf } from '../../chat/kinds';
 import { isConversation, roomLabel } from '../../chat/names';
 import { answerWords } from '../../chat/queries';
 import { clipped } from '../../chat/text';
-import { counted } from '../../lib/format';
+import { counted, formatBytes } from '../../lib/format';
 import type {
   AnswerEvent,
   DiscontinuityEvent,
   ErasedEvent,
   FoundEvent,
+  FoundLine,
   HistoryEvent,
   InboxEvent,
   InvitedEvent,
@@ -26,6 +28,9 @@ import { badgesFor, isIgnored, withoutIgnored } from './relevance';
 
 /** The longest quotation, in UTF-16 units. */
 const QUOTED_UNITS = 60;
+/** How much of a found line is shown, and how much of that before the first match. */
+const EXCERPT_UNITS = 240;
+const EXCERPT_BEFORE = 60;
 
 /** The summary of an outage. */
 export function outageText({ reason, from, to, afterMs, lost, resent, doubled }: OutageEvent): string {
@@ -79,9 +84,17 @@ function messageLine(
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
 }
 
-/** The text of a line, and whether it was edited or deleted. */
-export function shownText({ text, edited, deleted }: Pick<MessageEvent, 'text' | 'edited' | 'deleted'>): string {
-  return deleted ? '(deleted)' : edited ? `${text} (edited)` : text;
+/** The text of a line, whether it was edited or deleted, and its file. */
+export function shownText({
+  text,
+  edited,
+  deleted,
+  file,
+}: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
+  if (deleted) return '(deleted)';
+  // An IRC client posts a file by its link.
+  const link = file && !text.includes(file.id) ? ` (${fileWords(file, text)}) ${file.url ?? ''}`.trimEnd() : '';
+  return `${text}${edited ? ' (edited)' : ''}${link}`;
 }
 
 /** The start of a line that is answered, on one line. @param line undefined: it is not at hand */
@@ -154,19 +167,53 @@ export function missingText({ room, after, before, missing }: DiscontinuityEvent
   return `${counted(missing, 'line')} of ${roomLabel(room)} ${are} missing ${where}, though the log has ${them}`;
 }
 
-/** What a search found, each line with its date. Lines of ignored people are only counted. */
-export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
-  const { room, text, before } = found;
-  const lines = withoutIgnored(ignored, found.lines);
-  const many = lines.length === 0 ? 'no line' : counted(lines.length, 'line');
-  const hidden = found.lines.length - lines.length;
+/** How much a search has found, and what it has not looked at. @param shown how many of its lines are not of ignored nicks */
+export function foundWords({ room, text, lines, before, indexed }: Omit<FoundEvent, 'type'>, shown: number): string {
+  const many = shown === 0 ? 'no line' : counted(shown, 'line');
   const rest = [
     before > 0 && ', and maybe earlier ones',
-    hidden > 0 && `; ${counted(hidden, 'line')} of ignored nicks`,
+    lines.length > shown && `; ${counted(lines.length - shown, 'line')} of ignored nicks`,
   ];
-  const head = `${many} in ${roomLabel(room) || 'your rooms'} with ${text}${rest.filter(Boolean).join('')}`;
-  // The positions can be used with /goto and /why.
-  return [inertLine(head), ...lines.map((line) => `  ${line.position}: ${datedLine(shortened(line))}`)];
+  const partial =
+    indexed === undefined ? '' : `the index is only ${indexed} % built, so the latest lines are left out: `;
+  return inertLine(`${partial}${many}${room && ` in ${roomLabel(room)}`} for ${text}${rest.filter(Boolean).join('')}`);
+}
+
+/** A found line around its first match, on one line and safe to print. The parts at odd places are matches. */
+export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXCERPT_BEFORE): readonly string[] {
+  const first = Math.max(0, (matches[0]?.[0] ?? 0) - unitsBefore);
+  const start = first === 0 ? 0 : first + text.slice(first, first + unitsBefore).indexOf(' ') + 1;
+  const end = start + EXCERPT_UNITS;
+  const cuts = [
+    start,
+    ...matches
+      .filter(([from]) => from < end)
+      .flat()
+      .map((at) => Math.min(at, end)),
+    end,
+  ];
+  const parts = cuts.slice(1).map((to, at) => text.slice(cuts[at], to));
+  if (start > 0) parts[0] = `…${parts[0]}`;
+  parts[parts.length - 1] += `${end < text.length ? '…' : ''}${file ? ` [${fileWords(file, text)}]` : ''}`;
+  return parts.map((part) => inertLine(part.toWellFormed().replace(/\s+/g, ' ')));
+}
+
+/** A found line with its date. @param mark what becomes of a match */
+export function foundLine(line: FoundLine, mark = (match: string) => `«${match}»`): string {
+  const text = foundParts(line).map((part, at) => (at % 2 === 1 ? mark(part) : part));
+  return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${inertLine(line.nickNow ?? line.nick)}> ${text.join('')}`;
+}
+
+/** What a search has found. Lines of ignored people are only counted. */
+export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
+  const lines = withoutIgnored(ignored, found.lines);
+  // The positions can be used with /why.
+  return [foundWords(found, lines.length), ...lines.map((line) => `  ${line.position}: ${foundLine(line)}`)];
+}
+
+/** The name and the size of a file. @param text of its line: the name is not said twice */
+export function fileWords({ name, bytes }: Attachment, text = ''): string {
+  return `${name === text ? '' : `${name}, `}${formatBytes(bytes)}`;
 }
 
 export function auditLines({ lines }: HistoryEvent): readonly string[] {

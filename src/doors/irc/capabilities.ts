@@ -25,6 +25,7 @@ export function capabilitiesOf(textBytes: number, hasAccounts: boolean): Readonl
     ...(hasAccounts ? ([['sasl', 'PLAIN']] as const) : []),
     ['server-time', ''],
     ['setname', ''],
+    ['soju.im/search', ''],
     ['standard-replies', ''],
     ['userhost-in-names', ''],
   ]);

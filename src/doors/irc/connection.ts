@@ -66,6 +66,8 @@ export interface Door {
   readonly since: number;
   /** What every client has to send with PASS; '' for nothing. */
   readonly password: string;
+  /** Where clients upload files, before their token; undefined: this door has no web port. */
+  readonly uploadUrl?: string;
   readonly keeper: Doorkeeper;
   readonly guesses: Guesses;
   readonly connect: Connect;
@@ -123,6 +125,8 @@ export class Connection implements Handler, Recipient {
   realName = '';
   /** Whether it has sent the password of the door. */
   hasPassword = false;
+  /** The secret in the address to which it uploads files; '' until it is told one. */
+  uploadToken = '';
   /** What it has sent with PASS to log in, until that is tried. */
   password = '';
   /**
@@ -768,6 +772,7 @@ export class Connection implements Handler, Recipient {
         user,
         realName,
         hasPassword,
+        uploadToken: this.uploadToken,
         isNegotiating,
         account,
         saslParts,

@@ -17,7 +17,7 @@ import { Credentials } from '../doorkeeper';
 import { Profile } from './cache';
 
 /** Raise it with each change below. Clients with another version have to connect again. */
-const VERSION = 3;
+const VERSION = 4;
 
 /** A text of several lines that the client is still sending. */
 const OpenBatch = record({
@@ -45,6 +45,7 @@ const SavedConnection = record({
     user: text,
     realName: text,
     hasPassword: flag,
+    uploadToken: text,
     isNegotiating: flag,
     account: text,
     saslParts: optional(listOf(text)),

@@ -1,17 +1,20 @@
 /** The port for browsers: HTTP requests go to the routes, and WebSockets to the front. */
-import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
+
+import { createServer as createHttpServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import { getRequestListener } from '@hono/node-server';
 import { type Listener, listen, Newcomers, type OnClient, type Place } from '../listen';
 import { readTls } from '../tls';
 import { acceptWebSockets, type WebSocketProtocol } from '../websockets';
-import { badRequest, createRoutes } from './routes';
+import { isForWorker, passToWorker } from './file-server';
+import { pageFiles } from './page-files';
+import { createRoutes, listenerFor } from './routes';
 
 /** Any site may try, because the page proves who it is with a key that other sites cannot use. */
 const PAGE: WebSocketProtocol = { protocol: 'page', subprotocols: ['synod'], mayConnect: () => true };
 
 /**
  * @param others what WebSockets speak that are not the page's
+ * @param filePort where the worker serves files
  * @throws the system's error if the port cannot be opened
  */
 export async function listenForWeb(
@@ -19,13 +22,13 @@ export async function listenForWeb(
   onClient: OnClient,
   warn: (text: string) => void,
   others: WebSocketProtocol,
+  filePort: () => number | undefined,
 ): Promise<Listener> {
   const server = place.tls ? createHttpsServer(readTls(place.tls)) : createHttpServer();
-  // The name stands in for a missing Host header: health checks of proxies send none.
-  server.on(
-    'request',
-    getRequestListener(createRoutes(warn).fetch, { hostname: 'localhost', errorHandler: badRequest }),
-  );
+  const own = listenerFor(createRoutes(pageFiles, warn));
+  const onRequest: RequestListener = (incoming, outgoing) =>
+    isForWorker(incoming) ? passToWorker(filePort(), incoming, outgoing) : own(incoming, outgoing);
+  server.on('request', onRequest).on('checkContinue', onRequest);
   const protocolOf = ({ headers }: IncomingMessage) =>
     PAGE.subprotocols.includes(headers['sec-websocket-protocol'] ?? '') ? PAGE : others;
   const newcomers = new Newcomers();

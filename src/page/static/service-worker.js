@@ -2,7 +2,10 @@
 const FILES = ['.', 'main.js', 'style.css', 'icon.svg'];
 
 addEventListener('install', (event) => event.waitUntil(caches.open('page').then((cache) => cache.addAll(FILES))));
-addEventListener('fetch', (event) => event.respondWith(newest(event.request)));
+addEventListener('fetch', (event) => {
+  // What people have sent is not kept: it may be deleted.
+  if (!event.request.url.startsWith(new URL('files/', location).href)) event.respondWith(newest(event.request));
+});
 addEventListener('notificationclick', (event) => {
   event.notification.close();
   event.waitUntil(

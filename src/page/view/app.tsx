@@ -6,24 +6,28 @@ import { roomLabel } from '../../chat/names';
 import { ask, post } from '../../client/commands/actions';
 import { linkTo } from '../../client/commands/place';
 import { countsOf, type InboxItem, inboxItems, openItem, typingWords } from '../../client/model/attention';
+import { shownNick } from '../../client/model/lines';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
 import { NO_ROOM, roomsOf, showNeighbour } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
-import { searchAll } from '../../client/model/search-all';
+import { foundItems, hasMore, searchOn, startSearch } from '../../client/model/search';
 import type { Invitation } from '../../client/session/invitations';
 import { dateOf } from '../../client/text/dates';
-import { quotation } from '../../client/text/events';
+import { foundParts, foundWords, quotation } from '../../client/text/events';
 import { inert } from '../../client/text/inert';
-import { withoutIgnored } from '../../client/text/relevance';
 import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
+import { Uploads } from './files';
 import { Nick, Nicks, Text } from './line';
 
 /** Trouble that lasts longer gets a sentence. */
 const MOMENT_MS = 5000;
+
+const FILTERS =
+  'You can search for words, a "phrase", from:nick, in:room, before:2026-11, after:2026-11-24, has:file and has:link.';
 
 /** A narrow screen shows one pane at a time. */
 type Pane = 'rooms' | 'room' | 'people';
@@ -33,6 +37,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
 
   override componentDidMount(): void {
     this.show('room');
+    this.props.chat.onSearch = () => this.setState({ pane: 'people' });
     addEventListener('keydown', (event) => {
       const by = event.altKey && ({ ArrowUp: -1, ArrowDown: 1 } as const)[event.key as 'ArrowUp'];
       if (by) this.props.chat.act((model) => showNeighbour(model, by));
@@ -106,6 +111,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
               <p role="status">{statusOf(model)}</p>
               <p aria-hidden="true">{inert(typingWords(model))}</p>
             </div>
+            <Uploads chat={chat} />
             <Composer chat={chat} />
             <div class="spoken" role="log" aria-label="New lines">
               {spoken.map(([key, text]) => (
@@ -115,7 +121,7 @@ export class App extends Component<{ chat: Chat }, { pane: Pane }> {
           </main>
           <aside id="people" aria-label="People and search">
             {back}
-            <Field label="Search" onEnter={(text) => chat.act((now) => searchAll(now, text))} />
+            <Field label="Search" onEnter={(text) => chat.act((now) => startSearch(now, text))} />
             <Found chat={chat} onDone={() => this.show('room')} />
             <People model={model} open={this.open} />
           </aside>
@@ -303,28 +309,30 @@ class People extends Component<{ model: ChatModel; open: (room: string) => void 
 }
 
 function Found({ chat, onDone }: { chat: Chat; onDone: () => void }) {
-  const { search, preferences } = chat.model;
-  const lines = withoutIgnored(preferences.ignored, search?.lines ?? []).toReversed();
+  const { search, nick: own } = chat.model;
+  const lines = foundItems(chat.model);
   const close = () => {
     chat.act((model) => ({ ...model, search: undefined }));
     onDone();
   };
   return (
     <div class="found">
-      <p role="status">
-        {search &&
-          (search.waiting > 0
-            ? '…'
-            : `${lines.length} found for “${search.text}”${search.before > 0 ? '; /search in a room looks further back' : ''}`)}
-      </p>
-      {lines.map(({ room, position, time, nick, nickNow = nick, text }) => (
-        <a key={position} href={`#${linkTo(room, position, chat.model.nick)}`} onClick={onDone}>
+      <p role="status">{search && (search.isAsked ? '…' : foundWords(search, lines.length))}</p>
+      {search && !search.isAsked && lines.length === 0 && <small>{FILTERS}</small>}
+      {lines.map((line) => (
+        <a key={line.position} href={`#${linkTo(line.room, line.position, own)}`} onClick={onDone}>
           <small>
-            <RoomName name={room} /> {dateOf(time)}
+            <RoomName name={line.room} /> {dateOf(line.time)}
           </small>{' '}
-          <Nick nick={nickNow} /> <bdi>{inert(text.slice(0, 200))}</bdi>
+          <Nick nick={shownNick(line)} />{' '}
+          <bdi>{foundParts(line).map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
         </a>
       ))}
+      {search && hasMore(search) && (
+        <button type="button" onClick={() => chat.act(searchOn)}>
+          Earlier results
+        </button>
+      )}
       {search && (
         <button type="button" onClick={close}>
           Close the search

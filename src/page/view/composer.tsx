@@ -10,7 +10,7 @@ import { lastMessageOf } from '../../client/model/lines';
 import type { ChatModel } from '../../client/model/model';
 import { beginCommand, enter, pick } from '../../client/model/run-command';
 import { isInCodeBlock } from '../../client/text/code';
-import type { Chat } from '../chat';
+import { type Chat, chooseFiles } from '../chat';
 
 const MAX_SHOWN = 6;
 const MAX_WORD_UNITS = 256;
@@ -41,6 +41,13 @@ export class Composer extends Component<{ chat: Chat }> {
   private readonly onInput = () => {
     const { value, selectionEnd } = this.input;
     this.props.chat.act((model) => setDraft(model, value, selectionEnd));
+  };
+
+  private readonly onChosen = ({ target }: Event) => {
+    const input = target as HTMLInputElement;
+    this.props.chat.send([...(input.files ?? [])]);
+    input.value = '';
+    this.input.focus();
   };
 
   private readonly onKeyDown = (event: KeyboardEvent) => {
@@ -107,6 +114,10 @@ export class Composer extends Component<{ chat: Chat }> {
             ))}
           </ul>
         )}
+        <input type="file" multiple hidden onChange={this.onChosen} />
+        <button type="button" aria-label="Send a file" title="Send a file" onClick={chooseFiles}>
+          +
+        </button>
         <textarea
           ref={this.ref}
           dir="auto"

@@ -11,6 +11,7 @@ import { folded } from '../../client/text/folding';
 import { inert, inertLine } from '../../client/text/inert';
 import { blocksOf } from '../../client/text/markdown';
 import type { Chat } from '../chat';
+import { FileView } from './files';
 import { Actions, Badges, Below, showThread } from './line-actions';
 import { Blocks, withLinks } from './markdown';
 
@@ -117,15 +118,17 @@ function Post({
   notice,
   edited,
   deleted,
+  file,
   isUnfolded,
 }: Said & { isUnfolded?: boolean }) {
-  const shown = (isUnfolded ? undefined : folded(text)?.start) ?? text;
+  const shown = text === file?.name ? '' : ((isUnfolded ? undefined : folded(text)?.start) ?? text);
   return (
     <>
       {action && '* '}
       {notice && '– '}
       <Nick nick={nickNow} /> <Blocks blocks={blocksOf(shown)} inline />
       {(deleted || edited) && <small class="changed">{deleted ? '(deleted)' : ' (edited)'}</small>}
+      {file && <FileView file={file} />}
     </>
   );
 }

@@ -1,11 +1,12 @@
 /**
- * Answers the requests of clients: to open a session, submit commands, read missed events, page back, search, and list.
+ * Answers the requests of clients: to open a session, submit commands, read missed events, page back, search, list, and send and get files.
  * Requests are already decoded and well-formed. This file checks whether they are allowed.
  */
 
 import { countOfAll, type Group } from '../../chat/commands';
 import { withoutErased } from '../../chat/erasure';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
+import { isWhole } from '../../chat/files';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
@@ -21,9 +22,10 @@ import {
   readPageWithLater,
   thinned,
 } from '../../history/reading';
-import { searchRoom } from '../../history/search';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
+import { refuseQuery } from '../../search/query';
+import { type Find, type IndexResult, NO_PROGRESS } from '../../search/tasks';
 import type { Work } from '../../storage/work';
 import { decodeGroup } from '../../wire/batch';
 import {
@@ -36,15 +38,19 @@ import {
 import type { Attachment } from '../../wire/frames';
 import type { ServerParts } from '../parts';
 import { serverSummaries } from '../reports/server-summaries';
+import { readFound, searchedRooms } from '../search/finding';
+import type { Indexer } from '../search/indexer';
 import { type AttachedClient, address } from './attached';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
+import { readContent } from './downloads';
 import { LineChecks } from './line-checks';
 import { Openings } from './openings';
 import type { TypingNews } from './typing-news';
+import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place'>;
+type Question = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'piece'>;
 type Done = (bytes: number) => void;
 
 /** The most bytes that a run of events takes in a message besides its texts, … */
@@ -53,6 +59,13 @@ const RUN_BYTES = 512;
 const LENGTH_BYTES = 5;
 /** What a query pays for each item that it looks at. */
 const SCAN_BYTES = 64;
+
+/** The most lines in one answer to a search. */
+const MAX_FOUND = 100;
+/** What a search pays for each millisecond of the index, and for how many at most. So one person gets half of its time. */
+const INDEX_BYTES_PER_MS = 32 * 1024;
+const MAX_PAID_MS = 250;
+const NO_FILE = 'there is no such file; it may have been deleted';
 
 /**
  * The most commands in one request. They are proposed together, so this limits by how many a session can exceed its
@@ -67,6 +80,8 @@ export class ClientRequests {
   constructor(
     private readonly parts: ServerParts,
     private readonly typing: TypingNews,
+    private readonly uploads: Uploads,
+    private readonly indexer: Indexer,
   ) {
     this.openings = new Openings(parts);
     this.checks = new LineChecks(parts, (client, group, entry) => this.onChecked(client, group, entry));
@@ -86,6 +101,7 @@ export class ClientRequests {
     if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterAsked(client, request);
+    else if (request.type === 'content') this.onContent(client, request);
     else if (client.session === '' || client.opening) this.tellNotOpen(client, request);
     else this.onOpened(client, request);
   }
@@ -127,13 +143,15 @@ export class ClientRequests {
 
   private onOpened(
     client: AttachedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster'>>,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
-    const isTaken = this.parts.questions.ask(session, start, person);
+    // These may wait for the log or the index, and must not hold up the session's reading.
+    const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
+    const isTaken = this.parts.questions.ask(line, start, person);
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
@@ -155,6 +173,8 @@ export class ClientRequests {
         return this.onQuery(client, request, done);
       case 'why':
         return this.onWhy(client, request, done);
+      case 'piece':
+        return this.uploads.onPiece(client, request, done);
       case 'place':
         return this.onPlace(client, request, done);
       default:
@@ -292,19 +312,75 @@ export class ClientRequests {
   }
 
   private onSearch(client: AttachedClient, request: RequestOf<'search'>, done: Done): void {
-    const { id, text } = request;
-    const page = this.pageOf(client, request);
-    if (!page) return done(0);
-    const reading = () => searchRoom(this.parts.history, { ...page, text });
-    this.read(client, id, done, reading, ({ events: found, before }) => {
-      if (this.readable(client, id, request.room) === undefined) return 0;
-      const events = this.shown(found.map(runOf)).filter(({ kind }) => kind !== 'deleted');
-      const fitting = this.fitting(events.toReversed()).toReversed();
-      const cut = fitting.length < events.length;
-      const runs = this.seenBy(client.person, fitting);
-      this.tell(client, { type: 'found', id, runs, before: cut ? (fitting[0]?.index ?? 0) : before });
-      return bytesOf(fitting);
+    const { id, room: name, onlyJoined, ...query } = request;
+    const { person, session } = client;
+    const problem = refuseQuery(request);
+    if (problem) this.tell(client, { type: 'error', id, seq: 0, code: 'bad-text', message: problem });
+    const room = name === '' || problem ? '' : this.readable(client, id, name);
+    if (room === undefined || problem) return done(0);
+    const { position, roomsByKey } = this.parts.chat;
+    let askedAtMs = 0;
+    const task = (): Find => {
+      const { chat } = this.parts;
+      askedAtMs = this.nowMs();
+      const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
+      const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
+      const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
+      return { ...query, type: 'find', rooms, author, before: query.before || position + 1, limit };
+    };
+    this.indexer.find(task, (result) => {
+      const cost = SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.nowMs() - askedAtMs, MAX_PAID_MS);
+      if (!this.isOpen(client, session)) return done(cost);
+      const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
+      const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);
+      const indexed = progress.position >= needed ? 100 : Math.floor((100 * progress.position) / needed);
+      this.tellFound(client, request, { places: [], before: 0, ...found, indexed }, (bytes) => done(cost + bytes));
     });
+  }
+
+  private tellFound(
+    client: AttachedClient,
+    { id, text, room }: RequestOf<'search'>,
+    { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
+    done: Done,
+  ): void {
+    const reading = () => readFound(this.parts.history, places, text, this.parts.options.limits.server.pageBytes / 2);
+    this.read(client, id, done, reading, (found) => {
+      if (room !== '' && this.readable(client, id, room) === undefined) return 0;
+      const { chat } = this.parts;
+      const isShown = (run: EventRun) =>
+        run.kind !== 'deleted' && chat.keeps(run) && chat.canRead(client.person, run.room);
+      const runs = this.shown(found.runs).filter(isShown);
+      this.tell(client, {
+        type: 'found',
+        id,
+        runs: this.seenBy(client.person, runs),
+        before: found.before || before,
+        indexed,
+      });
+      return bytesOf(runs);
+    });
+  }
+
+  /** A door asks this for whoever has a link, without a session. All such clients together get as much as one person. */
+  private onContent(client: AttachedClient, request: RequestOf<'content'>): void {
+    const { id, isPreview } = request;
+    const { questions, options } = this.parts;
+    const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
+    const fileNow = () => {
+      const file = this.parts.chat.files.get(request.file);
+      return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
+    };
+    const file = fileNow();
+    if (!file) return this.tell(client, error('no-such-file', NO_FILE));
+    const reading = () => readContent(this.parts.history, file, request, options.limits.server.pageBytes / 2);
+    const answer = (content: ServerMessage | undefined) => {
+      const lost = error('damaged', 'a part of this file was lost with a damaged disk');
+      this.tell(client, fileNow()?.number === file.number ? (content ?? lost) : error('no-such-file', NO_FILE));
+      return 0;
+    };
+    const start = (done: Done) => this.read(client, id, done, reading, answer);
+    if (!questions.ask(`content ${client.attachment}`, start, client.person || 'links')) this.tellTooMany(client, id);
   }
 
   private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
@@ -322,7 +398,7 @@ export class ClientRequests {
   /** Which lines a client asks for. If it may not read them, tells it so and returns undefined. */
   private pageOf(
     client: AttachedClient,
-    { id, room: name, before, limit }: RequestOf<'history' | 'search'>,
+    { id, room: name, before, limit }: RequestOf<'history'>,
   ): PageQuery | undefined {
     const { chat, options } = this.parts;
     const room = this.readable(client, id, name);

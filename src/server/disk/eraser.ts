@@ -4,13 +4,16 @@
  *   leader         proposes `erase`, at most once in `erasePauseMs`
  *   each server    checkpoint: writes volumes again, takes a snapshot, removes older files (checkpoints.ts)
  *                  cuts the log there, writes the journal anew, deletes what was put aside (`Storage.erase`)
+ *                  has the index of the search erase, too (search/indexer.ts)
  *                  tells the others with its next digest
  */
+
 import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { StoredServer } from '../../data-folder/stored';
 import { call } from '../../storage/work';
 import { encodeEntry } from '../../wire/batch';
 import type { ServerParts } from '../parts';
+import type { Indexer } from '../search/indexer';
 import type { Checkpoints } from './checkpoints';
 
 export class Eraser {
@@ -26,6 +29,7 @@ export class Eraser {
   constructor(
     private readonly parts: ServerParts,
     private readonly checkpoints: Checkpoints,
+    private readonly indexer: Indexer,
     { snapshot, erased }: StoredServer,
   ) {
     const last = snapshot?.chat.lastErasure;
@@ -46,7 +50,7 @@ export class Eraser {
     checkpoints.tidy();
     if (checkpoints.tidied.round > finished.round) this.maybeFinish(checkpoints.tidied, nowMs);
     const { latest } = checkpoints;
-    if (latest?.isErased && latest.lastErasure.round === finished.round)
+    if (latest?.isErased && latest.lastErasure.round === finished.round && this.indexer.hasErased(finished.round))
       this.onTold(parts.options.id, finished.position);
   }
 

@@ -67,7 +67,8 @@ export class Divergence {
     // A server that has just begun from a snapshot has seen no values.
     const own = this.at(applied) ?? { round: applied, digest: this.parts.chat.chain, values: '', since: applied };
     const erased = this.parts.erasedOn(this.parts.options.id);
-    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased } });
+    const freeBytes = this.parts.freeBytes();
+    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased, freeBytes } });
   }
 
   /** Forgets all other servers. */

@@ -26,4 +26,6 @@ export interface ServerFigures {
   readonly members: number;
   readonly people: number;
   readonly rooms: number;
+  /** How many events the index of the search lacks. */
+  readonly unindexed: number;
 }

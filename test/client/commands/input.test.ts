@@ -61,10 +61,9 @@ describe('a line typed in #lobby', () => {
     ['/history 500', { type: 'ask', question: { type: 'history', room: 'lobby', before: 0, limit: 500 } }],
     [
       '/search two words',
-      { type: 'ask', question: { type: 'search', room: 'lobby', text: 'two words', before: 0, limit: 20 } },
+      { type: 'ask', question: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
     ],
-    ['/search -all two words', { type: 'window', command: { type: 'search-all', text: 'two words' } }],
-    ['/search', problem('/search needs TEXT')],
+    ['/search', { type: 'window', command: { type: 'found' } }],
     ['/why twelve', problem('/why takes a position, as 1042, or the index of a line, as #12')],
     ['/why 0', problem('/why takes a position, as 1042, or the index of a line, as #12')],
     ['/history 501', problem('/history takes 1 to 500')],
@@ -216,8 +215,19 @@ describe.each(['plain', 'json'] as const)('in --%s', (mode) => {
 test('the help of line modes has no commands of the window', () => {
   const listed = (mode: Mode) => helpLines('', mode).flatMap((row) => /^\/([a-z]+)/.exec(row)?.[1] ?? []);
   const missing = (mode: Mode) => listed('window').filter((name) => !listed(mode).includes(name));
-  expect(parseInput('/search -all x', 'lobby', 'plain')).toMatchObject({ type: 'problem' });
-  expect(missing('plain').sort()).toEqual(['cancel', 'clear', 'copy', 'goto', 'more', 'open', 'retry', 'set']);
+  expect(parseInput('/search', 'lobby', 'plain')).toMatchObject({ type: 'problem' });
+  expect(missing('plain').sort()).toEqual([
+    'cancel',
+    'clear',
+    'copy',
+    'goto',
+    'more',
+    'open',
+    'retry',
+    'save',
+    'set',
+    'upload',
+  ]);
   expect(missing('json').filter((name) => !missing('plain').includes(name))).toEqual(['ignore']);
 });
 
@@ -304,7 +314,7 @@ describe('a JSON line', () => {
     [
       { type: 'search', text: 'tea', limit: 9999 },
       {
-        action: { type: 'ask', question: { type: 'search', room: 'lobby', text: 'tea', before: 0, limit: 500 } },
+        action: { type: 'ask', question: { type: 'search', room: '', text: 'tea', before: 0, limit: 500 } },
         id: '',
       },
     ],

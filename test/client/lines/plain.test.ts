@@ -165,17 +165,26 @@ describe('an ignored person', () => {
     const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
     const [rubbish, sense] = [message({ text: 'x rubbish' }), message({ nick: 'zoe', text: 'x' })];
     const found = (found: readonly MessageEvent[], before = 0) =>
-      show({ type: 'found', room: 'lobby', text: 'x', before, lines: found }, 'alice').split('\n');
+      show(
+        {
+          type: 'found',
+          room: 'lobby',
+          text: 'x',
+          before,
+          lines: found.map((line) => ({ ...line, matches: [[0, 1]] })),
+        },
+        'alice',
+      ).split('\n');
     expect(found([rubbish, sense, rubbish])).toEqual([
-      '-- 1 line in #lobby with x; 2 lines of ignored nicks',
-      '--   1: 2026-11-23 09:10 #lobby <zoe> x',
+      '-- 1 line in #lobby for x; 2 lines of ignored nicks',
+      '--   1: 2026-11-23 09:10 #lobby <zoe> «x»',
       '',
     ]);
     expect(found([rubbish], 7)).toEqual([
-      '-- no line in #lobby with x, and maybe earlier ones; 1 line of ignored nicks',
+      '-- no line in #lobby for x, and maybe earlier ones; 1 line of ignored nicks',
       '',
     ]);
-    expect(found([sense])[0]).toBe('-- 1 line in #lobby with x');
+    expect(found([sense])[0]).toBe('-- 1 line in #lobby for x');
   });
 
   test('is still listed in /audit', () => {

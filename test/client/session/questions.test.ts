@@ -75,7 +75,7 @@ describe('questions', () => {
       .says({ type: 'history', id: 1, room: 'one', runs: [], more: false, later: [] })
       .says({ type: 'error', id: 2, seq: 0, code: 'no-such-room', message: 'no' })
       .says({ type: 'answer', id: 3, what: 'rooms', rows: [] })
-      .says({ type: 'found', id: 4, runs: [], before: 0 })
+      .says({ type: 'found', id: 4, runs: [], before: 0, indexed: 100 })
       .look();
     expect(told.flatMap((effect) => (effect.type === 'event' ? [effect.event] : []))).toMatchObject([
       { type: 'history', id: 'q' },

@@ -1,7 +1,8 @@
 import { runOf } from '../../../src/chat/events';
+import { ANYTHING } from '../../../src/search/query';
 import { eventsIn, line, requestsIn, Script } from './script';
 
-const ASKED = { type: 'search', room: 'lobby', text: 'tea', limit: 3 } as const;
+const ASKED = { type: 'search', ...ANYTHING, room: 'lobby', text: 'tea', limit: 3 } as const;
 
 function searching(): Script {
   const script = new Script().online();
@@ -14,33 +15,52 @@ function searching(): Script {
 test('a search continues until it has enough lines, or the whole room is searched', () => {
   const script = searching();
   expect(requestsIn(script.look(), 'search')).toEqual([{ ...ASKED, id: 1, before: 0 }]);
-  const second = script.says({ type: 'found', id: 1, runs: [runOf(line(90, 80))], before: 70 }).look();
+  const second = script.says({ type: 'found', id: 1, runs: [runOf(line(90, 80))], before: 70, indexed: 100 }).look();
   expect(eventsIn(second, 'found')).toEqual([]);
   expect(requestsIn(second, 'search')).toEqual([{ ...ASKED, id: 2, before: 70, limit: 2 }]);
-  const third = script.says({ type: 'found', id: 2, runs: [], before: 20 }).look();
+  const third = script.says({ type: 'found', id: 2, runs: [], before: 20, indexed: 100 }).look();
   expect(requestsIn(third, 'search')).toEqual([{ ...ASKED, id: 3, before: 20, limit: 2 }]);
-  const ended = script.says({ type: 'found', id: 3, runs: [runOf(line(8, 7)), runOf(line(9, 8))], before: 7 }).look();
+  const ended = script
+    .says({ type: 'found', id: 3, runs: [runOf(line(19, 8)), runOf(line(8, 7))], before: 7, indexed: 100 })
+    .look();
   expect(requestsIn(ended, 'search')).toEqual([]);
   expect(eventsIn(ended, 'found')).toMatchObject([
-    { room: 'lobby', text: 'tea', lines: [{ index: 7 }, { index: 8 }, { index: 80 }], before: 7 },
+    { room: 'lobby', text: 'tea', lines: [{ index: 80 }, { index: 8 }, { index: 7 }], before: 7 },
   ]);
   expect(script.session.unanswered).toBe(0);
 });
 
-test('a search that may ask only once ends with the first answer', () => {
+test('filters are taken out of the text, matches are marked, and an index that is behind is told', () => {
   const script = new Script().online();
   script.look();
-  script.did(script.session.ask({ ...ASKED, before: 0, once: true }, script.nowMs));
-  expect(requestsIn(script.look(), 'search')).toEqual([{ ...ASKED, id: 1, before: 0 }]);
-  const ended = script.says({ type: 'found', id: 1, runs: [], before: 70 }).look();
-  expect(requestsIn(ended, 'search')).toEqual([]);
-  expect(eventsIn(ended, 'found')).toMatchObject([{ lines: [], before: 70 }]);
+  const text = 'from:@Bob in:#dev has:link after:2026-11 before:2027 "in:x" TEA';
+  script.did(script.session.ask({ type: 'search', room: '', text, before: 0, limit: 3 }, script.nowMs));
+  const [since, until] = [new Date(2026, 10, 1).getTime(), new Date(2027, 0, 1).getTime()];
+  expect(requestsIn(script.look(), 'search')).toMatchObject([
+    { text: '     "in:x" TEA', from: 'Bob', room: 'dev', hasLink: true, hasFile: false, since, until },
+  ]);
+  const runs = [runOf({ ...line(9, 8), text: 'Téas in x' })];
+  expect(eventsIn(script.says({ type: 'found', id: 1, runs, before: 0, indexed: 40 }).look(), 'found')).toMatchObject([
+    {
+      text,
+      room: 'dev',
+      indexed: 40,
+      lines: [
+        {
+          matches: [
+            [0, 4],
+            [5, 9],
+          ],
+        },
+      ],
+    },
+  ]);
 });
 
 test('another server is asked after a move, and an answer that comes twice counts once', () => {
   const script = searching().attached(2, 'moved').welcome();
   expect(requestsIn(script.look(), 'search')).toHaveLength(2);
-  const answer = { type: 'found', id: 1, runs: [runOf(line(9, 8))], before: 0 } as const;
+  const answer = { type: 'found', id: 1, runs: [runOf(line(9, 8))], before: 0, indexed: 100 } as const;
   expect(eventsIn(script.says(answer).says(answer).look(), 'found')).toHaveLength(1);
 });
 
@@ -55,7 +75,15 @@ test('a room that does not exist ends the search with an error', () => {
 test('a text that cannot be sent is refused at once', () => {
   const script = new Script().online();
   script.look();
-  for (const text of ['x'.repeat(501), 'half a character: \ud800']) {
+  for (const text of [
+    'x'.repeat(513),
+    'half a character: \ud800',
+    'x '.repeat(33),
+    '???',
+    'has:cats',
+    'before:2026-02-30',
+    'from:',
+  ]) {
     const effects = script.session.ask(
       { type: 'search', room: 'lobby', text: text, before: 0, limit: 3 },
       script.nowMs,

@@ -70,9 +70,16 @@ const PLACES: Readonly<Record<string, Place>> = {
       story.hear({ type: 'answer', what: 'rooms', name: '', rows: [{ name, topic: '', members: 2, private: false }] }),
   },
   'what was found': {
-    isSaid: true,
+    own: (row, column) => row === 2 && column >= CONVERSATION.from && column < CONVERSATION.to,
     tell: (story, text) =>
-      story.hear({ type: 'found', room: 'lobby', text: 'x', lines: [message({ text, index: 3 })], before: 0 }),
+      story.enter('/search x').hear({
+        type: 'found',
+        id: 'search 0 x',
+        room: '',
+        text: 'x',
+        lines: [{ ...message({ text, index: 3 }), matches: [[0, 1]] }],
+        before: 0,
+      }),
   },
   'a draft': { isTyped: true, tell: (story, text) => story.happen({ type: 'paste', text, time: TIME }) },
 };

@@ -71,7 +71,10 @@ test('no copy of a deleted line stays: not in a quotation, a search, a thread, o
   const line: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
   story.hear(line, reply, { type: 'thread', room: 'lobby', lines: [line, reply], more: false });
-  story.hear({ type: 'found', room: 'lobby', text: 'teh', lines: [line], before: 0 });
+  story
+    .enter('/search teh')
+    .hear({ type: 'found', id: 'search 0 teh', room: '', text: 'teh', lines: [{ ...line, matches: [] }], before: 0 });
+  story.press('escape');
   expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
   story.press('f3').hear(change('delete', 2));
   const isCollection = (value: unknown): value is Iterable<unknown> =>

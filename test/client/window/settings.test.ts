@@ -1,5 +1,6 @@
 /** Settings, ignored people, and notifications. */
 
+import { foundItems } from '../../../src/client/model/search';
 import { colourOf, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { CALL_PAUSE_MS } from '../../../src/client/text/relevance';
@@ -160,11 +161,11 @@ describe('/ignore', () => {
   test('a search leaves out ignored people', () => {
     const story = preferring({ ignored: ['BOB'] });
     const lines = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
-    story.hear({ type: 'found', room: 'lobby', text: 'spam', before: 0, lines });
-    expect(lastNotice(story)?.split('\n')).toEqual([
-      '1 line in #lobby with spam; 1 line of ignored nicks',
-      expect.stringContaining('<carla> no spam'),
-    ]);
+    const found = lines.map((line) => ({ ...line, matches: [] }));
+    story
+      .enter('/search spam')
+      .hear({ type: 'found', id: 'search 0 spam', room: '', text: 'spam', before: 0, lines: found });
+    expect(foundItems(story.chat)).toMatchObject([{ nick: 'carla' }]);
   });
 
   test('lines of ignored people are neither shown nor counted, and cause no notification', () => {

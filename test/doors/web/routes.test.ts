@@ -1,9 +1,11 @@
 /** What the web server answers, on a real port and with the built page. */
+
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
+import { Hono } from 'hono';
 import { ircOverWebSocket } from '../../../src/doors/irc/sockets';
 import type { Listener } from '../../../src/doors/listen';
 import { createRoutes } from '../../../src/doors/web/routes';
@@ -22,7 +24,13 @@ const GUARDED = {
 let listener: Listener;
 
 beforeAll(async () => {
-  listener = await listenForWeb({ host: '127.0.0.1', port: 0 }, unexpected, unexpected, ircOverWebSocket(false));
+  listener = await listenForWeb(
+    { host: '127.0.0.1', port: 0 },
+    unexpected,
+    unexpected,
+    ircOverWebSocket(false),
+    () => undefined,
+  );
 });
 afterAll(() => listener.close());
 
@@ -83,7 +91,7 @@ test('a host that is no name is refused', async () => {
 
 test('a further route has the common headers unless it sets its own, and only the log tells why it failed', async () => {
   const warnings: string[] = [];
-  const routes = createRoutes((text) => warnings.push(text))
+  const routes = createRoutes(new Hono(), (text) => warnings.push(text))
     .get('/own', (context) => context.text('', 200, { 'content-security-policy': 'sandbox' }))
     .get('/broken', unexpected);
   const own = await routes.request('/own');

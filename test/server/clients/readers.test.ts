@@ -1,7 +1,9 @@
 /** Whatever a client asks, it gets only lines that it may read and that the room still keeps. */
+
 import type { Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/events';
 import type { ClientRequest } from '../../../src/wire/client';
+import { searchRequest } from '../../search/in-memory';
 import { ServerHarness, say } from '../harness';
 
 const [ALICE, BOB] = [1, 2];
@@ -9,7 +11,7 @@ const room = 'lobby';
 const PRIVATE: Command = { type: 'set-rule', room, rule: 'invite-only', on: true };
 const KICK: Command = { type: 'kick', room, who: 'bob', text: '' };
 const HISTORY: ClientRequest = { type: 'history', id: 1, room, before: 0, limit: 100 };
-const SEARCH: ClientRequest = { type: 'search', id: 1, room, text: 'line', before: 0, limit: 100 };
+const SEARCH: ClientRequest = searchRequest('line', { room });
 
 function withTwo(limits = {}): ServerHarness {
   const server = new ServerHarness(limits);
@@ -62,8 +64,11 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
   }
   expect(answerTo(server, question)).toBeUndefined();
   server.submit(ALICE, ALICE, 13, [KICK]);
-  server.pass(20);
-  await server.work();
+  // A search waits for the index, which reads one volume after the other.
+  for (let step = 0; step < 20; step += 1) {
+    server.pass(20);
+    await server.work();
+  }
   expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
 });
 
@@ -78,7 +83,7 @@ test('lines beyond a limit are gone for every question, also if other rooms had 
   server.submit(ALICE, ALICE, 102, [{ type: 'retain', room, ageMs: 0, count: 2, bytes: 0, confirmed: true }]);
   server.pass(30_000, 100);
   for (const request of [HISTORY, SEARCH, { type: 'read', after: 0 } as const]) {
-    expect(linesFor(server, request)).toEqual([99, 100]);
+    expect(linesFor(server, request)).toEqual(request === SEARCH ? [100, 99] : [99, 100]);
   }
   expect(answerTo(server, HISTORY)).toMatchObject({ more: false });
   expect(answerTo(server, { type: 'why', id: 1, room, index: 98, position: 0 })).toMatchObject({ type: 'error' });

@@ -2,6 +2,7 @@
  * Which messages a server accepts from its peers and the balancer. Each answer carries the number of its question, so
  * that late ones can be ignored.
  */
+
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { defaultLimits } from '../../../src/config/limits';
 import type { ClusterConfig } from '../../../src/config/schema';
@@ -12,6 +13,7 @@ import { type RunningServer, runServer } from '../../../src/server/process';
 import { memoryStorage } from '../../../src/storage/server-storage';
 import { encodeToServer } from '../../../src/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../../src/wire/peer';
+import { memoryIndex } from '../../search/in-memory';
 import { MemoryNetwork } from '../../transport/memory';
 import { until } from '../../transport/until';
 
@@ -53,7 +55,16 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
   const log = createLogger('test', 'warn', (line) => logged.push(line));
   const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
   const configured = { ...config, limits };
-  server = await runServer({ config: configured, id: 1, storage, transport, machine: thisMachine, random, log });
+  server = await runServer({
+    config: configured,
+    id: 1,
+    storage,
+    index: memoryIndex(),
+    transport,
+    machine: thisMachine,
+    random,
+    log,
+  });
   await until('it has asked', () => numbers.length >= 6);
   return { numbers, logged };
 }
@@ -84,7 +95,7 @@ test('peers that were not reached ten seconds after the start are named with the
   const machine = { ...thisMachine, timers: { ...thisMachine.timers, after } };
   const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
   const log = createLogger('test', 'warn', (line) => logged.push(line));
-  server = await runServer({ config, id: 1, storage, transport, machine, random, log });
+  server = await runServer({ config, id: 1, storage, index: memoryIndex(), transport, machine, random, log });
   await new Promise((resolve) => setTimeout(resolve, 50));
   for (const act of late) act();
   expect(logged).toEqual([
@@ -98,7 +109,16 @@ test('the vote of a server with another number of members is dropped and logged'
   const logged: string[] = [];
   const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
   const log = createLogger('test', 'warn', (line) => logged.push(line));
-  server = await runServer({ config, id: 1, storage, transport, machine: thisMachine, random, log });
+  server = await runServer({
+    config,
+    id: 1,
+    storage,
+    index: memoryIndex(),
+    transport,
+    machine: thisMachine,
+    random,
+    log,
+  });
   const vote = (members: number) => {
     const [ballot, vector] = [{ counter: 1, server: 2 }, new Array<number>(members).fill(1)];
     const message = { type: 'Accepted', ballot, rounds: [], vector, votes: 0 } as const;
@@ -129,7 +149,16 @@ async function alone() {
   const logged: string[] = [];
   const log = createLogger('test', 'warn', (line) => logged.push(line));
   const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
-  server = await runServer({ config, id: 1, storage, transport, machine: thisMachine, random, log });
+  server = await runServer({
+    config,
+    id: 1,
+    storage,
+    index: memoryIndex(),
+    transport,
+    machine: thisMachine,
+    random,
+    log,
+  });
   return { logged, others: network.transport() };
 }
 

@@ -1,4 +1,4 @@
-/** The mouse: the wheel scrolls, and a click shows a room or opens a link. Pure. */
+/** The mouse: the wheel scrolls, and a click shows a room, a line of a list, or a link. Pure. */
 
 import { noEffects } from '../../model/effects';
 import { roomsOf, showRoom } from '../../model/rooms';
@@ -7,7 +7,7 @@ import type { WindowState, WindowUpdated } from '../state';
 import { scroll, withChat, withNotice } from '../to-model';
 import { cellsOf } from '../view/cells';
 import { CODES } from '../view/links';
-import { scrollOverlay } from '../view/overlay';
+import { openListed, scrollOverlay } from '../view/overlay';
 import { ASCII_GLYPHS } from '../view/style';
 import { firstListedRoom, view } from '../view/view';
 import type { Mouse } from './keys';
@@ -20,7 +20,7 @@ export function onMouse(state: WindowState, { type, row, column }: Mouse): Windo
     case 'wheel-up':
     case 'wheel-down': {
       const up = type === 'wheel-up' ? WHEEL_ROWS : -WHEEL_ROWS;
-      return overlay ? noEffects(scrollOverlay(state, overlay, -up)) : scroll(state, up);
+      return overlay ? scrollOverlay(state, overlay, -up) : scroll(state, up);
     }
     case 'drag':
       return withNotice(state, 'to select text, hold Shift (on a Mac, Option) or press F3');
@@ -39,6 +39,9 @@ function onClick(state: WindowState, row: number, column: number): WindowUpdated
     const room = roomsOf(chat)[firstListedRoom(chat, layout.height) + at];
     return withChat(state, room ? showRoom({ ...chat, menu: undefined }, room.key) : chat);
   }
+  const { overlay } = state;
+  if (overlay && 'at' in overlay)
+    return (at > 0 && openListed(state, overlay, overlay.top + at - 1)) || noEffects(state);
   const address = linkAt(conversation[at] ?? '', column - (layout.rooms > 0 ? layout.rooms + 1 : 0));
   return address === '' ? noEffects(state) : withChat(state, follow(chat, address));
 }

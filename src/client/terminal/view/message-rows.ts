@@ -1,5 +1,7 @@
 /** The text of a message as rows: its Markdown is drawn, and a long one is folded. Pure. */
+
 import type { ThemeName } from '../../../config/preferences';
+import { formatBytes } from '../../../lib/format';
 import type { Said } from '../../model/lines';
 import { shownText } from '../../text/events';
 import { folded } from '../../text/folding';
@@ -65,6 +67,17 @@ function rowsOf(said: Said, frame: Frame): readonly string[] {
       before: '',
       indent: '',
     });
+  const { file } = said;
+  if (file) {
+    // A name is no Markdown.
+    if (said.text === file.name) lines.length = 0;
+    lines.push({
+      text: `${styled(printable(file.name), BOLD)} ${styled(`${formatBytes(file.bytes)}, /save or /open`, DIM)}`,
+      before: '',
+      indent: '',
+    });
+    if (file.url && !said.text.includes(file.id)) lines.push({ text: markLinks(file.url), before: '', indent: '' });
+  }
   // A list or a quotation of several lines begins below the nick, so that its marks are in one column.
   const [top] = lines;
   const isBeside = top !== undefined && !top.isCode && (top.before === '' || lines.length === 1);

@@ -1,26 +1,29 @@
 /**
- * The panes that cover the conversation: help on F1, servers on F2, the inbox on F4. Their rows, and the keys that scroll and close them. Pure.
+ * The panes that cover the conversation: help on F1, servers on F2, the inbox on F4, and what a search has found. Their rows, and the keys that scroll and close them. Pure.
  */
+
 import { roomLabel } from '../../../chat/names';
 import { counted, formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
 import { ask, noEffects } from '../../model/effects';
+import { shownNick } from '../../model/lines';
+import { foundItems, openFound, searchOn } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
-import { clockOf, dateOf } from '../../text/dates';
-import { quotation } from '../../text/events';
+import { clockOf, dateOf, isSameDay } from '../../text/dates';
+import { foundParts, foundWords, quotation } from '../../text/events';
 import { KEYS, type Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
-import { padTo, printableLine, truncate, wrap } from './cells';
+import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
 import { type Layout, layoutOf } from './layout';
 import { SGR } from './style';
 
-export type Overlay = HelpOverlay | ClusterOverlay | InboxOverlay;
+export type Overlay = HelpOverlay | ClusterOverlay | ListOverlay;
 
-export interface InboxOverlay {
-  readonly type: 'inbox';
+export interface ListOverlay {
+  readonly type: 'inbox' | 'found';
   /** The index of the chosen item. */
   readonly at: number;
   readonly top: number;
@@ -49,6 +52,7 @@ const CLOSES = {
   help: 'Esc or F1 closes',
   cluster: 'Esc or F2 closes',
   inbox: 'Up and Down choose, Enter goes there, Esc closes',
+  found: 'Enter goes there, /search comes back',
 };
 
 const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
@@ -92,23 +96,36 @@ export function onOverlayKey(
 ): WindowUpdated | undefined {
   if (ctrl || meta) return undefined;
   if (CLOSING_KEYS.has(name)) return noEffects({ ...state, overlay: undefined });
-  const item = overlay.type === 'inbox' && inboxItems(state.chat)[overlay.at];
-  if (item && (name === 'return' || name === 'enter') && state.chat.current.draft === '') {
-    return withChat({ ...state, overlay: undefined }, openItem(state.chat, item));
-  }
+  const isEnter = (name === 'return' || name === 'enter') && state.chat.current.draft === '';
+  const opened = isEnter && 'at' in overlay && openListed(state, overlay, overlay.at);
+  if (opened) return opened;
   const by = rowsBy(name, Math.max(1, layoutOf(state).height - 2));
-  return by === 0 ? undefined : noEffects(scrollOverlay(state, overlay, by));
+  return by === 0 ? undefined : scrollOverlay(state, overlay, by);
+}
+
+/** Closes a list, and shows one of its items. @returns undefined: it has no such item */
+export function openListed(state: WindowState, { type }: ListOverlay, at: number): WindowUpdated | undefined {
+  const { chat } = state;
+  const [item, found] = [inboxItems(chat)[at], foundItems(chat)[at]];
+  const opened = type === 'inbox' ? item && openItem(chat, item) : found && openFound(chat, found);
+  return opened && withChat({ ...state, overlay: undefined, foundAt: type === 'found' ? at : state.foundAt }, opened);
 }
 
 /** @param by how many rows; positive: down */
-export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowState {
+export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
-  if (overlay.type === 'inbox') {
-    const at = Math.max(0, Math.min(overlay.at + by, inboxItems(state.chat).length - 1));
-    return { ...state, overlay: { ...overlay, at, top: Math.min(at, Math.max(overlay.top, at - layout.height + 2)) } };
+  if ('at' in overlay) {
+    const { chat } = state;
+    const last = (overlay.type === 'inbox' ? inboxItems(chat) : foundItems(chat)).length - 1;
+    const at = Math.max(0, Math.min(overlay.at + by, last));
+    const moved = {
+      ...state,
+      overlay: { ...overlay, at, top: Math.min(at, Math.max(overlay.top, at - layout.height + 3)) },
+    };
+    return overlay.type === 'found' && at >= last ? withChat(moved, searchOn(chat)) : noEffects(moved);
   }
   const top = topOf(overlay.top + by, rowsOf(overlay, state, layout), layout);
-  return { ...state, overlay: { ...overlay, top } };
+  return noEffects({ ...state, overlay: { ...overlay, top } });
 }
 
 function rowsBy(name: string, page: number): number {
@@ -157,6 +174,7 @@ function topOf(wanted: number, rows: readonly string[], { height }: Layout): num
 function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): string {
   if (overlay.type === 'help') return overlay.operators ? 'Help for operators' : 'Help';
   if (overlay.type === 'inbox') return 'Inbox';
+  if (overlay.type === 'found') return 'Search';
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
   return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
 }
@@ -164,6 +182,7 @@ function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): st
 function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: Layout): readonly string[] {
   if (overlay.type === 'help') return helpRows(overlay.operators, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
+  if (overlay.type === 'found') return foundRows(state, overlay.at, width);
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
 }
 
@@ -178,6 +197,28 @@ function inboxRows({ chat }: WindowState, chosen: number, width: number): readon
     return `${item.unread ? SGR.bold : ''}${truncate(row, width)}${SGR.reset}`;
   });
   return rows.length > 0 ? rows : [truncate(' no mentions, and no unread conversations', width)];
+}
+
+/** One row for each line, with its matches marked. Below them stands how many there are. */
+function foundRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
+  const { search, time } = chat;
+  const items = foundItems(chat);
+  const rows = items.map((line, at) => {
+    const when = isSameDay(line.time, time) ? clockOf(line.time) : dateOf(line.time);
+    const head = printableLine(`${at === chosen ? '>' : ' '} ${when} ${roomLabel(line.room)} ${shownNick(line)}: `);
+    let left = width;
+    const parts = [head, ...foundParts(line, Math.max(0, Math.floor((width - cellsOf(head)) / 3)))].map(
+      (part, place) => {
+        const shown = left > 0 ? truncate(printableLine(part), left) : '';
+        left -= cellsOf(printableLine(part));
+        const style = place === 0 ? (at === chosen ? SGR.bold : SGR.dim) : place % 2 === 0 ? SGR.reverse : '';
+        return style + shown + SGR.reset;
+      },
+    );
+    return parts.join('');
+  });
+  const words = !search || search.isAsked ? 'searching' : foundWords(search, items.length);
+  return [...rows, ...wrap(`  ${printableLine(words)}`, width, MARGIN)];
 }
 
 /** The latest report on the servers. Above it stands what is wrong with the connection to them. */

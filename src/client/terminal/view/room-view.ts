@@ -120,7 +120,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
   if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
   const who = `${start}${inertLine(shownNick(line))}${end}`;
-  return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted ? shownText(line) : line.text)}`.split(
+  return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted || line.file ? shownText(line) : line.text)}`.split(
     '\n',
   );
 }

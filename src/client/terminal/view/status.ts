@@ -10,9 +10,10 @@ import type { List } from '../../model/list';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
+import { uploadWords } from '../../model/uploads';
 import { missingText } from '../../text/events';
 import type { WindowState } from '../state';
-import { cellsOf, padTo, printableLine } from './cells';
+import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { SGR } from './style';
 
 const HEADLINES: Readonly<Record<ChatModel['link']['state'], string>> = {
@@ -90,7 +91,10 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const completeness = completenessOf(chat);
   const line = ` ${where} | ${served}${completeness === '' ? '' : ` | ${completeness}`}${after}`;
   const shown = cellsOf(line) > columns ? ` ${where} | ${served}${after}` : line;
-  const typing = printableLine(typingWords(chat));
+  const [upload] = chat.uploads;
+  const sending =
+    upload && truncate(printableLine(`sending ${uploadWords(upload)} (/cancel)`), Math.floor(0.6 * columns));
+  const typing = sending ?? printableLine(typingWords(chat));
   // The right end is never blank: some terminals and recordings drop blanks at the end of a row, and their colour with them.
   const right = typing || HINT;
   const left = columns - cellsOf(right) - 1;

@@ -1,7 +1,7 @@
 /** The door itself: its greeting, and what it tells about itself. */
 
 import { matches } from '../../../chat/names';
-import { toDate } from '../../../lib/format';
+import { hexOf, toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
@@ -65,6 +65,7 @@ export function showWelcome(connection: Connection): void {
   say(RPL.YOURHOST, `Your host is ${server}, a door to the Synod cluster ${door.network}`);
   say(RPL.CREATED, `This door was opened ${toDate(door.since).toUTCString()}`);
   say(RPL.MYINFO, server, 'synod', 'i', 'imnotv', 'ov');
+  if (door.uploadUrl) connection.uploadToken ||= hexOf(door.machine.randomBytes(16));
   const tokens = supportOf(connection);
   for (let at = 0; at < tokens.length; at += TOKENS) {
     say(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
@@ -72,7 +73,7 @@ export function showWelcome(connection: Connection): void {
   showMotd(connection);
 }
 
-function supportOf({ door }: Connection): readonly string[] {
+function supportOf({ door, uploadToken }: Connection): readonly string[] {
   const { nameChars, topicBytes } = door.names;
   return [
     `NETWORK=${door.network}`,
@@ -94,6 +95,7 @@ function supportOf({ door }: Connection): readonly string[] {
     `MONITOR=${MAX_MONITORED}`,
     `CHATHISTORY=${MAX_LINES}`,
     'MSGREFTYPES=msgid,timestamp',
+    ...(door.uploadUrl ? [`soju.im/FILEHOST=${door.uploadUrl}${uploadToken}`] : []),
   ];
 }
 

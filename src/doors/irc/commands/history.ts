@@ -1,4 +1,4 @@
-/** The past: lines of a room or conversation, which conversations there are, and how far the person has read. */
+/** The past: lines of a room or conversation, the search, which conversations there are, and how far the person has read. */
 
 import { fold, isConversation } from '../../../chat/names';
 import type { MessageEvent, RoomEvent } from '../../../client/session/events';
@@ -7,7 +7,7 @@ import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Range, readLines } from '../history';
 import { type LogPlace, parseId } from '../ids';
-import type { Answer, Tags } from '../message';
+import { type Answer, parseTags, type Tags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
@@ -15,6 +15,8 @@ import { type Call, type Commands, roomIn } from './entry';
 
 /** The most lines that a client gets at once. */
 export const MAX_LINES = 500;
+/** How many lines a search gives, unless it asks for another number. */
+const DEFAULT_FOUND = 100;
 /** How many conversations are looked at for TARGETS. */
 const MAX_TARGETS = 200;
 
@@ -23,6 +25,11 @@ export const HISTORY_COMMANDS: Commands = {
     help: 'CHATHISTORY LATEST|BEFORE|AFTER|AROUND|BETWEEN|TARGETS …: lines from the past',
     least: 1,
     run: chatHistory,
+  },
+  SEARCH: {
+    help: 'SEARCH text=…;in=…;from=…;after=…;before=…;limit=…: the latest lines that match',
+    least: 1,
+    run: search,
   },
   MARKREAD: { help: 'MARKREAD #room|nick [timestamp=…]: how far you have read', run: markRead },
 };
@@ -53,6 +60,42 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
   const answers = entries.flatMap((entry) => entry.answers);
   reply.only(batchOf(connection, 'chathistory', [target], answers));
+}
+
+/** soju.im/search. */
+async function search(connection: Connection, { params, reply }: Call): Promise<void> {
+  const { server: source, capabilities } = connection;
+  const say = (command: string, code: string, why: string): Answer => ({
+    source,
+    command,
+    params: ['SEARCH', code, why],
+  });
+  const given = parseTags(params.join(' '));
+  const [since = 0, through] = ['after', 'before'].map((name) =>
+    given.has(name) ? toDate(given.get(name) ?? '').getTime() : undefined,
+  );
+  const limit = given.has('limit') ? Math.min(numberIn(given.get('limit')), MAX_LINES) : DEFAULT_FOUND;
+  if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
+    return reply.send(say('FAIL', 'INVALID_PARAMS', 'A time or number is not valid'));
+  const target = given.get('in') ?? '';
+  const room = target && (roomIn(target) ?? `@${target}`);
+  const filters = { from: given.get('from') ?? '', since, until: through === undefined ? 0 : through + 1 };
+  const found = await connection.session.ask({
+    type: 'search',
+    text: given.get('text') ?? '',
+    room,
+    before: 0,
+    limit,
+    filters,
+  });
+  if (found.type === 'error' && found.code !== 'no-such-room')
+    return reply.send(say('FAIL', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message));
+  const { lines = [], indexed } = found.type === 'found' ? found : {};
+  const answers = entriesOf(connection, lines.toReversed(), () => false).flatMap((entry) => entry.answers);
+  if (indexed !== undefined)
+    connection.write(say('WARN', 'INCOMPLETE', `The index is only ${indexed} % built; the latest lines are left out`));
+  if (capabilities.has('batch')) reply.only(batchOf(connection, 'soju.im/search', [], answers));
+  else for (const answer of answers) reply.send(answer);
 }
 
 /** What a client has missed in a room. In a batch, if it knows them: so bots can tell old commands from new ones. */

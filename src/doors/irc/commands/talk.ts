@@ -1,5 +1,6 @@
 /** Saying something: to rooms, to people, over several lines, and tags by themselves. */
 
+import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
 import type { LineKind } from '../../../chat/features/lines';
 import { refuseTags } from '../../../chat/features/lines';
@@ -86,9 +87,13 @@ function post(
       kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
     if (correction) return change(connection, correction, reply, target);
     const line = { text, kind, ...(marks !== '' && !unfit && { tags: marks, target: targetIn(name, own) }) };
-    const command: Command = isConversation(name)
+    const plainLine: Command = isConversation(name)
       ? { type: 'direct', nick: name.slice(1), ...line }
       : { type: 'say', room: name, ...line };
+    const upload = kind === 'message' ? uploadIn(text) : undefined;
+    const command: Command = upload
+      ? { type: 'share', room: name, text, ...upload, target: line.target, isLink: true }
+      : plainLine;
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
     if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
     if (unfit) {
@@ -99,6 +104,12 @@ function post(
     if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
   });
   connection.onPosted(reply, outcomes);
+}
+
+/** The first link of a file in a text. If that is the client's own upload, the line is the one that keeps it. */
+function uploadIn(text: string): { readonly file: string; readonly name: string } | undefined {
+  const [, file, name = ''] = /\/files\/([0-9a-f]{32})\/([\w.%~-]+)/.exec(text) ?? [];
+  return file === undefined ? undefined : { file, name: safeName(new URLSearchParams(`n=${name}`).get('n') ?? '') };
 }
 
 /** Posts an edit. Its event is the answer. */

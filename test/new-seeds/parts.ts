@@ -75,7 +75,7 @@ async function planted({ seed, signal }: Turn): Promise<readonly Finding[]> {
 
 /** The run that shows a planted bug has to become a short one. */
 async function shrinks(signal: AbortSignal): Promise<readonly Finding[]> {
-  const pattern = '**/search/shrinking.ts';
+  const pattern = '**/new-seeds/shrinking.ts';
   const { status, output } = await node([JEST, '--testMatch', pattern], signal);
   if (!status) return [];
   console.log(output);

@@ -1,0 +1,15 @@
+/** The files that the person is sending. The view reads them, and gives them to the session. Pure. */
+import { formatBytes } from '../../lib/format';
+import type { UploadEvent } from '../session/events';
+import type { ChatModel } from './model';
+
+export function onUpload(model: ChatModel, step: UploadEvent): ChatModel {
+  const { uploads } = model;
+  if (step.isOver) return { ...model, uploads: uploads.filter(({ id }) => id !== step.id) };
+  const at = uploads.findIndex(({ id }) => id === step.id);
+  return { ...model, uploads: at < 0 ? [...uploads, step] : uploads.with(at, step) };
+}
+
+export function uploadWords({ name, sent, bytes }: UploadEvent): string {
+  return `${Math.floor((100 * sent) / Math.max(1, bytes))} % of ${formatBytes(bytes)}: ${name}`;
+}

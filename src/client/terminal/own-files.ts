@@ -1,0 +1,72 @@
+/** Files on the person's own disk: those that they send, and those that they save. */
+import { constants, existsSync } from 'node:fs';
+import { open, rm, stat } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import path from 'node:path';
+import { safeName } from '../../chat/attachments';
+import { errorCode } from '../../lib/files';
+import { fileProblem } from '../../lib/system-errors';
+import type { FileToSend } from '../session/transfers';
+
+/** How many numbers are tried for a name that is taken. */
+const MAX_COPIES = 1000;
+
+/** A path as it is typed, or as a terminal pastes a file that is dropped on it: with `~`, quotes or backslashes. */
+export function pathOf(typed: string): string {
+  const bare = /^(['"])(.*)\1$/s.exec(typed)?.[2]?.replaceAll("'\\''", "'") ?? typed.replace(/\\(.)/g, '$1');
+  return existsSync(typed) ? typed : bare.replace(/^~(?=\/|$)/, homedir);
+}
+
+/** The file is opened for each part, so nothing has to be closed. @throws Error with one line for the person */
+export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'bytes' | 'read'>> {
+  const failed = (cause: unknown): never => {
+    throw new Error(fileProblem(file, 'cannot be read', cause));
+  };
+  const before = await stat(file).catch(failed);
+  if (!before.isFile())
+    throw new Error(
+      `${file}: not a file; ${before.isDirectory() ? 'pack the folder into one' : 'write it to one'} first`,
+    );
+  const read = async (offset: number, length: number) => {
+    const handle = await open(file, constants.O_RDONLY | constants.O_NONBLOCK).catch(failed);
+    try {
+      // A log may grow meanwhile.
+      if ((await handle.stat()).ino !== before.ino) throw new Error('it was replaced while it was sent');
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, offset);
+      return buffer.subarray(0, bytesRead);
+    } finally {
+      await handle.close();
+    }
+  };
+  await read(0, 0);
+  return { name: safeName(path.basename(file)), bytes: before.size, read };
+}
+
+/**
+ * Saves a file. It never replaces another one, and leaves no half.
+ * @param place a folder or a new file; '' for the folder of downloads, or else the current one
+ * @returns where it is @throws Error with one line for the person
+ */
+export async function saveFile(place: string, name: string, content: AsyncIterable<Uint8Array>): Promise<string> {
+  const downloads = process.env.XDG_DOWNLOAD_DIR || path.join(homedir(), 'Downloads');
+  const wanted = place || (existsSync(downloads) ? downloads : '.');
+  const isFolder = (await stat(wanted).catch(() => undefined))?.isDirectory();
+  const { name: start, ext } = path.parse(safeName(name));
+  for (let copy = 1; ; copy += 1) {
+    const file = path.resolve(wanted, isFolder ? `${start}${copy > 1 ? `-${copy}` : ''}${ext}` : '');
+    const handle = await open(file, 'wx').catch((cause) => {
+      if (errorCode(cause) !== 'EEXIST') throw new Error(fileProblem(file, 'cannot be written', cause));
+      if (!isFolder || copy === MAX_COPIES) throw new Error(`${file}: is there already; choose another name`);
+    });
+    if (!handle) continue;
+    try {
+      for await (const bytes of content) await handle.appendFile(bytes);
+      return file;
+    } catch (cause) {
+      await rm(file, { force: true });
+      throw new Error(`${name} was not saved: ${(cause as Error).message}`);
+    } finally {
+      await handle.close();
+    }
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * What a word is for the search, and where a text has what somebody looks for. The index and those who mark a match use the same
+ * rules. A change of them needs a new `VERSION` in database.ts.
+ */
+
+/** Scripts without spaces, and emoji. Each character of these is a word. */
+const SINGLE = String.raw`[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}ーｰ\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}\p{Extended_Pictographic}]`;
+const WORD = new RegExp(
+  String.raw`${SINGLE}[\u3099\u309aﾞﾟ]?|(?:(?!${SINGLE})[\p{L}\p{N}])(?:(?!${SINGLE})[\p{L}\p{N}\p{M}])*`,
+  'gu',
+);
+const ASCII_WORD = /[a-z\d]+/gi;
+const NOT_ASCII = /[^\0-\x7f]/;
+/** Accents, and the vowels that Hebrew and Arabic mostly leave out. The marks of other scripts tell words apart, and stay. */
+const ACCENTS =
+  /[\u0300-\u036f]|[\u0591-\u05c7]|[\u064b-\u065f]|\u0670|\u0640|[\ufe00-\ufe0f]|[^\p{L}\p{N}\p{M}\p{Extended_Pictographic}]/gu;
+/** Letters that Unicode does not take apart. */
+const PLAINER: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' };
+/** Only so many UTF-16 units of a word count. */
+const MAX_WORD_UNITS = 64;
+
+/** Words that have to follow each other. `isPrefix`: the last one may go on. */
+export interface Term {
+  readonly words: readonly string[];
+  readonly isPrefix: boolean;
+}
+
+/** From one offset in a text up to another, in UTF-16 units. */
+export type Range = readonly [from: number, to: number];
+
+/** The words of a text, in small letters and without accents. */
+export function wordsOf(text: string): readonly string[] {
+  if (NOT_ASCII.test(text)) return placedWords(text).map(({ word }) => word);
+  return (text.toLowerCase().match(ASCII_WORD) ?? []).map((word) => word.slice(0, MAX_WORD_UNITS));
+}
+
+function placedWords(text: string): readonly { readonly word: string; readonly from: number; readonly to: number }[] {
+  const found = Array.from(text.matchAll(NOT_ASCII.test(text) ? WORD : ASCII_WORD), ({ 0: written, index }) => {
+    return { word: folded(written), from: index, to: index + written.length };
+  });
+  return found.filter(({ word }) => word !== '');
+}
+
+function folded(written: string): string {
+  const start = written.slice(0, 4 * MAX_WORD_UNITS);
+  if (!NOT_ASCII.test(start)) return start.toLowerCase().slice(0, MAX_WORD_UNITS);
+  const bare = start.normalize('NFKD').toLowerCase().replace(ACCENTS, '').normalize('NFC');
+  const plain = bare.replace(/[ßæœøłđıς]/g, (letter) => PLAINER[letter] as string);
+  return plain.slice(0, MAX_WORD_UNITS).toWellFormed();
+}
+
+/** What stands in quotation marks has to be there as it is. Anything else may be the beginning of a word, if it has two letters. */
+export function termsOf(typed: string): readonly Term[] {
+  const terms = Array.from(typed.matchAll(/["“”„]([^"“”„]*)["“”„]?|[^\s"“”„]+/g), ([all, quoted]) => {
+    const words = wordsOf(quoted ?? all);
+    return { words, isPrefix: quoted === undefined && (words.at(-1)?.length ?? 0) > 1 };
+  });
+  return terms.filter(({ words }) => words.length > 0);
+}
+
+/** For each term, where the text has it. */
+export function placesOf(terms: readonly Term[], text: string): readonly (readonly Range[])[] {
+  const all = terms.length === 0 ? [] : placedWords(text);
+  return terms.map(({ words, isPrefix }) => {
+    const isAt = (word: string, offset: number, at: number) =>
+      isPrefix && offset === words.length - 1
+        ? all[at + offset]?.word.startsWith(word)
+        : all[at + offset]?.word === word;
+    const ranges: Range[] = [];
+    for (const [at, { from }] of all.entries()) {
+      if (words.every((word, offset) => isAt(word, offset, at)))
+        ranges.push([from, all[at + words.length - 1]?.to ?? from]);
+    }
+    return ranges;
+  });
+}
+
+/** What a line is found by: its text, and the name of its file. */
+export function searchedText(text: string, fileName: string | undefined): string {
+  return fileName === undefined ? text : `${text} ${fileName}`;
+}

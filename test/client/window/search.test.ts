@@ -1,0 +1,90 @@
+/** The search and files in the window. */
+import type { FoundEvent } from '../../../src/client/session/events';
+import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { message, Story, TIME } from './window-model';
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles and links
+const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
+const styled = (story: Story) => view(story.state, UNICODE_GLYPHS).conversation;
+const rows = (story: Story) => styled(story).map(bare).filter(Boolean);
+const questions = (story: Story) =>
+  story.effects().flatMap((effect) => (effect.type === 'ask' ? [effect.question] : []));
+
+function found(positions: readonly number[], more: Partial<FoundEvent> = {}): FoundEvent {
+  const text = `${'far before '.repeat(20)}green tea`;
+  const lines = positions.map((position) => ({
+    ...message({ room: 'dev', position, text, time: TIME - 9e7 }),
+    matches: [[226, 229] as const],
+  }));
+  return { type: 'found', id: 'search 0 tea', room: '', text: 'tea', before: 0, lines, ...more };
+}
+
+function searching(): Story {
+  const story = Story.online().hear(message({ room: 'dev', index: 1, position: 9 }));
+  story.effects();
+  return story.enter('/search tea');
+}
+
+test('results have room, date and the match marked; Enter goes there, and /search comes back', () => {
+  const story = searching();
+  expect(questions(story)).toEqual([{ type: 'search', room: '', text: 'tea', before: 0, limit: 20 }]);
+  story.hear(found([50, 30])).press('down');
+  expect(rows(story).slice(1)).toEqual([
+    '  2026-11-22 #dev bob: …far before green tea',
+    '> 2026-11-22 #dev bob: …far before green tea',
+    '  2 lines for tea',
+  ]);
+  expect(styled(story)[1]).toContain(`${SGR.reverse}tea`);
+  expect(questions(story.press('return'))).toMatchObject([{ type: 'place', room: 'dev', position: 30 }]);
+  expect(rows(story.enter('/search'))[2]).toMatch(/^>/);
+  story.happen({ type: 'mouse', mouse: { type: 'click', row: 2, column: 30 }, time: TIME });
+  expect(questions(story)).toMatchObject([{ type: 'place', position: 50 }]);
+});
+
+test('at the last result older ones are fetched, and answers to an earlier search count for nothing', () => {
+  const story = searching().hear(found([50, 30], { before: 30 }));
+  story.effects();
+  expect(questions(story.press('down', 'down'))).toMatchObject([{ before: 30 }]);
+  story.hear(found([20], { id: 'search 30 tea' }));
+  expect(story.chat.search?.lines).toHaveLength(3);
+  expect(rows(story.enter('/search milk').hear(found([1]))).slice(1)).toEqual(['  searching']);
+});
+
+test('an index that is behind is told, and an error is not hidden behind the results', () => {
+  expect(rows(searching().hear(found([], { indexed: 40 })))[1]).toContain('the index is only 40 % built');
+  const failed = searching().hear({
+    type: 'error',
+    id: 'search 0 tea',
+    code: 'bad-text',
+    message: 'has: takes file or link',
+  });
+  expect(rows(failed).at(-1)).toContain('has: takes file or link');
+});
+
+test('a file has its name, its size and a link; /save and /open mean the last one', () => {
+  const file = { id: 'f'.repeat(32), name: '__init__.py', bytes: 2048, type: '', url: 'https://a.example/files/f/x' };
+  const story = Story.online().hear(message({ index: 2, text: file.name, file }), message({ index: 3, text: 'later' }));
+  expect(
+    rows(story)
+      .slice(-3, -1)
+      .map((row) => row.trim()),
+  ).toEqual(['09:10 ✓ bob: __init__.py 2 KB, /save or /open', `┊ ${file.url}`]);
+  story.effects();
+  expect(story.enter('/save ~/my files').enter('/open').effects()).toEqual([
+    { type: 'save', file, path: '~/my files' },
+    { type: 'open-link', address: file.url },
+  ]);
+  expect(rows(story.enter('/save #3')).at(-1)).toContain('there is no such file in view');
+});
+
+test('an upload shows its progress, and /cancel stops it', () => {
+  const step = { type: 'upload', id: 'upload 1', file: '', name: 'a.png', sent: 1024, bytes: 4096 } as const;
+  const story = Story.online().hear(step);
+  const status = () => bare(view(story.state, UNICODE_GLYPHS).status);
+  expect(status()).toContain('sending 25 % of 4 KB: a.png (/cancel)');
+  story.effects();
+  expect(story.enter('/cancel').effects()).toEqual([{ type: 'cancel', id: 'upload 1' }]);
+  story.hear({ ...step, isOver: true });
+  expect(status()).not.toContain('sending');
+});
