@@ -1,6 +1,9 @@
 /** `npm run bench`: measures a cluster of its own on this machine, and prints what it saw. */
+
 import { Command, Option } from 'commander';
 import { compareWith, showAgainst } from './against';
+import { measureCrowd, showCrowd } from './crowd';
+import { WAYS, type Way } from './crowd/chats';
 import { endWith } from './lib/command';
 import { measure, WORKLOADS } from './measure';
 import { checkPeers } from './peers';
@@ -10,6 +13,9 @@ interface Flags {
   readonly workload: string;
   readonly clients: number;
   readonly rooms?: number;
+  readonly members: number;
+  readonly every: number;
+  readonly way: Way;
   readonly window: number;
   readonly size: number;
   readonly seconds: number;
@@ -24,7 +30,7 @@ interface Flags {
 
 /** What a workload has other defaults for. */
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
-  clients: { clients: 10_000 },
+  crowd: { clients: 2000, rooms: 3 },
   balancers: { window: 1 },
 };
 /** Short turns, and many: what the machine does meanwhile hits both builds alike. */
@@ -34,9 +40,20 @@ const ALONE = { clients: 1, window: 1 };
 
 const command = new Command('bench')
   .description('Measures a cluster of its own, clients included, on this machine.')
-  .addOption(new Option('--workload <name>').choices(Object.keys(WORKLOADS)).default('throughput'))
-  .option('--clients <n>', 'clients, all in one process; in some more for the workload clients: 10000', Number, 8)
-  .option('--rooms <n>', 'rooms that the clients share out; one for each of them, for delivery one for all', Number)
+  .addOption(new Option('--workload <name>').choices([...Object.keys(WORKLOADS), 'crowd']).default('throughput'))
+  .option('--clients <n>', 'clients, all in one process; 2000 in a crowd', Number, 8)
+  .option(
+    '--rooms <n>',
+    'rooms that the clients share out; one for each of them, for delivery one for all. In a crowd, those of each: 3',
+    Number,
+  )
+  .option('--members <n>', 'in a crowd: people in a room', Number, 50)
+  .option('--every <seconds>', 'in a crowd: how often each of them posts', Number, 20)
+  .addOption(
+    new Option('--way <way>', 'how a crowd comes in: as IRC guests, with IRC passwords, or as pages')
+      .choices(WAYS)
+      .default('irc'),
+  )
   .option('--window <n>', 'posts of each client that are sent and not acknowledged', Number, 128)
   .option('--size <bytes>', 'bytes of a post', Number, 100)
   .option('--seconds <n>', 'seconds of each run; with --against 1.5', Number, 10)
@@ -44,7 +61,7 @@ const command = new Command('bench')
   .option('--kills <n>', 'how often failover kills the leader, and balancers a balancer', Number, 20)
   .addOption(new Option('--servers <n>').choices(['1', '3', '5', '7']).argParser(Number).default(3))
   .addOption(new Option('--storage <kind>').choices(['disk', 'memory']).default('disk'))
-  .option('--peers', 'etcd, NATS and RabbitMQ beside it, where they are installed')
+  .option('--peers', 'etcd, NATS and RabbitMQ beside it, or Ergo for a crowd, where they are installed')
   .option('--against <commit>', 'build that commit too, load both in turns, and print the ratios')
   .option('--json', 'one JSON object a line')
   .parse();
@@ -52,11 +69,12 @@ const command = new Command('bench')
 endWith(run(settingsOf(command)));
 
 async function run(flags: Flags): Promise<void> {
-  if (flags.peers) checkPeers(flags);
   const load = { ...flags, rooms: flags.rooms ?? (flags.workload === 'delivery' ? 1 : flags.clients) };
   const print = <Result>(result: Result, show: (result: Result) => string) => {
     process.stdout.write(`${flags.json ? JSON.stringify(result) : show(result)}\n`);
   };
+  if (flags.workload === 'crowd') return print(await measureCrowd(load), showCrowd);
+  if (flags.peers) checkPeers(flags);
   if (flags.against !== undefined) return print(await compareWith(flags.against, load), showAgainst);
   print(await measure(load), showResult);
 }
@@ -64,9 +82,9 @@ async function run(flags: Flags): Promise<void> {
 /** What was said; else what the workload has as its default, else what all have. */
 function settingsOf(said: Command): Flags {
   const flags = said.opts<Flags>();
-  const defaults = { ...DEFAULTS[flags.workload], ...(flags.against && IN_TURNS) };
+  const defaults = { ...DEFAULTS[flags.workload], ...(flags.against && flags.workload !== 'crowd' && IN_TURNS) };
   const own = Object.entries(defaults).filter(([name]) => {
-    return said.getOptionValueSource(name) === 'default';
+    return said.getOptionValueSource(name) !== 'cli';
   });
   return { ...flags, ...Object.fromEntries(own), ...(flags.workload === 'latency' && ALONE) };
 }

@@ -1,7 +1,6 @@
 /** One measurement: a workload on a cluster of its own, and beside it what bare sockets do. */
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
-import { clients } from './clients';
 import { balancers, failover } from './failover';
 import { flood } from './flood';
 import { BenchCluster } from './lib/cluster';
@@ -21,14 +20,13 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   failover,
   balancers,
   flood,
-  clients,
 };
 
 /** Those of them that post without pause: there is a ceiling to each. */
 const STEADY: readonly string[] = ['throughput', 'latency', 'delivery'];
 
 /** Those whose clients post at a pace of their own, whatever is outstanding. */
-const PACED: readonly string[] = ['clients', 'flood'];
+const PACED: readonly string[] = ['flood'];
 
 export interface Measurement extends Omit<WorkloadSettings, 'warmUpSeconds' | 'progress'> {
   readonly servers: number;
@@ -39,11 +37,14 @@ export interface Measurement extends Omit<WorkloadSettings, 'warmUpSeconds' | 'p
 }
 
 const WARM_UP_SECONDS = 3;
+/** The compiler needs about 12,000 posts, and these come one at a time. */
+const LATENCY_WARM_UP_SECONDS = 25;
 
 /** Leaves nothing behind. */
 export async function measure(measurement: Measurement): Promise<Result> {
   const { workload, servers, storage, clients, rooms, window, size, runs, kills } = measurement;
-  const settings = { ...measurement, warmUpSeconds: WARM_UP_SECONDS, progress };
+  const warmUpSeconds = workload === 'latency' ? LATENCY_WARM_UP_SECONDS : WARM_UP_SECONDS;
+  const settings = { ...measurement, warmUpSeconds, progress };
   const figures = await ofProduct(measurement, settings);
   // What it could be at most, on the same machine a moment later.
   const most = STEADY.includes(workload) ? await ceiling(settings) : {};

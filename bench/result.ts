@@ -37,15 +37,6 @@ export interface Result extends MeasuredLoad {
   readonly ceilingP99Ms?: Figure;
   readonly ceilingDeliveriesPerSec?: Figure;
   readonly ceilingServerCpuSecPer100k?: Figure;
-  /** Processor time of the servers and the balancer, of the clients, and how much more the former is than with a few. */
-  readonly cpuSecPer100k?: Figure;
-  readonly loadCpuSecPer100k?: Figure;
-  readonly cpuRatio?: Figure;
-  /** Clients that each server has: over the servers, not over the runs. */
-  readonly attachedPerServer?: Figure;
-  /** Resident, of the servers and the balancer, and of the processes that the clients are in. */
-  readonly memoryMb?: Figure;
-  readonly loadMemoryMb?: Figure;
   /** Posts that were acknowledged, and found in the log once, where they were said to be. */
   readonly verified?: Figure;
   readonly longestGapMs?: Figure;

@@ -5,7 +5,16 @@
  */
 'use strict';
 const { spawnSync } = require('node:child_process');
-const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');
+const {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} = require('node:fs');
 const path = require('node:path');
 
 const root = path.join(__dirname, '..');
@@ -39,6 +48,18 @@ function writeImports(folder) {
   writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ type: 'commonjs', imports }));
 }
 
+function bundleZod(folder) {
+  const licence = readFileSync(path.join(path.dirname(require.resolve('zod/package.json')), 'LICENSE'), 'utf8');
+  require('esbuild').buildSync({
+    entryPoints: [path.join(root, 'src/lib/zod.ts')],
+    outfile: path.join(folder, 'lib/zod.js'),
+    banner: { js: `/*! zod\n${licence}*/` },
+    bundle: true,
+    minify: true,
+    platform: 'node',
+  });
+}
+
 function build() {
   const began = new Date();
   const next = path.join(root, `dist-${process.pid}`);
@@ -49,6 +70,7 @@ function build() {
       process.exitCode = spawnSync(process.execPath, step, { stdio: 'inherit' }).status ?? 1;
       if (process.exitCode !== 0) return;
     }
+    bundleZod(next);
     writeImports(next);
     utimesSync(path.join(next, MAIN), began, began);
     if (existsSync(dist)) renameSync(dist, last);

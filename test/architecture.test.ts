@@ -50,11 +50,11 @@ describe('a rule sees what breaks it', () => {
       'only session/, model/, commands/, text/',
     ],
     ['client/model/room.ts', `import type { Editor } from '../terminal/input/editor';`, 'what the page shares may not'],
-    ['balancer/core.ts', `import { createPeerCodec } from '../wire/peer';`, 'only frames of wire'],
+    ['balancer/core.ts', `import { createPeerCodec } from '../wire/peer';`, 'only frames, bundles of wire'],
     [
       'balancer/core.ts',
       `import type { PeerEnvelope } from '../wire/peer';`,
-      'balancer may import only frames of wire',
+      'balancer may import only frames, bundles of wire',
     ],
     [
       'client/session/session.ts',
@@ -82,7 +82,7 @@ describe('a rule sees what breaks it', () => {
     ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in transport/'],
     ['storage/records.ts', `import { Packr } from 'msgpackr';`, 'msgpackr lives in wire/'],
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
-    ['wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
+    ['wire/peer.ts', `import { z } from 'zod';`, 'zod lives in lib/zod.ts'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
   ])('%s: %s', (name, text, expected) => {
     expect(violationsOf({ path: name, text }).join('\n')).toContain(expected);

@@ -60,7 +60,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   keys: { lib: 'all', config: 'all', transport: ['security'] },
   history: { lib: 'all', chat: WHAT_IS_SAID, storage: ['storage', 'work'] },
-  balancer: { lib: 'all', wire: ['frames'], transport: 'types', config: 'types' },
+  balancer: { lib: 'all', wire: ['frames', 'bundles'], transport: 'types', config: 'types' },
   'data-folder': {
     lib: 'all',
     paxos: ['ballot'],
@@ -93,7 +93,13 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: NAMES_AND_SAID,
   },
   // Each of a door's people is a client. What doors share knows no protocol, and IRC and the web do not know each other.
-  doors: { lib: 'all', client: ['session/chat-session', 'session/client', 'session/invitations'], chat: ['names'] },
+  doors: {
+    lib: 'all',
+    client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
+    chat: ['names'],
+    wire: ['bundles', 'frames'],
+    transport: 'types',
+  },
   'doors/irc': {
     lib: 'all',
     doors: 'all',
@@ -192,7 +198,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'node-sqlite3-wasm': ['search/database.ts'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
-  zod: ['config/', 'keys/', 'backup/', 'transfer/'],
+  zod: ['lib/zod.ts'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/terminal/'],
   'markdown-it': ['client/text/markdown.ts'],

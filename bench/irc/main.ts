@@ -1,36 +1,23 @@
 /**
  * `npm run bench:irc`: what the door for IRC clients costs. How long a line takes from one IRC client to another, compared with two
- * clients of the chat, in turns on the same cluster; and the memory of the door for each of many users.
+ * clients of the chat, in turns on the same cluster; and how long while others abuse the door.
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Command } from 'commander';
 import type { ClientEvent } from '../../src/client/session/events';
 import { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
 import { quantile } from '../lib/figures';
 import { freePorts } from '../lib/ports';
-import { cpuMsOf, residentMbOf } from '../lib/usage';
+import { residentMbOf } from '../lib/usage';
 
 const TURNS = 20;
 const LINES_A_TURN = 25;
 /** Lines before the first one that counts: a process that has just started is slow. */
 const FIRST_LINES = 200;
-/** Users come in groups of this size, and each group shares a room. */
-const GROUP = 100;
-/** How long the door has to come to rest before its memory counts. */
-const REST_MS = 5000;
-
-const flags = new Command('bench:irc')
-  .description('Measures the door for IRC clients, on a cluster of its own on this machine.')
-  .option('--users <n>', 'how many users', Number, 2000)
-  .option('--abuse', 'instead of many users: a flood, a client that does not read, and 10,000 silent connections')
-  .parse()
-  .opts<{ users: number; abuse?: boolean }>();
-
 endWith(run());
 
 async function run(): Promise<void> {
@@ -40,8 +27,7 @@ async function run(): Promise<void> {
   try {
     const say = await ircPair(port);
     await compareLatency(cluster, say);
-    if (flags.abuse) await measureAbuse(door, port, say);
-    else await measureUsers(door, port, say);
+    await measureAbuse(door, port, say);
   } finally {
     await cluster.signal('door', 'SIGTERM');
     await cluster.stop();
@@ -152,40 +138,6 @@ async function measureAbuse(door: ChildProcess, port: number, say: Say): Promise
   for (let count = 0; count < 10_000; count += 1) await dial(port);
   await user(port, 'latecomer');
   await report('10,000 silent connections, and somebody got in after them');
-}
-
-async function measureUsers(door: ChildProcess, port: number, say: Say): Promise<void> {
-  const memory = () => sumOf(door, residentMbOf);
-  const before = memory();
-  const users: User[] = [];
-  for (let from = 0; from < flags.users; from += GROUP) {
-    progress(`${from} of ${flags.users} users`);
-    const group = Array.from({ length: Math.min(GROUP, flags.users - from) }, (_, at) =>
-      user(port, `user-${from + at}`),
-    );
-    for (const { socket, until } of await Promise.all(group)) {
-      users.push({ socket, until });
-      socket.write(`JOIN #room-${from}\r\n`);
-      await until(' 366 ');
-    }
-  }
-  progress('waiting until the door is at rest');
-  await sleep(REST_MS);
-  const cpuMs = sumOf(door, cpuMsOf);
-  await sleep(REST_MS);
-  const busy = Math.round((100 * (sumOf(door, cpuMsOf) - cpuMs)) / REST_MS);
-  progress('');
-  const each = (1000 * (memory() - before)) / flags.users;
-  process.stdout.write(
-    `${flags.users} users: ${memory().toFixed(0)} MB in all, ${each.toFixed(0)} kB for each, ${busy} % of a core at rest\n`,
-  );
-  const killedMs = performance.now();
-  process.kill(processesOf(door)[1], 'SIGKILL');
-  await say('after the kill');
-  await Promise.all(users.map(({ socket, until }) => socket.write('PING back\r\n') && until(' PONG ')));
-  process.stdout.write(
-    `the worker is killed: all are served again after ${((performance.now() - killedMs) / 1000).toFixed(1)} s\n`,
-  );
 }
 
 interface User {

@@ -68,7 +68,9 @@ export class RealCluster {
     const basePort = await freePorts(2 * (servers + balancers));
     const words = [`--servers=${servers}`, `--balancers=${balancers}`, `--base-port=${basePort}`, ...flags];
     if (this.isOpen) words.push('--open');
-    await promisify(execFile)(process.execPath, [BIN, 'init', ...words, '--out', this.folder], { env: process.env });
+    await promisify(execFile)(process.execPath, [this.bin, 'init', ...words, '--out', this.folder], {
+      env: process.env,
+    });
   }
 
   /** The configuration as the file has it now. */

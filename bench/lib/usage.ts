@@ -35,3 +35,14 @@ export function writtenBytesOn(folder: string): number {
     return Number.NaN;
   }
 }
+
+/** The same, with what several processes share divided between them (PSS). */
+export function proportionalMbOf(pid: number): number {
+  return Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1] ?? 0) / 1024;
+}
+
+/** A process, its children, their children, and so on. */
+export function familyOf(pid: number): readonly number[] {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+  return [pid, ...children.flatMap((child) => familyOf(Number(child)))];
+}

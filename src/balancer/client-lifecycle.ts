@@ -1,10 +1,12 @@
 /** Handles clients that arrive, stay, leave, or stop reading. */
+
 import type { PeerKey } from '../transport/transport';
 import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
 import { type BalancerLimits, FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from './limits';
+import { isChannel } from './links';
 import type { Placement } from './placement';
 import type { Startup } from './startup';
 
@@ -47,7 +49,7 @@ export class ClientLifecycle {
     // If the client had stopped reading, `onRead` may just have given it a new attachment. Then an answer about the old one is
     // pointless.
     const wasStalled = client?.stalled;
-    if (client && hasRead) this.onRead(client);
+    if (hasRead) for (const reader of client ? [client] : this.clients.onLink(peer)) this.onRead(reader);
     if (wasStalled) return;
     if (client?.attachment === attachment) this.out.token(peer, 'pong');
     else this.out.answer(peer, { type: 'unknown' });
@@ -65,6 +67,7 @@ export class ClientLifecycle {
     this.placement.void(client);
     this.slowClients.remove(client);
     this.clients.remove(client);
+    if (isChannel(client.peer)) this.flow.onChannel(client.account, -1);
   }
 
   /** The client does not read. Its attachment ends, and nothing more is queued for it. */
@@ -112,7 +115,10 @@ export class ClientLifecycle {
   private stall(client: Client, nowMs: number): void {
     if (client.stalled) return;
     this.slowClients.add(client, nowMs);
-    if (!this.flow.hasCaughtUp(client.account)) this.out.token(client.peer, 'check');
+    const { peer, account } = client;
+    // One is enough for all clients of a link.
+    const isAsked = isChannel(peer) && account.checked === account.sent;
+    if (!isAsked && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
   }
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {
@@ -127,7 +133,8 @@ export class ClientLifecycle {
   }
 
   private admit(peer: PeerKey, previous: number, nowMs: number): Client {
-    const client = this.clients.add(this.flow.of(peer), nowMs);
+    const client = this.clients.add(this.flow.of(peer), nowMs, peer);
+    if (isChannel(peer)) this.flow.onChannel(client.account, 1);
     if (previous === 0) return client;
     const keepsPlace = this.startup.keepsPlaces(nowMs);
     client.home = keepsPlace ? previous : 0;

@@ -1,8 +1,11 @@
 /** The clients that the balancer knows, and the server that each is attached to. */
+
+import { addTo, removeFrom } from '../lib/multimap';
 import type { PeerKey } from '../transport/transport';
 import type { Attachment, AttachReason } from '../wire/frames';
 import type { Account } from './flow-control';
 import { FIRST_RETRY_MS } from './limits';
+import { isChannel } from './links';
 
 export interface Client {
   readonly peer: PeerKey;
@@ -29,6 +32,9 @@ const MAX_ATTACHMENT = 0xffff_ffff;
 export class Clients {
   private readonly byPeer = new Map<PeerKey, Client>();
   private readonly byAttachment = new Map<Attachment, Client>();
+  /** Those with a connection of their own. The others are here as long as their link is. */
+  private readonly connected = new Set<Client>();
+  private readonly byLink = new Map<PeerKey, Set<Client>>();
   private readonly byServer = new Map<number, Set<Client>>();
 
   /**
@@ -58,23 +64,26 @@ export class Clients {
     return [...(this.byServer.get(server) ?? [])];
   }
 
+  onLink(connection: PeerKey): readonly Client[] {
+    return [...(this.byLink.get(connection) ?? [])];
+  }
+
   waiting(): readonly Client[] {
     return [...this.byPeer.values()].filter((client) => client.attachment === 0 && !client.stalled);
   }
 
   silentSince(beforeMs: number): readonly Client[] {
     const silent: Client[] = [];
-    for (const client of this.byPeer.values()) if (client.lastHeardMs < beforeMs) silent.push(client);
+    for (const client of this.connected) if (client.lastHeardMs < beforeMs) silent.push(client);
     return silent;
   }
 
   /** The balancer itself was not listening for `ms`. That does not count as silence. */
   ignorePause(ms: number, nowMs: number): void {
-    for (const client of this.byPeer.values()) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
+    for (const client of this.connected) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
   }
 
-  add(account: Account, nowMs: number): Client {
-    const { peer } = account;
+  add(account: Account, nowMs: number, peer = account.peer): Client {
     const client: Client = {
       peer,
       account,
@@ -88,6 +97,8 @@ export class Clients {
       pauseMs: FIRST_RETRY_MS,
     };
     this.byPeer.set(peer, client);
+    if (isChannel(peer)) addTo(this.byLink, account.peer, client);
+    else this.connected.add(client);
     return client;
   }
 
@@ -117,5 +128,7 @@ export class Clients {
   remove(client: Client): void {
     this.detach(client);
     this.byPeer.delete(client.peer);
+    this.connected.delete(client);
+    removeFrom(this.byLink, client.account.peer, client);
   }
 }

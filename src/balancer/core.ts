@@ -4,21 +4,28 @@
  * servers and clients register again.
  *
  * This file receives all events and passes messages on. `client-lifecycle.ts` and `server-lifecycle.ts` handle who
- * comes and goes, `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
+ * comes and goes, `links.ts` the clients of doors. `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
  */
+
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../transport/transport';
+import type { Bundle, Parcel } from '../wire/bundles';
+import { bytesOf } from '../wire/bundles';
 import type { Addressee, Attachment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../wire/frames';
+import { decodeClient } from '../wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
-import type { BalancerEffect, Recipient } from './effects';
+import type { BalancerEffect } from './effects';
 import { EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
 import { type BalancerLimits, DROPPED_BYTES, DROPS_BEFORE_REST, LONGEST_REST_MS, REST_MS } from './limits';
+import { channelKey, Links } from './links';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';
 import { Startup } from './startup';
+
+const NO_PAYLOAD = new Uint8Array(0);
 
 export interface BalancerOptions {
   readonly cluster: string;
@@ -44,6 +51,9 @@ export interface BalancerFigures extends BalancerInfo {
 export class Balancer {
   private readonly flow: FlowControl;
   private readonly frameLimiter: FrameLimiter;
+  /** Limits what each link sends for channels without a client. */
+  private readonly newcomers: FrameLimiter;
+  private readonly links = new Links();
   private readonly out: EffectQueue;
   private readonly servers: Servers;
   private readonly clients: Clients;
@@ -65,7 +75,12 @@ export class Balancer {
     const { cluster, serverIds, instance, limits } = options;
     this.flow = new FlowControl(limits, options.newToken);
     this.frameLimiter = new FrameLimiter(limits);
-    this.out = new EffectQueue(this.flow);
+    this.newcomers = new FrameLimiter({
+      ...limits,
+      framesPerSec: 4 * limits.framesPerSec,
+      framesAtOnce: limits.framesAtOnce + 4 * limits.clients,
+    });
+    this.out = new EffectQueue(this.flow, this.links);
     const { out, flow } = this;
     this.servers = new Servers(cluster, serverIds, instance);
     this.clients = new Clients(Number.parseInt(instance.slice(8), 16));
@@ -84,13 +99,69 @@ export class Balancer {
     nowMs: number,
   ): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
+    this.onFrame(peer, frame, payload, nowMs);
+    return this.out.take();
+  }
+
+  /** A message from the link of a door. */
+  onBundle(connection: PeerKey, bundle: Bundle, nowMs: number): readonly BalancerEffect[] {
+    this.ignoreOwnPause(nowMs);
+    const { link, number, parcels } = bundle;
+    const isNext = this.links.accepts(connection, bundle, nowMs);
+    if (isNext && parcels.length > 0) {
+      if (!parcels.every((parcel) => this.onParcel(connection, parcel, nowMs))) this.endLink(connection);
+      return this.out.take();
+    }
+    if (!isNext) this.endLink(connection);
+    const pace = this.frameLimiter.onFrame(
+      connection,
+      parcels.reduce((bytes, parcel) => bytes + bytesOf(parcel), 0),
+      nowMs,
+    );
+    if (pace !== 'ok') this.onTooFast(connection, NO_PAYLOAD, 'drop', nowMs);
+    // A link begins with a heartbeat.
+    else if (isNext || (number === 1 && parcels.length === 0)) {
+      if (!isNext) this.links.begin(connection, link, nowMs);
+      this.out.beat(connection);
+      if (this.mayBeCutOff(nowMs)) this.out.answer(connection, { type: 'info', info: this.info(nowMs) });
+    } else this.out.refuseLink(connection, link);
+    return this.out.take();
+  }
+
+  /** Whether links have something to get. Then call `flush` at the end of this turn of the event loop. */
+  get hasGathered(): boolean {
+    return this.links.hasGathered;
+  }
+
+  flush(): readonly BalancerEffect[] {
+    return this.links.take().map((one) => ({ type: 'toLink', ...one }));
+  }
+
+  /** @returns false if the link sends more that is of no client than a door would */
+  private onParcel(connection: PeerKey, { routes, payload }: Parcel, nowMs: number): boolean {
+    // Only the balancer sends a payload to many.
+    const [first, second] = routes;
+    if (!first || second) return false;
+    const peer = channelKey(connection, first.channel);
+    const client = this.clients.ofPeer(peer);
+    if (!client && this.newcomers.onFrame(connection, payload.length, nowMs) !== 'ok') return false;
+    const frame = decodeClient(first.route);
+    if (client && first.route.length === 0) this.clientLifecycle.forget(client);
+    // A channel without a client was told so already.
+    else if (client || frame?.type === 'hello') this.onFrame(peer, frame, payload, nowMs);
+    return true;
+  }
+
+  private endLink(connection: PeerKey): void {
+    for (const client of this.clients.onLink(connection)) this.clientLifecycle.forget(client);
+    this.links.end(connection);
+  }
+
+  private onFrame(peer: PeerKey, frame: ClientFrame | undefined, payload: Uint8Array, nowMs: number): void {
     const client = this.clients.ofPeer(peer);
     if (client) client.lastHeardMs = nowMs;
     const pace = this.frameLimiter.onFrame(peer, payload.length, nowMs);
-    if (pace !== 'ok') {
-      this.onTooFast(peer, payload, pace, nowMs);
-      return this.out.take();
-    }
+    if (pace !== 'ok') return this.onTooFast(peer, payload, pace, nowMs);
     switch (frame?.type) {
       case 'hello':
         this.clientLifecycle.onHello(peer, frame, nowMs);
@@ -114,7 +185,6 @@ export class Balancer {
       default:
         this.onBadFrame('a client', nowMs);
     }
-    return this.out.take();
   }
 
   /** A message from a server. `frame` is undefined if it could not be decoded. */
@@ -143,6 +213,7 @@ export class Balancer {
     reason: 'gone' | 'full',
     nowMs: number,
   ): readonly BalancerEffect[] {
+    if (side === 'client') this.endLink(peer);
     if (side === 'server') {
       // Does nothing for `full`: a server that does not read is soon silent too. Clients repeat requests that get no answer.
       const server = this.servers.ofPeer(peer);
@@ -173,6 +244,8 @@ export class Balancer {
   tick(nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     this.serverLifecycle.tick(nowMs);
+    for (const connection of this.links.silentSince(nowMs - this.options.limits.clientDeadAfterMs))
+      this.endLink(connection);
     this.clientLifecycle.tick(nowMs);
     return this.out.take();
   }
@@ -229,6 +302,7 @@ export class Balancer {
     if (pausedMs < this.options.limits.deadAfterMs / 2) return;
     this.servers.ignorePause(pausedMs, nowMs);
     this.clients.ignorePause(pausedMs, nowMs);
+    this.links.ignorePause(pausedMs, nowMs);
     this.startup.onAway(nowMs);
   }
 
@@ -245,8 +319,7 @@ export class Balancer {
     payload: Uint8Array,
     nowMs: number,
   ): void {
-    const clients: Client[] = [];
-    const to: Recipient[] = [];
+    const readers: [Client, Addressee][] = [];
     for (const addressee of addressees) {
       const { attachment } = addressee;
       const client = this.clients.ofAttachment(attachment);
@@ -256,11 +329,10 @@ export class Balancer {
       } else if (this.flow.isFull(client.account)) {
         this.clientLifecycle.onFull(client, nowMs);
       } else {
-        clients.push(client);
-        to.push({ peer: client.peer, addressee });
+        readers.push([client, addressee]);
       }
     }
-    if (to.length > 0) this.out.payload(clients, to, payload);
+    this.out.payload(readers, payload);
   }
 
   /** The server ended the attachment. The client has to say hello again. */

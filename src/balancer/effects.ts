@@ -1,8 +1,13 @@
 /** What the balancer's core wants done. `process.ts` carries it out, in order. */
+
+import { pushTo } from '../lib/multimap';
 import type { PeerKey } from '../transport/transport';
+import { type Bundle, bytesOf, type Parcel } from '../wire/bundles';
 import type { Addressee, Attachment, ToClientFrame, ToServerFrame } from '../wire/frames';
+import { encodeToClient } from '../wire/frames';
 import type { Client } from './clients';
-import type { FlowControl } from './flow-control';
+import type { Account, FlowControl } from './flow-control';
+import { channelOf, connectionOf, isChannel, type Links } from './links';
 
 export type BalancerEffect =
   | { readonly type: 'toClient'; readonly peer: PeerKey; readonly frame: ToClientFrame }
@@ -16,6 +21,7 @@ export type BalancerEffect =
     }
   /** A server's message for these clients, unread. */
   | { readonly type: 'payloadToClients'; readonly to: readonly Recipient[]; readonly payload: Uint8Array }
+  | { readonly type: 'toLink'; readonly peer: PeerKey; readonly bundle: Bundle }
   /** Stop reading from clients for a moment, because they sent too much that had to be dropped. */
   | { readonly type: 'rest'; readonly ms: number }
   /** Clients are given servers from now on. */
@@ -27,10 +33,15 @@ export interface Recipient {
   readonly addressee: Addressee;
 }
 
+const NO_PAYLOAD = new Uint8Array(0);
+
 export class EffectQueue {
   private effects: BalancerEffect[] = [];
 
-  constructor(private readonly flow: FlowControl) {}
+  constructor(
+    private readonly flow: FlowControl,
+    private readonly links: Links,
+  ) {}
 
   push(effect: BalancerEffect): void {
     this.effects.push(effect);
@@ -38,7 +49,9 @@ export class EffectQueue {
 
   toClient(peer: PeerKey, frame: ToClientFrame): void {
     this.flow.onSent(this.flow.of(peer), 0);
-    this.effects.push({ type: 'toClient', peer, frame });
+    if (!isChannel(peer)) return this.push({ type: 'toClient', peer, frame });
+    const routes = [{ channel: channelOf(peer), route: encodeToClient(frame) }];
+    this.links.add(connectionOf(peer), { routes, payload: NO_PAYLOAD });
   }
 
   /** Answers a request that anybody may repeat at will. A peer that does not read gets no answers. */
@@ -53,15 +66,45 @@ export class EffectQueue {
   token(peer: PeerKey, type: 'pong' | 'check'): void {
     const account = this.flow.of(peer);
     this.flow.onSent(account, 0);
-    this.effects.push({ type: 'toClient', peer, frame: { type, token: this.flow.check(account) } });
+    this.effects.push({ type: 'toClient', peer: account.peer, frame: { type, token: this.flow.check(account) } });
   }
 
   /** Sends the same message to all of these clients. Asks those that got much whether they have read it. */
-  payload(clients: readonly Client[], to: readonly Recipient[], payload: Uint8Array): void {
-    this.effects.push({ type: 'payloadToClients', to, payload });
-    for (const { account, peer } of clients) {
-      if (this.flow.onSent(account, payload.length)) this.token(peer, 'check');
+  payload(readers: readonly (readonly [Client, Addressee])[], payload: Uint8Array): void {
+    const to: Recipient[] = [];
+    const onLinks = new Map<Account, Parcel['routes'][number][]>();
+    for (const [{ peer, account }, addressee] of readers) {
+      if (!isChannel(peer)) to.push({ peer, addressee });
+      else {
+        pushTo(onLinks, account, { channel: channelOf(peer), route: encodeToClient({ type: 'data', ...addressee }) });
+      }
     }
+    if (to.length > 0) this.effects.push({ type: 'payloadToClients', to, payload });
+    for (const [{ peer, account }] of readers) if (!isChannel(peer)) this.count(account, payload.length);
+    for (const [account, routes] of onLinks) {
+      this.links.add(account.peer, { routes, payload });
+      this.count(account, bytesOf({ routes, payload }));
+    }
+  }
+
+  /** Answers the heartbeat of a link. */
+  beat(connection: PeerKey): void {
+    const account = this.flow.of(connection);
+    if (this.flow.isFull(account)) return this.token(connection, 'check');
+    this.links.add(connection);
+    this.count(account, 0);
+  }
+
+  /** Tells a door that this link has ended: with a bundle that is out of turn. */
+  refuseLink(peer: PeerKey, link: number): void {
+    // It may have read more than its tokens show.
+    if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');
+    this.effects.push({ type: 'toLink', peer, bundle: { link, number: 0, parcels: [] } });
+    this.count(this.flow.of(peer), 0);
+  }
+
+  private count(account: Account, payloadBytes: number): void {
+    if (this.flow.onSent(account, payloadBytes)) this.token(account.peer, 'check');
   }
 
   toServer(peer: PeerKey, frame: ToServerFrame): void {

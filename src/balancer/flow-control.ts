@@ -5,16 +5,20 @@
  * whatever their size. To learn what a client has read, the balancer sends it a random token from time to time. When
  * the client returns the token, it has read everything that was sent before it. So a lost token does no harm.
  *
- * An account belongs to a connection. It stays when the client says hello again, because the queue stays too.
+ * An account belongs to a connection. It stays when the client says hello again, because the queue stays too. The clients on
+ * the link of a door share its account.
  */
 
 import { TokenBucket } from '../lib/rate';
 import type { PeerKey } from '../transport/transport';
 import { countedFrames, type Token } from '../wire/frames';
-import { type BalancerLimits, MAX_CHECKS, MESSAGE_BYTES } from './limits';
+import { type BalancerLimits, LINK_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from './limits';
+import { connectionOf } from './links';
 
 export interface Account {
   readonly peer: PeerKey;
+  /** How many clients it has, if it is a link. */
+  channels: number;
   /** Bytes sent to it so far. */
   sent: number;
   /** How many of them it is known to have read. */
@@ -32,6 +36,7 @@ export class FlowControl {
   /** In the order in which `oldest` returned them, or in which they were added. */
   private readonly accounts = new Map<PeerKey, Account>();
   private owedByAll = 0;
+  private channels = 0;
 
   /** @param newToken returns a random number that nobody can guess, never 0 */
   constructor(
@@ -44,13 +49,20 @@ export class FlowControl {
     return this.accounts.size;
   }
 
-  of(peer: PeerKey): Account {
+  of(key: PeerKey): Account {
+    const peer = connectionOf(key);
     let account = this.accounts.get(peer);
     if (!account) {
-      account = { peer, sent: 0, read: 0, checked: 0, checks: [] };
+      account = { peer, channels: 0, sent: 0, read: 0, checked: 0, checks: [] };
       this.accounts.set(peer, account);
     }
     return account;
+  }
+
+  /** A client has come to a link (1), or has left it (-1). */
+  onChannel(account: Account, change: 1 | -1): void {
+    account.channels += change;
+    this.channels += change;
   }
 
   /** The connection is gone, and its queue too. */
@@ -98,11 +110,15 @@ export class FlowControl {
    * Whether nothing more may be queued for this peer. That is so if it has too much to read, or if all together have
    * too much and it has more than its share.
    */
-  isFull({ sent, read }: Account): boolean {
-    const { clientQueueBytes, allQueuesBytes } = this.limits;
+  isFull({ sent, read, channels }: Account): boolean {
+    const { clientQueueBytes, allQueuesBytes, checkBytes } = this.limits;
     const owed = sent - read;
-    if (owed > clientQueueBytes) return true;
-    return this.owedByAll > allQueuesBytes && owed > allQueuesBytes / this.accounts.size;
+    // Shares shrink as others come, but what was sent stays.
+    if (this.owedByAll > 2 * allQueuesBytes && owed > checkBytes) return true;
+    if (owed > clientQueueBytes * Math.min(1 + channels, LINK_QUEUES)) return true;
+    return (
+      this.owedByAll > allQueuesBytes && owed > (allQueuesBytes * (1 + channels)) / (this.accounts.size + this.channels)
+    );
   }
 
   /** Whether it has read almost everything. */

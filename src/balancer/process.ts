@@ -1,10 +1,13 @@
 /** Runs the balancer as a process: connects the core, which makes all decisions, to two ROUTER sockets and a timer. */
+
 import type { BalancerConfig, ClusterConfig } from '../config/schema';
 import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import type { Machine } from '../lib/machine';
-import type { Frames, Router, RouterHandlers, Transport } from '../transport/transport';
-import { CHANNELS, decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../wire/frames';
+import { pushTo } from '../lib/multimap';
+import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../transport/transport';
+import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../wire/bundles';
+import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../wire/frames';
 import { Balancer, type BalancerFigures } from './core';
 import type { BalancerEffect } from './effects';
 
@@ -64,13 +67,23 @@ export async function runBalancer({
   let routers: { clients: Router; servers: Router } | undefined;
   /** Effects from before both sockets were bound. */
   const early: Performed[] = [];
+  let willFlush = false;
   const perform = (effects: readonly BalancerEffect[]) => {
+    const toServers = new Map<PeerKey, Message[]>();
     for (const effect of effects) {
       if (effect.type === 'rest') rest = restOf(effect.ms);
       else if (effect.type === 'opened') onOpened?.();
-      else if (routers) performOne(effect, routers, log);
+      else if (routers) performOne(effect, routers.clients, toServers, log);
       else early.push(effect);
     }
+    for (const [peer, messages] of toServers)
+      for (const frames of bundled(messages)) routers?.servers.send(peer, frames);
+    if (willFlush || !core.hasGathered) return;
+    willFlush = true;
+    machine.timers.soon(() => {
+      willFlush = false;
+      perform(core.flush());
+    });
   };
   /** Until this resolves, nothing is read from clients. */
   let rest: Promise<void> | undefined;
@@ -84,17 +97,22 @@ export async function runBalancer({
   };
   const ofClients: RouterHandlers = {
     onMessage: (peer, frames) => {
-      perform(core.onClient(peer, frameOf(frames, decodeClient), payloadOf(frames), now()));
+      const bundle = decodeBundle(frames);
+      if (bundle) perform(core.onBundle(peer, bundle, now()));
+      else perform(core.onClient(peer, frameOf(frames, decodeClient), payloadOf(frames), now()));
       return rest;
     },
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('client', peer, reason, now())),
     onDisconnect: () => perform(core.onDisconnect('client')),
   };
-  const clients = await withChannels(ofClients, (handlers) =>
-    transport.bindRouter(self.clients, handlers, config.limits.clientIntake),
-  );
+  const clients = await transport.bindRouter(self.clients, ofClients, config.limits.clientIntake);
   const servers = await transport.bindRouter(self.servers, {
-    onMessage: (peer, frames) => perform(core.onServer(peer, frameOf(frames, decodeServer), payloadOf(frames), now())),
+    onMessage: (peer, all) =>
+      perform(
+        unbundled(all).flatMap((frames) =>
+          core.onServer(peer, frameOf(frames, decodeServer), payloadOf(frames), now()),
+        ),
+      ),
     onUndelivered: (peer, _, reason) => perform(core.onUndelivered('server', peer, reason, now())),
     onDisconnect: () => perform(core.onDisconnect('server')),
   });
@@ -115,51 +133,27 @@ export async function runBalancer({
   };
 }
 
-/** The last frames of a message by its channel: one with the number, or at `CHANNELS` none. */
-const CHANNEL_FRAMES: readonly Frames[] = [
-  ...Array.from({ length: CHANNELS }, (_, number) => [Buffer.from([number])]),
-  [],
-];
-
-/** Makes a peer of each channel of a connection. The first character of its key is the channel. */
-async function withChannels(
-  handlers: RouterHandlers,
-  bind: (handlers: RouterHandlers) => Promise<Router>,
-): Promise<Router> {
-  const split = (peer: string, frames: Frames): [string, Frames] => {
-    const channel =
-      frames.length === 3 && frames[2]?.length === 1 ? Math.min(frames[2][0] as number, CHANNELS) : CHANNELS;
-    return [String.fromCharCode(channel) + peer, channel < CHANNELS ? frames.slice(0, 2) : frames];
-  };
-  const router = await bind({
-    onMessage: (peer, frames) => handlers.onMessage(...split(peer, frames)),
-    onUndelivered: (peer, frames, reason) => handlers.onUndelivered(...split(peer, frames), reason),
-    onDisconnect: () => handlers.onDisconnect(),
-  });
-  return {
-    send: (key, frames) => router.send(key.slice(1), [...frames, ...(CHANNEL_FRAMES[key.charCodeAt(0)] as Frames)]),
-    close: () => router.close(),
-  };
-}
-
 type Performed = Exclude<BalancerEffect, { readonly type: 'rest' | 'opened' }>;
 
-function performOne(effect: Performed, routers: { clients: Router; servers: Router }, log: Logger): void {
+function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, Message[]>, log: Logger): void {
   switch (effect.type) {
     case 'toClient':
-      routers.clients.send(effect.peer, [encodeToClient(effect.frame), NO_PAYLOAD]);
+      clients.send(effect.peer, [encodeToClient(effect.frame), NO_PAYLOAD]);
+      break;
+    case 'toLink':
+      clients.send(effect.peer, encodeBundle(effect.bundle));
       break;
     case 'toServer':
-      routers.servers.send(effect.peer, [encodeToServer(effect.frame), NO_PAYLOAD]);
+      pushTo(toServers, effect.peer, [encodeToServer(effect.frame), NO_PAYLOAD]);
       break;
     case 'payloadToServer': {
       const route = encodeToServer({ type: 'data', attachment: effect.attachment });
-      routers.servers.send(effect.peer, [route, effect.payload]);
+      pushTo(toServers, effect.peer, [route, effect.payload]);
       break;
     }
     case 'payloadToClients':
       for (const { peer, addressee } of effect.to) {
-        routers.clients.send(peer, [encodeToClient({ type: 'data', ...addressee }), effect.payload]);
+        clients.send(peer, [encodeToClient({ type: 'data', ...addressee }), effect.payload]);
       }
       break;
     case 'log':

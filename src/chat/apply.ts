@@ -171,6 +171,8 @@ export class Application implements Applied {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms.set(room.key, this.state.position + 1);
+    // Those in the room may not know it.
+    if (person.away !== '') this.onChanged(person);
     const happening = { kind: 'join', guest: person.role === 'guest' || undefined } as const;
     if (author) this.addEvent(room, author, happening);
     else this.addAbout(room, person, happening);
@@ -481,9 +483,7 @@ function applyDetach(application: Application, { session: id, attachment }: Deta
 function applySweep(application: Application): void {
   const { state, steady } = application;
   for (const session of [...state.sessions.values()]) {
-    if (session.lastActive >= steady - state.patienceFor(session)) continue;
-    if (session.online) application.goOffline(state.edit(session.id));
-    else application.end(state.edit(session.id));
+    if (state.isExpired(session, steady)) application.end(state.edit(session.id));
   }
   forgetOverdue(application);
   state.dropFiles(state.overdueUploads(steady));

@@ -177,11 +177,11 @@ const Open = typed('open', {
 });
 export type Open = Of<typeof Open>;
 
-/** A server confirms that these sessions are still attached to it. */
+/** A server says that these sessions are attached to it, though the log has them as offline. */
 const Touch = typed('touch', { server: count, sessions: listOf(SessionId, MAX_TOUCH_SESSIONS) });
 export type Touch = Of<typeof Touch>;
 
-/** A server reports that a client has disconnected without closing its session. */
+/** A client has disconnected without closing its session, or its server is gone. */
 const Detach = typed('detach', { session: SessionId, attachment: text });
 export type Detach = Of<typeof Detach>;
 
@@ -212,7 +212,7 @@ export const Entry = union(
   Touch,
   Detach,
   /**
-   * Housekeeping: marks silent sessions as offline, ends those that were offline too long, forgets guests and unused
+   * Housekeeping: ends sessions that were offline too long, forgets guests and unused
    * invitations, and deletes what rooms need not keep. It is in the log so that all servers do it at the same place, by the log's
    * time.
    */

@@ -17,6 +17,8 @@ export const MAX_PAUSE_MS = 24 * 3600 * 1000;
 export const MAX_GROUP_COMMANDS = 4096;
 /** How many people one answer lists. */
 export const PEOPLE_ROWS = 1000;
+/** How many people a session may watch. */
+export const MAX_WATCHED = 100;
 /** Sessions in one `touch`. */
 export const MAX_TOUCH_SESSIONS = 4096;
 

@@ -12,6 +12,7 @@
  */
 
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../generated/name-data';
+import { rememberingLast } from '../lib/remembering';
 import type { Refusal } from './events';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 
@@ -258,10 +259,12 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 }
 
 /** The character that stands for all that look alike in upper or lower case; without an entry: the character itself. */
-const PROTOTYPES = /* @__PURE__ */ parseLooks(LOOKS);
+const prototypes = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
-/** What a character looks like as written, if that differs from PROTOTYPES. */
-const PROTOTYPES_AS_SHOWN = /* @__PURE__ */ parseLooks(LOOKS_AS_SHOWN);
+/** What a character looks like as written, if that differs from `prototypes`. */
+const prototypesAsShown = /* @__PURE__ */ rememberingLast<void, ReturnType<typeof parseLooks>>(() =>
+  parseLooks(LOOKS_AS_SHOWN),
+);
 
 /** NFKC, except that one vowel of Thai and one of Lao stay a single character, as people write them. */
 function compose(text: string): string {
@@ -275,11 +278,11 @@ function foldCharacter(character: string): string {
 }
 
 function prototype(character: string): string {
-  return PROTOTYPES.get(character) ?? character;
+  return prototypes().get(character) ?? character;
 }
 
 function prototypeAsShown(character: string): string {
-  const shown = PROTOTYPES_AS_SHOWN.get(character);
+  const shown = prototypesAsShown().get(character);
   return shown ?? [...fold(character).normalize('NFKD')].map(prototype).join('');
 }
 

@@ -25,7 +25,7 @@ const facts = {
   online: flag,
   /** The highest sequence that was applied. */
   lastSeq: count,
-  /** The time of the last sign of life, on the log's steady clock. */
+  /** The time of its last command, or when it last came or went, on the log's steady clock. */
   lastActive: count,
   /** How many lines it has posted. Its person gets them when it ends. */
   lines: count,

@@ -713,8 +713,7 @@ export class ChatState {
    * @param steady the time of the sweep on the log's steady clock
    */
   sweepDue(steady: number): boolean {
-    for (const session of this.sessions.values())
-      if (session.lastActive < steady - this.patienceFor(session)) return true;
+    for (const session of this.sessions.values()) if (this.isExpired(session, steady)) return true;
     for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
     for (const person of this.people.values()) if (isOverdue(this, person, steady)) return true;
     return this.overdueUploads(steady).length > 0;
@@ -725,9 +724,10 @@ export class ChatState {
     return this.files.inRoom('', ({ until }) => until < steady);
   }
 
-  /** How long a session may be silent before it goes offline, or ends if it is offline already. Milliseconds. */
-  patienceFor({ online, person }: Session): number {
-    return online || !this.people.has(person) ? this.limits.offlineAfterMs : this.limits.sessionTtlMs;
+  /** Whether a session has been offline for so long that it ends. */
+  isExpired({ online, person, lastActive }: Session, steady: number): boolean {
+    const { offlineAfterMs, sessionTtlMs } = this.limits;
+    return !online && lastActive < steady - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
   }
 
   /** What a person calls a room, by its key: a conversation has the nicks of the others. @see nameOf */

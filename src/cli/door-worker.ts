@@ -10,11 +10,12 @@ import { badNick, fold, nickName } from '../chat/names';
 import { Client } from '../client/session/client';
 import type { IdentityOptions } from '../client/session/identity';
 import { ConfigError } from '../config/problems';
-import { keyOfPassword, keyOfSeed, signerOfKey } from '../doors/accounts';
+import { keyOfPassword, keyOfSeed, newKey, signerOfKey } from '../doors/accounts';
 import { type ClusterLink, connectOver, DoorSession } from '../doors/cluster-link';
 import { PERSONAL_DOOR, sharedDoor } from '../doors/doorkeeper';
 import type { FrontEvent } from '../doors/front';
 import { ircService } from '../doors/irc/service';
+import { DoorLink } from '../doors/link';
 import type { FileDoor } from '../doors/web/files';
 import { pageService } from '../doors/web/page-link';
 import { Worker } from '../doors/worker';
@@ -26,10 +27,7 @@ import { logOf } from '../lib/log';
 import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import { fileProblem } from '../lib/system-errors';
 import { PULSE_MS, type Pulse } from '../monitor/metrics';
-import { sharingConnections } from '../transport/channels';
-import type { LinkState } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
-import { CHANNELS } from '../wire/frames';
 import { configOf, namesTo, tell } from './context';
 import type { DoorFlags, Ready } from './door';
 import { signerFor, signersFor } from './identity';
@@ -98,7 +96,7 @@ function withOwnUrl(target: Target, { webPort, tlsCert }: DoorFlags): Target {
 /** The client for files connects with the first request. @returns the port */
 async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['sessionOf']): Promise<number> {
   let client: Client | undefined;
-  const signer = signerOfKey(keyOfSeed(randomBytes(SECRET_BYTES)));
+  const signer = signerOfKey(newKey());
   const transfers = () => {
     client ??= new Client({
       ...link,
@@ -134,18 +132,18 @@ function ownKeys(
 }
 
 /** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
-function sendPulses({ endpoints, transport }: ClusterLink): void {
-  const links = new Map<string, LinkState>();
-  for (const address of endpoints)
-    transport.connectDealer(
-      address,
-      () => {},
-      (state) => links.set(address, state),
-    );
+function sendPulses({ sharedLink }: ClusterLink): void {
+  let hasBalancer = false;
+  sharedLink.open(
+    () => undefined,
+    (state) => {
+      hasBalancer = state === 'up';
+    },
+  );
   thisMachine.timers.every(PULSE_MS, () => {
     const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
     const pulse: Pulse = {
-      hasBalancer: [...links.values()].includes('up'),
+      hasBalancer,
       peakBytes: 1024 * maxRSS,
       cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
     };
@@ -155,9 +153,9 @@ function sendPulses({ endpoints, transport }: ClusterLink): void {
 
 function linkTo({ endpoints, cluster, limits, security, wayIn }: Target): ClusterLink {
   const onName = namesTo(logOf('door'));
-  const sockets = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
-  const transport = sharingConnections(sockets, CHANNELS);
-  return { endpoints, cluster, limits: limits.client, transport, machine: thisMachine, wayIn: () => wayIn };
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
+  const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+  return { ...balancers, sharedLink: new DoorLink(balancers), wayIn: () => wayIn };
 }
 
 // ---- Passwords ----------------------------------------------------------------------------------------------------

@@ -279,7 +279,7 @@ function checkRelations({ paxos, chat, server, balancer, clientIntake, client, t
   );
   invariant(
     2 * server.touchMs <= CHAT_BOUNDS.offlineAfterMs[0],
-    'a session is reported twice before it counts as offline',
+    'a session is missed twice before it counts as offline',
   );
   const { clientQueueBytes, allQueuesBytes, checkBytes } = balancer;
   invariant(

@@ -3,7 +3,8 @@
  * cluster share (scrypt). So nothing that one could try a chosen password on without the secret is ever in the log.
  */
 
-import { createPrivateKey, createPublicKey, scrypt, sign } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type JsonWebKey, scrypt, sign } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
@@ -12,6 +13,11 @@ import { remember } from './remember';
 
 /** 16 MB and some tens of milliseconds for each attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
+/** The last attempt in each lane. Passwords get half of the cores, so that those who are in do not notice a crowd that logs in. */
+const lanes: Promise<unknown>[] = Array.from(
+  { length: Math.min(3, Math.ceil(availableParallelism() / 2)) },
+  async () => {},
+);
 /** An Ed25519 private key in PKCS#8 is its seed behind these bytes (RFC 8410). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
@@ -19,16 +25,30 @@ const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
   // One that the chat made needs no name, and so goes on working when its person takes another nick.
   const salt = Buffer.concat([secret, Buffer.from(isMadePassword(password) ? '' : fold(name))]);
-  const seed = await new Promise<Buffer>((resolve, reject) => {
-    scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
-  });
-  return keyOfSeed(seed);
+  const hash = () =>
+    new Promise<Buffer>((resolve, reject) => {
+      scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
+    });
+  const seed = (lanes.shift() as Promise<unknown>).then(hash);
+  lanes.push(seed.catch(() => {}));
+  return keyOfSeed(await seed);
 }
 
 /** A secret key as text: its seed and its public key in base64url, with a dot between them. */
 export function keyOfSeed(seed: Uint8Array): string {
   const secret = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' });
   return `${keyText(seed)}.${keyText(signerOf(secret, createPublicKey(secret)).key)}`;
+}
+
+/** A random one, ten times as fast as from a seed. */
+export function newKey(): string {
+  // Node's types lack this format.
+  const generate = generateKeyPairSync as unknown as (type: string, how: object) => { privateKey: JsonWebKey };
+  const { d, x } = generate('ed25519', {
+    privateKeyEncoding: { format: 'jwk' },
+    publicKeyEncoding: { format: 'jwk' },
+  }).privateKey;
+  return `${d}.${x}`;
 }
 
 /** Ten times as fast as from the seed alone. A new worker needs thousands at once. */

@@ -1,5 +1,6 @@
-/** How a door is a client of the cluster: each of its people has a session, and all share the connections to the balancers. */
-import type { Balancers } from '../client/session/balancers';
+/** How a door is a client of the cluster: each of its people has a session, and all share one link to a balancer. */
+
+import type { Balancers, SharedLink } from '../client/session/balancers';
 import { ChatSession, type SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
 import type { IdentityOptions } from '../client/session/identity';
@@ -8,6 +9,7 @@ import { signerOfKey } from './accounts';
 import type { Credentials } from './doorkeeper';
 
 export interface ClusterLink extends Balancers {
+  readonly sharedLink: SharedLink;
   readonly limits: ClientLimits;
   /** What all links to the cluster have (keys/link.ts). */
   readonly wayIn?: () => string;

@@ -4,8 +4,7 @@ import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
 import { flag, type Of, optional, record, text } from '../lib/schema';
-import { KEY_BYTES } from '../lib/signer';
-import { keyOfPassword, keyOfSeed } from './accounts';
+import { keyOfPassword, newKey } from './accounts';
 import { isLoopback } from './addresses';
 
 /** What opens a session of the chat. */
@@ -46,7 +45,7 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
     credentialsFor: (nick, address) => {
       const back = lost.get(keyOf(nick, address));
       lost.delete(keyOf(nick, address));
-      return back ?? { nick, key: keyOfSeed(machine.randomBytes(KEY_BYTES)), guest: true };
+      return back ?? { nick, key: newKey(), guest: true };
     },
     onLost: (guest, address) => {
       // Behind a proxy everybody has such an address, so it says nothing about who returns.

@@ -6,6 +6,7 @@
  *          ◀─ lines ──        ◀─ step ──
  *
  * A step has the lines for a client, how many of its lines are done, and the state after both. The front takes a step whole or not at all.
+ * Most steps only pass on what others have said. They have no state, only the progress since the last one.
  * The next worker gets the last state and the lines that are not done. (Output commit: Strom and Yemini, 1985.)
  */
 import type { Timers } from '../lib/machine';
@@ -25,8 +26,8 @@ export interface ClientSocket {
   /** Stops reading from the client, and reads on. */
   pause(): void;
   resume(): void;
-  /** The client has logged in, so it no longer has to make room for new connections. */
-  admit(): void;
+  /** A client that is in, or waits for its turn, does not have to make room for new connections. */
+  setAdmitted(isAdmitted: boolean): void;
   /** Closes after everything is sent. */
   close(): void;
 }
@@ -43,7 +44,7 @@ export interface SocketHandlers {
 
 /** What the front tells the worker about the connection with this id. */
 export type FrontEvent = { readonly id: number } & (
-  | { readonly type: 'open'; readonly address: string; readonly protocol: Protocol; readonly state: string }
+  | ({ readonly type: 'open'; readonly address: string; readonly protocol: Protocol } & Saved)
   /** A character for each byte; '': the line was too long. */
   | { readonly type: 'line'; readonly line: string }
   /** The system has taken the lines of one more step. */
@@ -53,15 +54,25 @@ export type FrontEvent = { readonly id: number } & (
   | { readonly type: 'close'; readonly isClean: boolean }
 );
 
+/** What has changed since the last state. */
+export type Progress = readonly (string | number)[];
+
+/** Only workers can read it. A new connection has the state ''. */
+interface Saved {
+  readonly state: string;
+  readonly progress?: Progress | undefined;
+}
+
 /** What the worker did for a connection in one turn of its event loop. */
 export interface Step {
   readonly id: number;
   readonly lines: readonly string[];
   /** How many more lines of the client are done. */
   readonly done: number;
-  /** Only workers can read it. A new connection has ''. */
-  readonly state: string;
-  readonly stage: 'new' | 'in' | 'gone';
+  /** Missing: it is the same as before. */
+  readonly state?: string | undefined;
+  readonly progress?: Progress | undefined;
+  readonly stage: 'new' | 'admitted' | 'gone';
 }
 
 /** With so many lines that are not done, or after one so long, nothing more is read from a client … */
@@ -70,7 +81,7 @@ const LONG_LINE = 8192;
 /** … until this long after half of them are done. So a flood takes little time from others. */
 const FLOOD_PAUSE_MS = 20;
 /** The most connections, those included that have closed while their last lines wait. */
-export const MAX_CONNECTIONS = 10_000;
+export const MAX_CONNECTIONS = 20_000;
 /** If so many workers in a row fail while the same line waits, this line may be the cause. */
 const MOST_WORKERS = 5;
 
@@ -78,6 +89,7 @@ interface Held {
   readonly socket: ClientSocket;
   readonly lines: string[];
   state: string;
+  progress: Progress | undefined;
   isPaused: boolean;
   isDeaf: boolean;
   lostWorkers: number;
@@ -105,6 +117,7 @@ export class Front {
       socket,
       lines: [],
       state: '',
+      progress: undefined,
       isPaused: false,
       isDeaf: false,
       lostWorkers: 0,
@@ -135,8 +148,8 @@ export class Front {
   /** A worker is ready. The one before it must be gone. */
   onWorker(worker: ToWorker): void {
     this.worker = worker;
-    for (const [id, { socket, state, lines, isDeaf, closed }] of this.held) {
-      this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state });
+    for (const [id, { socket, state, progress, lines, isDeaf, closed }] of this.held) {
+      this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state, progress });
       if (isDeaf) this.tell({ type: 'deaf', id });
       for (const line of lines) this.tell({ type: 'line', id, line });
       if (closed) this.tell(closed);
@@ -170,16 +183,17 @@ export class Front {
     this.flush();
   }
 
-  private onStep(held: Held, { id, lines, done, state, stage }: Step): void {
+  private onStep(held: Held, { id, lines, done, state, progress, stage }: Step): void {
     const { socket } = held;
     const { worker } = this;
-    held.state = state;
+    held.state = state ?? held.state;
+    held.progress = progress;
     held.lines.splice(0, done);
     if (done > 0) held.lostWorkers = 0;
     if (lines.length > 0 && !held.closed) {
       socket.send(lines, () => worker === this.worker && this.tell({ type: 'written', id }));
     }
-    if (stage === 'in') socket.admit();
+    if (stage !== 'gone' && state !== undefined) socket.setAdmitted(stage === 'admitted');
     if (stage === 'gone') {
       this.held.delete(id);
       if (!held.closed) socket.close();

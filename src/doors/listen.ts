@@ -30,8 +30,12 @@ export class Newcomers {
   private readonly sockets = new Map<string, Socket>();
 
   add(socket: Socket): void {
-    this.sockets.set(peerOf(socket), socket);
-    socket.once('close', this.remover(socket));
+    const setAdmitted = this.setterFor(socket);
+    setAdmitted(false);
+    socket.once('close', () => setAdmitted(true));
+  }
+
+  private makeRoom(): void {
     for (const [peer, oldest] of this.sockets) {
       if (this.sockets.size <= MAX_NEWCOMERS) break;
       this.sockets.delete(peer);
@@ -39,10 +43,14 @@ export class Newcomers {
     }
   }
 
-  /** @returns what takes the connection off the list */
-  remover(socket: Socket): () => void {
+  /** @returns what takes the connection off the list, or puts it back */
+  setterFor(socket: Socket): ClientSocket['setAdmitted'] {
     const peer = peerOf(socket);
-    return () => void this.sockets.delete(peer);
+    return (isAdmitted) => {
+      if (isAdmitted || socket.destroyed) this.sockets.delete(peer);
+      else if (!this.sockets.has(peer)) this.sockets.set(peer, socket);
+      this.makeRoom();
+    };
   }
 }
 

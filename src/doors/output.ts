@@ -4,9 +4,10 @@
 const FULL_CHARS = 256 * 1024;
 
 export class Output {
-  private step = emptyStep();
+  /** Made when it is needed. One that waited for the next line would grow old, and cost a full garbage collection. */
+  private next: NextStep | undefined;
   /** Steps whose lines the front has not written yet, the oldest first. */
-  private readonly unwritten: Pick<Output['step'], 'chars' | 'afterWritten'>[] = [];
+  private readonly unwritten: Pick<NextStep, 'chars' | 'afterWritten'>[] = [];
   private chars = 0;
   private isClosed = false;
   private readonly draining: (() => void)[] = [];
@@ -14,24 +15,38 @@ export class Output {
   /** @param onChange there is a step to take */
   constructor(private readonly onChange: () => void) {}
 
+  private get step(): NextStep {
+    this.next ??= emptyStep();
+    return this.next;
+  }
+
   /** Whether the client reads so slowly that nothing more should be sent to it now. */
   get isFull(): boolean {
     return this.chars > FULL_CHARS;
   }
 
-  /** @param line without its end */
-  send(line: string): void {
+  /** @param line without its end @param canWait until there is another step, or `flush` is called */
+  send(line: string, canWait = false): void {
     if (this.isClosed) return;
     this.step.lines.push(line);
     this.step.chars += line.length;
     this.chars += line.length;
+    if (!canWait || this.isFull) this.onChange();
+  }
+
+  /** Asks for a step, though there may be no line in it. */
+  touch(): void {
     this.onChange();
   }
 
-  /** The oldest line of the client is done: the next worker must not carry it out again. */
-  onLineDone(): void {
+  flush(): void {
+    if (this.next) this.onChange();
+  }
+
+  /** The oldest line of the client is done: the next worker must not carry it out again. @param canWait as for `send` */
+  onLineDone(canWait = false): void {
     this.step.done += 1;
-    this.onChange();
+    if (!canWait || this.step.done > 1) this.onChange();
   }
 
   /** Acts once the next worker would get the present state. */
@@ -43,7 +58,7 @@ export class Output {
   /** Acts once the system has taken all lines so far; never, if the connection closes first. */
   afterWritten(act: () => void): void {
     if (this.isClosed) return;
-    const last = this.step.lines.length > 0 ? this.step : this.unwritten.at(-1);
+    const last = this.next?.lines.length ? this.next : this.unwritten.at(-1);
     if (last) last.afterWritten.push(act);
     else act();
   }
@@ -53,9 +68,9 @@ export class Output {
     if (this.chars > 0) await new Promise<void>((resolve) => this.draining.push(resolve));
   }
 
-  take(): Output['step'] {
+  take(): NextStep {
     const { step } = this;
-    this.step = emptyStep();
+    this.next = undefined;
     if (step.lines.length > 0) this.unwritten.push({ chars: step.chars, afterWritten: step.afterWritten });
     return step;
   }
@@ -76,9 +91,11 @@ export class Output {
 
   private setChars(chars: number): void {
     this.chars = chars;
-    if (chars === 0) for (const resolve of this.draining.splice(0)) resolve();
+    if (chars === 0 && this.draining.length > 0) for (const resolve of this.draining.splice(0)) resolve();
   }
 }
+
+type NextStep = ReturnType<typeof emptyStep>;
 
 function emptyStep() {
   type Acts = (() => void)[];

@@ -5,6 +5,5 @@ const MAX_REMEMBERED = 100_000;
 export function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, most = MAX_REMEMBERED): void {
   map.delete(key);
   map.set(key, value);
-  const [oldest] = map.keys();
-  if (map.size > most) map.delete(oldest as Key);
+  if (map.size > most) map.delete(map.keys().next().value as Key);
 }

@@ -64,7 +64,7 @@ function serve(
         socket.send(line, options, at === lines.length - 1 ? onLast : undefined);
       tcp.uncork();
     },
-    admit: newcomers.remover(tcp),
+    setAdmitted: newcomers.setterFor(tcp),
     pause: () => socket.pause(),
     resume: () => socket.resume(),
     close: () => {

@@ -1,21 +1,22 @@
 /** The worker of a door: a handler for each client that the front holds, and their steps (front.ts). */
-import type { Timers } from '../lib/machine';
-import type { FrontEvent, Protocol, Step } from './front';
+
+import type { Cancel, Timers } from '../lib/machine';
+import type { FrontEvent, Progress, Protocol, Step } from './front';
 import { Output } from './output';
 
 /** Speaks a protocol with one client. */
 export interface Handler {
   readonly output: Output;
-  /** Whether the client has logged in. */
-  readonly isIn: boolean;
+  /** Whether the client is in, or waits for nothing but the chat. */
+  readonly isAdmitted: boolean;
   readonly isGone: boolean;
   onLine(line: string): void;
   onClose(isClean: boolean): void;
   /** Called every second. */
   tick(): void;
   /** What the handler in the next worker gets for `resume`. */
-  save(): string;
-  resume(state: string): void;
+  save(): Pick<Step, 'state' | 'progress'>;
+  resume(state: string, progress?: Progress): void;
 }
 
 /** Serves all clients of one protocol. */
@@ -28,10 +29,16 @@ export interface Service {
 /** @param onSent the front gets the steps now even if this process dies, or the front is gone */
 export type ToFront = (steps: readonly Step[], onSent: () => void) => void;
 
-const TICK_MS = 1000;
+/** Each connection has one of so many turns in a second, so that not all act at the same moment. */
+const TURNS = 20;
+const TURN_MS = 1000 / TURNS;
 
 export class Worker {
   private readonly connections = new Map<number, Handler>();
+  private readonly turns = Array.from({ length: TURNS }, () => new Set<Handler>());
+  private turn = 0;
+  /** undefined while there is no connection. */
+  private stopTicking: Cancel | undefined;
   /** The connections that have a step to send. */
   private readonly changed = new Map<number, Handler>();
 
@@ -39,11 +46,7 @@ export class Worker {
     private readonly services: Readonly<Record<Protocol, Service>>,
     private readonly timers: Timers,
     private readonly toFront: ToFront,
-  ) {
-    timers.every(TICK_MS, () => {
-      for (const connection of this.connections.values()) if (!connection.isGone) connection.tick();
-    });
-  }
+  ) {}
 
   get clients(): number {
     return this.connections.size;
@@ -64,14 +67,24 @@ export class Worker {
     await Promise.all(Object.values(this.services).map((service) => service.onFrontGone?.()));
   }
 
-  private open({ id, address, protocol, state }: Extract<FrontEvent, { type: 'open' }>): void {
+  private open({ id, address, protocol, state, progress }: Extract<FrontEvent, { type: 'open' }>): void {
     const output = new Output(() => {
       if (this.changed.size === 0) this.timers.soon(() => this.sendSteps());
       this.changed.set(id, connection);
     });
     const connection = this.services[protocol].open(address, output);
     this.connections.set(id, connection);
-    if (state !== '') connection.resume(state);
+    this.turns[id % TURNS]?.add(connection);
+    this.stopTicking ??= this.timers.every(TURN_MS, () => this.tick());
+    if (state !== '') connection.resume(state, progress);
+  }
+
+  private tick(): void {
+    this.turn = (this.turn + 1) % TURNS;
+    for (const connection of this.turns[this.turn] ?? []) if (!connection.isGone) connection.tick();
+    if (this.connections.size > 0) return;
+    this.stopTicking?.();
+    this.stopTicking = undefined;
   }
 
   private sendSteps(): void {
@@ -80,8 +93,9 @@ export class Worker {
       const { lines, done, afterSaved } = connection.output.take();
       waiting.push(...afterSaved);
       if (!connection.isGone)
-        return { id, lines, done, state: connection.save(), stage: connection.isIn ? 'in' : 'new' };
+        return { id, lines, done, ...connection.save(), stage: connection.isAdmitted ? 'admitted' : 'new' };
       this.connections.delete(id);
+      this.turns[id % TURNS]?.delete(connection);
       return { id, lines, done, state: '', stage: 'gone' };
     });
     this.changed.clear();

@@ -1,7 +1,11 @@
-/** Maps from a key to a set of values. They keep no empty set. */
+/** Maps from a key to a set or a list of values. They keep no empty one. */
 
 export function addTo<Key, Value>(map: Map<Key, Set<Value>>, key: Key, value: Value): void {
   map.set(key, (map.get(key) ?? new Set<Value>()).add(value));
+}
+
+export function pushTo<Key, Value>(map: Map<Key, Value[]>, key: Key, value: Value): void {
+  if (!map.get(key)?.push(value)) map.set(key, [value]);
 }
 
 export function removeFrom<Key, Value>(map: Map<Key, Set<Value>>, key: Key, value: Value): void {

@@ -33,6 +33,10 @@ export class TokenBucket {
     this.tokens = Math.min(this.tokens, Math.max(this.tokens - count * 1000, -this.burst * 1000));
   }
 
+  giveBack(count: number): void {
+    this.tokens = Math.min(this.burst * 1000, this.tokens + count * 1000);
+  }
+
   /** Milliseconds until `count` tokens can be taken; 0: now. */
   waitMs(count: number, nowMs: number): number {
     this.fill(nowMs);

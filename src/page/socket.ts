@@ -5,7 +5,7 @@ import type { Greeting } from '../doors/web/page-link';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnLink } from '../transport/transport';
 
-/** The door sends something every second. After this silence the network has changed, or the machine has slept. */
+/** The door sends something every second or two. After this silence the network has changed, or the machine has slept. */
 const SILENCE_MS = 5000;
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;

@@ -1,5 +1,6 @@
 /** Runs the index in a thread of its own, so that no post waits for it. */
 import path from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { type IndexResult, NO_PROGRESS, type SearchIndex } from './tasks';
 
@@ -15,6 +16,8 @@ export function indexInThread(folder: string | undefined): SearchIndex {
   let worker: Worker | undefined;
   const waiting: ((result: IndexResult) => void)[] = [];
   const start = () => {
+    // To optimize SQLite's WebAssembly, V8 takes 45 MB that it never gives back.
+    setFlagsFromString('--liftoff-only');
     const isSource = WORKER.endsWith('.ts');
     let failure = 'its thread has ended';
     return new Worker(isSource ? FROM_SOURCE : WORKER, { eval: isSource, workerData: folder, resourceLimits: LIMITS })

@@ -18,6 +18,8 @@ const ACCENTS =
 const PLAINER: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' };
 /** Only so many UTF-16 units of a word count. */
 const MAX_WORD_UNITS = 64;
+/** How many matches of one line are marked. */
+export const MAX_MATCHES = 32;
 
 /** Words that have to follow each other. `isPrefix`: the last one may go on. */
 export interface Term {
@@ -58,7 +60,7 @@ export function termsOf(typed: string): readonly Term[] {
   return terms.filter(({ words }) => words.length > 0);
 }
 
-/** For each term, where the text has it. */
+/** For each term, the first places where the text has it. */
 export function placesOf(terms: readonly Term[], text: string): readonly (readonly Range[])[] {
   const all = terms.length === 0 ? [] : placedWords(text);
   return terms.map(({ words, isPrefix }) => {
@@ -67,9 +69,9 @@ export function placesOf(terms: readonly Term[], text: string): readonly (readon
         ? all[at + offset]?.word.startsWith(word)
         : all[at + offset]?.word === word;
     const ranges: Range[] = [];
-    for (const [at, { from }] of all.entries()) {
+    for (let at = 0; at < all.length && ranges.length < MAX_MATCHES; at += 1) {
       if (words.every((word, offset) => isAt(word, offset, at)))
-        ranges.push([from, all[at + words.length - 1]?.to ?? from]);
+        ranges.push([all[at]?.from ?? 0, all[at + words.length - 1]?.to ?? 0]);
     }
     return ranges;
   });

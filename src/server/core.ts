@@ -58,6 +58,14 @@ import { Indexer } from './search/indexer';
 /** The answers by which a server gets what is committed. */
 const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapshot', 'FilePiece'];
 
+/** What servers say to each other while nothing happens. */
+const AT_REST: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
+/** The time between two ticks while something happens, and the longest one at rest. Milliseconds. */
+const TICK_MS = 10;
+const REST_TICK_MS = 100;
+/** A server rests after nothing has happened for this long. */
+const REST_AFTER_MS = 1000;
+
 export class ServerCore {
   readonly logClock: LogClock;
   readonly counters = new Counters();
@@ -88,6 +96,10 @@ export class ServerCore {
   private agenda: Effect[] = [];
   private draining = false;
   private retryDueMs = 0;
+  /** Whether something has happened since the last tick, and when a tick last found that. */
+  private isStirred = true;
+  private stirredMs = 0;
+  private restMs = 0;
 
   constructor(
     private readonly options: ServerCoreOptions,
@@ -190,6 +202,7 @@ export class ServerCore {
     tip?: Tip,
   ): readonly ServerEffect[] {
     const { logs, founding } = this;
+    if (!AT_REST.includes(message.type)) this.isStirred = true;
     logs.onHeard(from, birth, tip, message);
     if (message.type === 'Unborn') founding.onUnborn(from, birth, message.disk);
     if (message.type === 'Values' && founding.isWaiting) {
@@ -218,6 +231,7 @@ export class ServerCore {
 
   /** The transport reports that the connection to a peer opened or closed. This is only a hint. */
   onLink(peer: number, state: 'up' | 'down'): readonly ServerEffect[] {
+    this.isStirred = true;
     this.members.onLink(peer, state);
     if (state === 'down') this.logs.onLinkDown(peer);
     this.carry(this.replica.onLink(peer, state, this.nowMs()));
@@ -262,6 +276,7 @@ export class ServerCore {
 
   /** The result of a task that a `files` effect asked for. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
+    this.isStirred = true;
     this.files.onResult(id, result);
     return this.take();
   }
@@ -315,11 +330,17 @@ export class ServerCore {
 
   /** A client's request, or the reason why it could not be decoded. */
   onClient(attachment: Attachment, request: ClientRequest | { readonly bad: string }): readonly ServerEffect[] {
+    this.isStirred = true;
     this.requests.onRequest(attachment, request);
     return this.take();
   }
 
-  /** Call this about every 10 ms. Nothing depends on the exact interval. */
+  /** How long after the last tick the next one is due, milliseconds. Any call may shorten it. */
+  get tickMs(): number {
+    return this.isStirred || this.restMs === 0 ? TICK_MS : this.restMs;
+  }
+
+  /** Call this about every `tickMs`. Nothing depends on the exact interval. */
   tick(): readonly ServerEffect[] {
     this.founding.tick();
     if (!this.founding.isWaiting) this.carry(this.replica.tick(this.nowMs()));
@@ -335,7 +356,21 @@ export class ServerCore {
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
     if (this.nowMs() >= this.retryDueMs) this.retry();
+    this.maybeRest(this.nowMs());
     return this.take();
+  }
+
+  /** At rest the leader sends half of its heartbeats. A follower that misses one wakes up, so it stands for election as soon as ever. */
+  private maybeRest(nowMs: number): void {
+    if (this.isStirred) this.stirredMs = nowMs;
+    this.isStirred = false;
+    this.restMs = 0;
+    if (nowMs - this.stirredMs < REST_AFTER_MS || !this.housekeeping.serving()) return;
+    const { heartbeatMs } = this.options.limits.paxos;
+    const { leader, peers } = this.replica.view();
+    const restMs = Math.min(2 * heartbeatMs, REST_TICK_MS);
+    const heardMs = peers.find(({ id }) => id === leader)?.lastHeardMs ?? nowMs;
+    if (nowMs - heardMs < restMs + heartbeatMs) this.restMs = restMs;
   }
 
   /** A `wake` effect asked for this: commands can be proposed now. */
@@ -502,9 +537,12 @@ export class ServerCore {
         this.out.push(effect);
         break;
       case 'persist':
+      case 'wake':
+        this.isStirred = true;
+        this.out.push(effect);
+        break;
       case 'ask':
       case 'reply':
-      case 'wake':
         this.out.push(effect);
         break;
       case 'loopback':
@@ -579,6 +617,7 @@ export class ServerCore {
 
   /** Commands proposed under the last leader may be lost. Proposes them again, in order for each session. */
   private onRole({ role, leader, reason }: Extract<Effect, { readonly type: 'role' }>): void {
+    this.isStirred = true;
     this.logClock.onLeader(role === 'leader');
     const who = role === 'leader' ? 'this server' : `server ${leader.server}`;
     const without = role === 'candidate' ? 'stands for election' : 'no leader';

@@ -1,5 +1,5 @@
 /**
- * What a server does regularly, without being asked. It keeps its sessions alive in the log,
+ * What a server does regularly, without being asked. It tells the log where that is wrong about who is here,
  * and tells its clients whether there is a majority. The leader also gives a new log its birth id, puts the
  * configured limits into the log, and ends sessions that expired.
  */
@@ -15,8 +15,8 @@ import type { Attachment } from '../wire/frames';
 import { address } from './clients/attached';
 import type { ServerParts } from './parts';
 
-/** The most sessions in one `touch` entry. */
-const TOUCH_SESSIONS = 1000;
+/** The most sessions that are put right at a time. */
+const MOST_SESSIONS = 4000;
 
 const NO_MAJORITY = 'too few servers; what you post waits';
 const NO_LEADER = 'this server cannot reach the leader; what you post waits';
@@ -30,6 +30,9 @@ export class Housekeeping {
   private lostMajorityAtMs: number | undefined;
   /** Sessions whose client disappeared, and when each is marked offline unless the client returns. */
   private readonly vanished = new Map<string, { readonly session: string; readonly dueMs: number }>();
+
+  /** Since when these attachments seem to be gone, though the log has their sessions as online. */
+  private missed = new Map<string, number>();
 
   constructor(private readonly parts: ServerParts) {
     this.touchDueMs = this.nowMs() + parts.options.limits.server.touchMs;
@@ -106,17 +109,39 @@ export class Housekeeping {
   private touch(now: number): void {
     const { options, clients, chat, propose, logClock } = this.parts;
     this.touchDueMs = now + options.limits.server.touchMs;
-    const sessions = clients.openSessions();
-    for (let from = 0; from < sessions.length; from += TOUCH_SESSIONS) {
-      const some = sessions.slice(from, from + TOUCH_SESSIONS);
-      propose([encodeEntry({ type: 'touch', server: options.id, sessions: some })]);
-    }
+    const isWrong = (id: string) =>
+      chat.sessions.get(id)?.online === false && chat.sessions.get(id)?.server === options.id;
+    const sessions = clients.openSessions().filter(isWrong).slice(0, MOST_SESSIONS);
+    if (sessions.length > 0) propose([encodeEntry({ type: 'touch', server: options.id, sessions })]);
     // Before any session expires, all servers get the time to say which sessions are alive. They could not do that
     // without a leader, or while no server was running.
     const sinceMs = Math.max(this.leaderSinceMs, logClock.downtimeAddedAtMs);
     const leads = this.parts.view().role === 'leader' && now - sinceMs >= 2 * options.limits.server.touchMs;
+    this.detachMissed(now, leads);
     if (leads) this.proposeConfigured();
     if (leads && chat.sweepDue(logClock.now.steady)) propose([encodeEntry({ type: 'sweep' })]);
+  }
+
+  /**
+   * While nobody comes or goes, nothing is written to the log. So somebody has to notice the sessions of a process that is gone: the
+   * next process of that server does, or else the leader.
+   */
+  private detachMissed(now: number, leads: boolean): void {
+    const { options, chat, clients, propose, view } = this.parts;
+    const { peers, majority } = view();
+    const heardAfterMs = now - options.limits.server.touchMs;
+    const serving = peers.filter((peer) => peer.lastHeardMs > heardAfterMs && peer.clients > 0).map(({ id }) => id);
+    const missed = new Map<string, number>();
+    const entries: Uint8Array[] = [];
+    for (const { id, online, server, attachment } of majority ? chat.sessions.values() : []) {
+      if (!online || (server === options.id ? clients.ofSession(id) : !leads || serving.includes(server))) continue;
+      const sinceMs = this.missed.get(attachment) ?? heardAfterMs;
+      missed.set(attachment, sinceMs);
+      if (now - sinceMs >= chat.limits.offlineAfterMs && entries.length < MOST_SESSIONS)
+        entries.push(encodeEntry({ type: 'detach', session: id, attachment }));
+    }
+    this.missed = missed;
+    propose(entries);
   }
 
   private detachVanished(now: number): void {

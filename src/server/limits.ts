@@ -45,7 +45,7 @@ export interface ServerLimits extends RateLimits, PendingLimits {
   readonly pageEvents: number;
   /** Bytes in one page; a single event may have more. */
   readonly pageBytes: number;
-  /** How often a server tells the log that its sessions are alive, milliseconds. Much shorter than `offlineAfterMs`. */
+  /** How often a server looks whether the log is right about who is here, milliseconds. Much shorter than `offlineAfterMs`. */
   readonly touchMs: number;
   /** How long a client may be gone before its session is marked offline, milliseconds. */
   readonly detachGraceMs: number;

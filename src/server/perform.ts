@@ -2,10 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '../lib/log';
+import { pushTo } from '../lib/multimap';
 import type { IndexTask } from '../search/tasks';
 import { isDamagedFile, type Storage, StorageError } from '../storage/storage';
 import { carryOut, type FileTask } from '../storage/work';
 import type { Dealer, Publisher, Requester } from '../transport/transport';
+import { bundled, type Message } from '../wire/bundles';
 import type { ClientCodec } from '../wire/client';
 import { type Addressee, encodeServer, type ServerFrame } from '../wire/frames';
 import type { PeerCodec, PeerEnvelope } from '../wire/peer';
@@ -56,12 +58,23 @@ export class Performer {
   /** The latest question of each kind to each peer, if it is not answered yet. */
   private readonly latest = new Map<string, { readonly message: PeerEnvelope['message']; readonly question: number }>();
 
+  /** What the present effects have for each balancer. It is sent together. */
+  private readonly toBalancers = new Map<number, Message[]>();
+
   constructor(private readonly options: PerformOptions) {
     this.question = options.firstQuestion;
   }
 
   perform(effects: readonly ServerEffect[]): void {
     for (const effect of effects) this.performOne(effect);
+    this.sendToBalancers();
+  }
+
+  private sendToBalancers(): void {
+    if (this.toBalancers.size === 0) return;
+    const { balancers } = this.options.sockets;
+    for (const [at, messages] of this.toBalancers) for (const frames of bundled(messages)) balancers[at]?.send(frames);
+    this.toBalancers.clear();
   }
 
   private performOne(effect: ServerEffect): void {
@@ -104,6 +117,7 @@ export class Performer {
         this.options.onDiskFailure(new StorageError('differs', `${this.options.dataDir}: ${effect.reason}`));
         break;
       case 'stop':
+        this.sendToBalancers();
         this.options.onStop(effect.status, effect.reason);
         break;
     }
@@ -111,9 +125,9 @@ export class Performer {
 
   private toClients(all: readonly Addressee[], payload: Uint8Array): void {
     const { balancers } = this.options.sockets;
-    for (const [at, balancer] of balancers.entries()) {
+    for (const at of balancers.keys()) {
       const to = balancers.length === 1 ? all : addresseesAt(at, all);
-      if (to.length > 0) balancer.send([encodeServer({ type: 'data', to }), payload]);
+      if (to.length > 0) pushTo(this.toBalancers, at, [encodeServer({ type: 'data', to }), payload]);
     }
   }
 
@@ -121,8 +135,8 @@ export class Performer {
     const isDetach = frame.type === 'detach';
     const only = isDetach ? balancerOf(frame.attachment) : named;
     const route = encodeServer(isDetach ? { ...frame, attachment: onWire(frame.attachment) } : frame);
-    for (const [at, balancer] of this.options.sockets.balancers.entries()) {
-      if (only === undefined || only === at) balancer.send([route, NO_PAYLOAD]);
+    for (const at of this.options.sockets.balancers.keys()) {
+      if (only === undefined || only === at) pushTo(this.toBalancers, at, [route, NO_PAYLOAD]);
     }
   }
 

@@ -17,6 +17,7 @@ import type { SearchIndex } from '../search/tasks';
 import { type Storage, StorageError } from '../storage/storage';
 import type { RefusalReason } from '../transport/security';
 import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../transport/transport';
+import { unbundled } from '../wire/bundles';
 import { createClientCodec } from '../wire/client';
 import { decodeToServer } from '../wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope } from '../wire/peer';
@@ -30,8 +31,6 @@ import { isOfBackup } from './reports/backup-questions';
 import type { ServerFigures } from './reports/figures';
 import { isOfTools, ToolQuestions } from './reports/tool-questions';
 
-/** How often the core's `tick` is called, milliseconds. */
-const TICK_MS = 10;
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;
 /** How long queued messages may take to leave at a clean end, milliseconds. */
@@ -98,6 +97,7 @@ class ServerProcess implements RunningServer {
   private performer: Performer | undefined;
   private commit: GroupCommit | undefined;
   private timers: readonly Cancel[] = [];
+  private ticking: { readonly ms: number; readonly cancel: Cancel } | undefined;
   private readonly sockets: Closable[] = [];
   private ended = false;
 
@@ -158,9 +158,9 @@ class ServerProcess implements RunningServer {
     measureDisk();
     this.timers = [
       ...(freeBytes ? [timers.every(DISK_MS, measureDisk)] : []),
-      timers.every(TICK_MS, () => this.perform(core.tick())),
       timers.after(UNREACHED_MS, () => this.tellUnreached()),
     ];
+    this.keepTicking(core);
     const found = stored.log
       ? `with ${stored.log.accepted.length} rounds in ${this.self.dataDir}`
       : 'with nothing stored yet';
@@ -243,6 +243,14 @@ class ServerProcess implements RunningServer {
 
   private perform(effects: readonly ServerEffect[]): void {
     if (!this.ended) this.performer?.perform(effects);
+    if (this.core && this.ticking) this.keepTicking(this.core);
+  }
+
+  private keepTicking(core: ServerCore): void {
+    const ms = core.tickMs;
+    if (this.ended || ms === this.ticking?.ms) return;
+    this.ticking?.cancel();
+    this.ticking = { ms, cancel: this.options.machine.timers.every(ms, () => this.perform(core.tick())) };
   }
 
   private onPublished(from: number, payload: Uint8Array): void {
@@ -318,20 +326,22 @@ class ServerProcess implements RunningServer {
       this.unreached.delete(name);
       this.perform(this.core.onBalancerBack(at));
     };
+    const onFrames = (all: Frames) =>
+      this.perform(unbundled(all).flatMap((frames) => this.onBalancer(at, name, frames)));
     this.unreached.set(name, address);
-    const dealer = transport.connectDealer(address, (frames) => this.onBalancer(at, name, frames), onLink);
+    const dealer = transport.connectDealer(address, onFrames, onLink);
     return { send: (frames) => isUp && dealer.send(frames), close: () => dealer.close() };
   }
 
-  private onBalancer(at: number, name: string, frames: Frames): void {
+  private onBalancer(at: number, name: string, frames: Frames): readonly ServerEffect[] {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToServer(route) : undefined;
-    if (!frame || !payload) return this.onBadInput(name, 'it cannot be decoded');
-    if (!this.core) return;
-    if (frame.type !== 'data') return this.perform(this.core.onBalancer(frame, at));
+    if (!frame || !payload) this.onBadInput(name, 'it cannot be decoded');
+    if (!frame || !payload || !this.core) return [];
+    if (frame.type !== 'data') return this.core.onBalancer(frame, at);
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);
-    this.perform(this.core.onClient(attachmentOf(at, frame.attachment), request));
+    return this.core.onClient(attachmentOf(at, frame.attachment), request);
   }
 
   /** Drops bad input. Logs it at most once a second, with a count. */
@@ -361,6 +371,7 @@ class ServerProcess implements RunningServer {
   private async end(): Promise<void> {
     this.ended = true;
     for (const cancel of this.timers) cancel();
+    this.ticking?.cancel();
     await this.commit?.idle();
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);

@@ -88,6 +88,8 @@ export class SizeGuard {
 /** The most frames in one message: a route, a payload, and some room for later versions. */
 export const MAX_FRAMES = 8;
 
+const TURN_MS = 10;
+
 export type OnFrames = (frames: Frames) => void | Promise<void>;
 
 /** The part of a socket that is needed to read from it. */
@@ -98,15 +100,20 @@ export interface Source {
 
 /**
  * Reads until the socket is closed. Messages that have already arrived are read without a turn of the event loop for
- * each; zeromq.js makes a turn after a few hundred. If the handler returns a promise, reading pauses until it resolves.
+ * each, but timers and other sockets get theirs after `TURN_MS` of work. If the handler returns a promise, reading pauses until it resolves.
  *
  * Errors of the handler are not caught. They are bugs, and end the process.
  */
 export async function receiveAll(socket: Source, onMessage: OnFrames): Promise<void> {
-  while (!socket.closed) {
+  for (let workedMs = 0; !socket.closed; ) {
     const frames = await receiveOne(socket);
+    const startMs = performance.now();
     const busy = frames && onMessage(frames);
+    workedMs += performance.now() - startMs;
     if (busy) await busy;
+    if (workedMs < TURN_MS) continue;
+    workedMs = 0;
+    await new Promise(setImmediate);
   }
 }
 

@@ -97,8 +97,8 @@ export const ClientRequest = union(
   }),
   /** `group` is an encoded Group (batch.ts) of the client's own session. Its bytes go into the log unchanged. */
   typed('submit', { group: bytes }),
-  /** The events after a position that concern this person. */
-  typed('read', { after: count }),
+  /** The events after a position that concern this person. From now on it gets the presence of those who have the `watched` nicks, too. Commas are between them. */
+  typed('read', { after: count, watched: optional(text) }),
   /** The last `limit` events of a room before an index (0: from the end). */
   typed('history', { id: count, room: text, before: count, limit: count }),
   /** The last `limit` lines that match, before a position (0: from the end). */
@@ -297,8 +297,11 @@ export const ServerMessage = union(
   typed('state', { majority: flag, reason: text }),
   /** The session posts too fast. Its commands wait, and at most `perSecond` of them are proposed each second. */
   typed('slowed', { perSecond: count }),
-  /** People who came or went, or changed their away text or nick, whoever they are. */
-  typed('presence', { position: count, people: listOf(Presence) }),
+  /**
+   * People who came or went, or changed their away text or nick. It goes to themselves, to those who share a room or conversation with them,
+   * and to those who watch them. Messages of the same `edition` may repeat somebody.
+   */
+  typed('presence', { position: count, edition: count, people: listOf(Presence) }),
   /** Has no content. The number in its routing frame shows the client whether earlier messages were lost. */
   typed('alive', {}),
   /** Somebody else writes in one of the person's rooms, or has stopped. `person`: their number. */

@@ -44,9 +44,6 @@ export function isSpoken(version: number, newest = PROTOCOL_VERSION): boolean {
   return version >= OLDEST_VERSION && version <= newest;
 }
 
-/** How many clients may share a connection to the balancer (transport/channels.ts). */
-export const CHANNELS = 16;
-
 const Attachment = countTo(2 ** 32 - 1);
 export type Attachment = number;
 

@@ -1,4 +1,5 @@
 /** The balancer on real sockets. Silence never counts as death here. Everything is noticed by closed connections. */
+
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { defaultLimits } from '../../src/config/limits';
@@ -7,6 +8,7 @@ import { createLogger } from '../../src/lib/log';
 import { thisMachine } from '../../src/lib/machine';
 import type { TransportLimits } from '../../src/transport/limits';
 import type { Dealer, Frames, Transport } from '../../src/transport/transport';
+import { unbundled } from '../../src/wire/bundles';
 import {
   type Addressee,
   type Attachment,
@@ -64,7 +66,9 @@ describe('the balancer on sockets', () => {
     ) {
       this.dealer = createTransport().connectDealer(
         config.balancers[0].servers,
-        (frames) => this.onFrames(frames),
+        (all) => {
+          for (const frames of unbundled(all)) this.onFrames(frames);
+        },
         () => {},
       );
       this.timer = setInterval(() => this.beat(), BEAT_MS);

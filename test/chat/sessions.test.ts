@@ -328,22 +328,20 @@ describe('time', () => {
     expect(world.say(ALICE, 'lobby', 'b').events[0]?.time).toBe(500);
   });
 
-  test('a silent session goes offline, and ends much later', () => {
+  const detach = (world: World, session: string) =>
+    world.apply({ type: 'detach', session, attachment: world.state.sessions.get(session)?.attachment ?? '' });
+
+  test('a silent session stays online, and one that is offline ends much later', () => {
     const world = World.withTwo();
-    world.timeMs += 600;
-    world.apply({ type: 'touch', server: 1, sessions: [BOB] });
-    expect(goers(world.sweep(500))).toEqual([ALICE]);
-    expect(goers(world.sweep(200))).toEqual([]);
-    expect(goers(world.sweep(700))).toEqual([BOB]);
-    const { closed, events } = world.sweep(LIMITS.sessionTtlMs - 850);
-    expect([closed.map(({ session }) => session), events]).toEqual([[ALICE], []]);
+    expect(goers(detach(world, ALICE))).toEqual([ALICE]);
+    expect(world.sweep(LIMITS.sessionTtlMs).closed).toEqual([]);
+    const swept = world.sweep(1);
+    expect([swept.closed.map(({ session }) => session), swept.events, goers(swept)]).toEqual([[ALICE], [], []]);
   });
 
   test('a server can confirm only its own sessions, and any sign of life brings one back online', () => {
     const world = World.withTwo();
-    world.timeMs += 900;
-    world.apply({ type: 'touch', server: 2, sessions: [ALICE] });
-    expect(goers(world.sweep(200))).toEqual([ALICE, BOB]);
+    for (const session of [ALICE, BOB]) detach(world, session);
     expect(goers(world.apply({ type: 'touch', server: 2, sessions: [ALICE] }))).toEqual([]);
     expect(goers(world.apply({ type: 'touch', server: 1, sessions: [ALICE] }))).toEqual([ALICE]);
     expect(listMembers(world.state, 'lobby').map(({ online }) => online)).toEqual([true, false]);
@@ -351,17 +349,12 @@ describe('time', () => {
   });
 
   test.each([
-    [1000, false],
-    [1001, true],
-  ])('a sweep is due if it would change something: after %d ms %s', (ms, due) => {
-    expect(World.withTwo().state.sweepDue(ms)).toBe(due);
-  });
-
-  test('posting is a sign of life', () => {
+    [0, false],
+    [1, true],
+  ])('a sweep is due if it would change something: %d ms after the end of a session %s', (ms, due) => {
     const world = World.withTwo();
-    world.timeMs += 900;
-    world.say(ALICE, 'lobby', 'a');
-    expect(goers(world.sweep(200))).toEqual([BOB]);
+    detach(world, ALICE);
+    expect(world.state.sweepDue(world.state.steady + LIMITS.sessionTtlMs + ms)).toBe(due);
   });
 });
 

@@ -1,5 +1,6 @@
 /** A front whose workers die right before or after any of their messages, on a real cluster. Its clients must not notice. */
 import fc from 'fast-check';
+import type { Connection } from '../../src/doors/irc/connection';
 import { until } from '../transport/until';
 import { register, runs, withDoor } from './test-door';
 
@@ -91,7 +92,7 @@ test('a client has to connect again if its state is of another version, or if it
     old.send('PING x');
     await old.gets('PONG');
     const [version, row] = JSON.parse(onSteps.mock.lastCall?.[0][0]?.state ?? '');
-    door.front.onSteps([{ id: 1, lines: [], done: 0, state: JSON.stringify([version + 1, row]), stage: 'in' }]);
+    door.front.onSteps([{ id: 1, lines: [], done: 0, state: JSON.stringify([version + 1, row]), stage: 'admitted' }]);
     suspect.send('PING x');
     for (let count = 0; count < 5; count += 1) door.restart();
     other.send('PING x');
@@ -201,4 +202,43 @@ test('long lists come whole, in several replies', () =>
       const replies = ann.lines.filter((line) => line.includes(code));
       expect(replies.join().match(/\d+x+/g)).toEqual(names);
     }
+  }));
+
+test('a client that only listens costs no saved state, and what it has got does not come again', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob, again] = [door.client(), door.client(), door.client()];
+    await bob.does(...enter('bob'));
+    await ann.does(...enter('ann'));
+    await bob.does();
+    const steps = jest.spyOn(door.front, 'onSteps');
+    await ann.does(`PRIVMSG ${room} :first`);
+    await bob.gets('first');
+    const step = steps.mock.calls.flat(2).findLast(({ lines }) => lines.some((line) => line.endsWith(':first')));
+    expect([step?.state, step?.progress?.length]).toEqual([undefined, 4]);
+    door.restart();
+    await ann.does(`PRIVMSG #other${runs} :nothing`);
+    await bob.does();
+    bob.close(true);
+    await ann.does(`PRIVMSG ${room} :second`);
+    again.send(...enter('bob'));
+    await again.gets('second');
+    expect([bob.texts(), again.texts()]).toEqual([['first'], ['second']]);
+  }));
+
+test('what a client has confirmed does not come again while its broken link is still open', () =>
+  withDoor([], async (door, enter, room) => {
+    const login = await register(door, enter('bob'));
+    const [ann, bob, again] = [door.client(), door.client(), door.client()];
+    await bob.does(...login, 'CAP END', ...enter('bob'));
+    await ann.does(...enter('ann'), `PRIVMSG ${room} :first`);
+    await bob.gets('first');
+    // Without waiting five seconds for the door's question.
+    const [own] = [...(door.worker as unknown as { connections: Map<number, Connection> }).connections.values()].filter(
+      ({ account }) => account !== '',
+    );
+    const tokens = [0, 1e9].flatMap((nowMs) => own?.receipts.tick(nowMs, () => 'token') ?? []);
+    await bob.does(`PONG ${tokens[0]}`);
+    await ann.does(`PRIVMSG ${room} :second`);
+    await again.does(...login, 'CAP END', ...enter('bob'));
+    expect(again.texts()).toEqual(['second']);
   }));

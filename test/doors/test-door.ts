@@ -8,12 +8,11 @@ import { sharedDoor } from '../../src/doors/doorkeeper';
 import { Front } from '../../src/doors/front';
 import { type IrcOptions, ircService } from '../../src/doors/irc/service';
 import { ircOverWebSocket } from '../../src/doors/irc/sockets';
+import { DoorLink } from '../../src/doors/link';
 import { pageService } from '../../src/doors/web/page-link';
 import { Worker } from '../../src/doors/worker';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
-import { sharingConnections } from '../../src/transport/channels';
-import { CHANNELS } from '../../src/wire/frames';
 import { person, personKey } from '../people';
 import { LocalCluster } from '../server/local-cluster';
 import { createTestTransport } from '../transport/limits';
@@ -71,7 +70,7 @@ export class TestDoor {
       send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
       pause: nothing,
       resume: nothing,
-      admit: nothing,
+      setAdmitted: nothing,
       close: () => void lines.push('*closed'),
     });
     const send = (...sent: readonly string[]) => {
@@ -112,15 +111,14 @@ export class TestDoor {
       },
     };
     // The connection outlives the worker, so all that it has sent arrives.
-    const transport = sharingConnections(this.transport, CHANNELS);
-    const fixed = {
+    const where = {
+      transport: this.transport,
+      machine,
       endpoints: balancers.map(({ clients }) => clients),
       cluster: 'test',
-      device: 'irc',
-      history: 0,
-      tags: true,
       limits: limits.client,
     };
+    const fixed = { ...where, sharedLink: new DoorLink(where), device: 'irc', history: 0, tags: true };
     const options: IrcOptions = {
       name: 'door',
       network: 'test',
@@ -136,8 +134,6 @@ export class TestDoor {
           nick,
           guest: guest && this.asksForGuests,
           signer: signerOfKey(this.keys.get(nick) ?? key),
-          transport,
-          machine,
         });
         ending(() => client.dispose());
         return client;
@@ -145,7 +141,7 @@ export class TestDoor {
       machine,
       log: cluster.log,
     };
-    const services = { irc: ircService(options), page: pageService({ ...fixed, transport, machine }, 0) };
+    const services = { irc: ircService(options), page: pageService(fixed, 0) };
     const worker = new Worker(services, machine.timers, (steps, onSent) => {
       messages += 1;
       const dies = messages === death?.message;

@@ -2,6 +2,7 @@
  * `npm run hostile`: what somebody sends to the ports of a running cluster who has no key, a client's, or a server's. What
  * is too large here is so by one byte, level or frame. It is refused, and nobody else notices.
  */
+
 import { connect } from 'node:net';
 import * as zmq from 'zeromq';
 import { toGroupCommands } from '../../src/chat/commands';
@@ -13,6 +14,7 @@ import { readPublicKeys } from '../../src/keys/public-keys';
 import { readMonitor } from '../../src/transport/connection';
 import { MAX_FRAMES } from '../../src/transport/sockets';
 import { encodeEntry } from '../../src/wire/batch';
+import { unbundled } from '../../src/wire/bundles';
 import { createClientCodec } from '../../src/wire/client';
 import {
   decodeToClient,
@@ -107,10 +109,12 @@ class Stranger<Heard extends { readonly type: string }> {
   }
 
   private async listen(decode: (bytes: Uint8Array) => Heard | undefined): Promise<void> {
-    for await (const [route, payload] of this.socket) {
-      const frame = decode(route as Buffer);
-      if (frame) this.heard.push(frame);
-      if (payload && payload.length > 0) this.payloads.push(payload);
+    for await (const all of this.socket) {
+      for (const [route, payload] of unbundled(all)) {
+        const frame = decode(route as Buffer);
+        if (frame) this.heard.push(frame);
+        if (payload && payload.length > 0) this.payloads.push(Buffer.from(payload));
+      }
     }
   }
 }

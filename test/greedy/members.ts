@@ -22,6 +22,8 @@ export interface Seat {
 }
 
 export interface Appetite {
+  /** How likely it sends a file each time that it acts, and its size. By default always, and the largest. */
+  readonly files?: { readonly chance: number; readonly bytes: number };
   readonly random: Random;
   readonly sessions: number;
   /** Commands in one burst, at most. */
@@ -62,8 +64,8 @@ export class GreedyMember {
         client.ask({ type: 'query', what: 'rooms', name: '' });
         client.ask({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
       }
-      if (client.transfers.size === 0) {
-        const bytes = Math.min(this.seat.config.limits.chat.fileBytes, 400 * this.appetite.mostBytes);
+      if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {
+        const bytes = this.appetite.files?.bytes ?? this.seat.config.limits.chat.fileBytes;
         const read = async (_: number, length: number) => new Uint8Array(length).fill(0xff);
         client.transfers.upload({ room: holdings.rooms[0] ?? '', name: 'file', bytes, read }, 'upload');
       }

@@ -52,3 +52,7 @@ test('a word has nothing that SQLite takes for the end of one, or for a mark', (
     }),
   );
 });
+
+test('only the first places of a word are looked for', () => {
+  expect(placesOf(termsOf('a'), 'a '.repeat(33))[0]).toHaveLength(32);
+});

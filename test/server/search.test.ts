@@ -92,6 +92,15 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
   await fc.assert(property, { numRuns: 30 });
 });
 
+test('a server looks through little text for one answer, and says where to go on', () => {
+  const server = new ServerHarness();
+  server.enter(1, 1, 'ann');
+  for (const seq of [2, 3]) server.submit(1, 1, seq, [say('tea '.repeat(9000))]);
+  server.request(1, searchRequest('tea'));
+  server.pass(100);
+  expect(server.toldTo(1, 'found')).toMatchObject([{ runs: [{ index: 2 }], before: server.core.status().position }]);
+});
+
 test('a search keeps to its days', () => {
   const server = new ServerHarness();
   server.enter(1, 1, 'ann');

@@ -268,10 +268,10 @@ export class VirtualCluster {
   spareFiles(slot: ServerSlot): readonly string[] {
     const { disk } = slot;
     // Without any snapshot from which its log goes on, it is worth nothing. After a restore there is only one.
-    // One that is ahead of the log is still being fetched, and may lack its volumes.
+    // One that is ahead of the log is still being fetched, and may lack its volumes. A part of one does not count either.
     const { first, state } = disk.durable;
     const isInLog = (round: number) => round >= first && round <= (state?.committed ?? 0);
-    const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\d+/.exec(path)));
+    const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\/(\d+)-\w+$/.exec(path)?.[1]));
     const snapshots = disk.files.paths('snapshots').filter(goesOn);
     const paths = [...disk.files.paths('history'), ...(snapshots.length > 1 ? snapshots : [])];
     return paths.filter((path) => disk.hasWhole(path) && this.hasAnother(path, slot));

@@ -24,7 +24,14 @@ export class Greedy {
   ) {
     this.greedyProcess = cluster.process(new Host('greedy'));
     this.calmProcess = cluster.process(new Host('calm'));
-    const appetite = { random: streamOf(seed, 33), sessions: 2, burst: 16, mostBytes: 1500, others: ['calm'] };
+    const appetite = {
+      random: streamOf(seed, 33),
+      sessions: 2,
+      burst: 16,
+      files: { chance: 0.05, bytes: 3000 },
+      mostBytes: 1500,
+      others: ['calm'],
+    };
     const greedy = new GreedyMember(this.seatOf(this.greedyProcess, GREEDY), appetite);
     // It waits for the calm one, whose nick it could take otherwise.
     this.greedyProcess.timers.every(BURST_MS, () => this.calm.waitsMs.length > 0 && greedy.act());

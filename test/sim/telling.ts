@@ -1,5 +1,7 @@
 /** What is sent, in words: a line that a person can read. */
+
 import type { Frames } from '../../src/transport/transport';
+import { unbundled } from '../../src/wire/bundles';
 import { createClientCodec } from '../../src/wire/client';
 import { decodeClient, decodeServer, decodeToClient, decodeToServer } from '../../src/wire/frames';
 import { createPeerCodec } from '../../src/wire/peer';
@@ -12,6 +14,8 @@ const clients = createClientCodec('sim');
 export function tell(from: string, to: string, channel: Channel, frames: Frames): string {
   const payload = frames.at(-1) ?? new Uint8Array(0);
   if (channel !== 'client') return payload.length === 0 ? `an empty ${channel}` : json(messageOf(payload));
+  const several = unbundled(frames);
+  if (several.length > 1) return several.map((one) => tell(from, to, channel, one)).join('; ');
   // Between clients, balancer and servers the first frame says whom it concerns; the second one may be empty.
   const [route = payload] = frames;
   // Requests go from clients over the balancer to servers.

@@ -1,4 +1,4 @@
-/** Who is here, and who is away. That is no event of a room: servers tell it to all clients. */
+/** Who is here, and who is away. That is no event of a room: servers tell it as news (server/clients/presence-news.ts). */
 import { count, listOf, text } from '../../lib/schema';
 import { refuseMuted } from '../checks';
 import { command, feature, listed, query, type Result } from '../feature';

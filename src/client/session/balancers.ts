@@ -22,7 +22,6 @@ const ASK_EVERY_TICKS = 4;
 
 const NO_PAYLOAD = new Uint8Array(0);
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
-const BYE = [encodeClient({ type: 'bye', attachment: 0 }), NO_PAYLOAD];
 
 export interface Balancers {
   /** Their addresses for clients; at least one. */
@@ -31,12 +30,20 @@ export interface Balancers {
   readonly cluster: string;
   readonly transport: ClientTransport;
   readonly machine: Machine;
+  /** The client uses this, and has no connection of its own. */
+  readonly sharedLink?: SharedLink;
+}
+
+/** A connection that many clients of one process share. It notices a silent balancer for all of them. */
+export interface SharedLink {
+  open(onFrames: OnFrames, onLink: OnLink): Dealer;
 }
 
 type OnFrames = (frames: Frames) => Promise<void> | undefined;
 
 /** Like `connectDealer` of a transport. The owner says hello at the start, and whenever the connection opens again. */
 export function connectBalancers(balancers: Balancers, onFrames: OnFrames, onLink: OnLink): Dealer {
+  if (balancers.sharedLink) return balancers.sharedLink.open(onFrames, onLink);
   const [first = '', second] = balancers.endpoints;
   if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onLink, 'tcp');
   return new Failover(balancers, onFrames, onLink);
@@ -160,8 +167,6 @@ class Failover implements Dealer {
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
     if (this.current.isUp && this.isSilent) this.patienceTicks = Math.min(2 * this.patienceTicks, MOST_PATIENCE_TICKS);
-    // A connection that is shared with other clients stays open, so the balancer would not notice.
-    sendIfUp(this.current, BYE);
     this.others = [this.current, ...this.others.filter((other) => other !== next)];
     this.stopLooking();
     this.current = next;

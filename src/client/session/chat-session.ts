@@ -104,6 +104,15 @@ export class ChatSession {
     return this.client.snapshot();
   }
 
+  get seen(): Client['seen'] {
+    return this.client.seen;
+  }
+
+  /** @see ClientSession.watch */
+  watch(nicks: readonly string[]): void {
+    this.client.watch(nicks);
+  }
+
   /** Posts a command. */
   post(command: Command): Promise<AckEvent | ErrorEvent> {
     return this.withId((id) => this.client.post(command, id));

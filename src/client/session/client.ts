@@ -3,11 +3,12 @@
 import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
+import { rememberingLast } from '../../lib/remembering';
 import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../wire/proof';
-import { balancerKeyOf, connectBalancers } from './balancers';
+import { balancerKeyOf, connectBalancers, type SharedLink } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
 import { type Invitation, linkOf, newCode } from './invitations';
@@ -19,12 +20,18 @@ import { Transfers } from './transfers';
 const TICK_MS = 100;
 const NO_PAYLOAD = new Uint8Array(0);
 
+// The clients of a door get the same payload, one after the other. It is decoded once.
+const codecOf = rememberingLast(createClientCodec);
+const messageOf = rememberingLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
+
 export interface ConnectOptions
-  extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint'> {
+  extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedLink'> {
   /** The balancers' addresses for clients. */
   readonly endpoints: readonly string[];
   readonly transport: ClientTransport;
   readonly machine: Machine;
+  /** A connection that this client shares with others. */
+  readonly sharedLink?: SharedLink;
   readonly onEvent: (event: ClientEvent) => void;
   /** What all links to the cluster have (keys/link.ts). Without it, an invitation is only a code, and a file has no `url`. */
   readonly wayIn?: () => string;
@@ -41,7 +48,9 @@ export class Client {
   readonly transfers: Transfers;
   private readonly session: ClientSession;
   private readonly dealer: Dealer;
-  private readonly stopTicking: Cancel;
+  /** undefined while the session rests. */
+  private stopTicking: Cancel | undefined;
+  private isDisposed = false;
   private codec: ClientCodec;
   private flushing = false;
   /** What to tell once the log has a code, by the id of its command. */
@@ -57,21 +66,26 @@ export class Client {
     const endpoint = endpoints.join(' or ');
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
-    this.session = new ClientSession({ ...options, endpoint, random: freshRandom(machine), newSalt, balancerKey });
+    this.session = new ClientSession({
+      ...options,
+      endpoint,
+      random: freshRandom(machine),
+      newSalt,
+      balancerKey,
+      isOnSharedLink: !!options.sharedLink,
+    });
     this.transfers = new Transfers({
       post: (command, id) => this.post(command, id),
       ask: (question, then) => this.perform(this.session.askTransfer(this.now(), question, then)),
       emit: options.onEvent,
       randomBytes: (count) => machine.randomBytes(count),
     });
-    this.codec = createClientCodec(options.cluster);
+    this.codec = codecOf(options.cluster);
     this.dealer = connectBalancers(
       options,
       (frames) => this.onFrames(frames),
       (state, refused) => this.perform(this.session.onSocket(state, this.now(), refused)),
     );
-    const tick = () => this.perform(this.session.tick(this.now(), this.listening));
-    this.stopTicking = machine.timers.every(TICK_MS, tick);
     // Not at once: the caller must have the client before its first event.
     machine.timers.soon(() => this.perform(this.session.start(this.now())));
   }
@@ -125,6 +139,11 @@ export class Client {
     return this.session.unanswered;
   }
 
+  /** How far the log was read. It is part of the snapshot. */
+  get seen(): ClientSession['seen'] {
+    return this.session.seen;
+  }
+
   /** What another process needs to go on with the session, right after the last event. */
   snapshot(): SavedSession {
     return this.session.snapshot();
@@ -162,6 +181,12 @@ export class Client {
   /** The person has read a room up to this index. Their other clients will know it. */
   markRead(room: string, index: number): void {
     this.session.markRead(room, index);
+    this.wake();
+  }
+
+  /** @see ClientSession.watch */
+  watch(nicks: readonly string[]): void {
+    this.perform(this.session.watch(nicks, this.now()));
   }
 
   /** Says that the person writes in a room, or has stopped. */
@@ -189,8 +214,19 @@ export class Client {
 
   /** Closes the socket and stops the clock. */
   dispose(): void {
-    this.stopTicking();
+    this.isDisposed = true;
+    this.stopTicking?.();
     this.dealer.close();
+  }
+
+  private wake(): void {
+    if (this.stopTicking || this.isDisposed || this.session.isResting) return;
+    this.stopTicking = this.options.machine.timers.every(TICK_MS, () => {
+      this.perform(this.session.tick(this.now(), this.listening));
+      if (!this.session.isResting) return;
+      this.stopTicking?.();
+      this.stopTicking = undefined;
+    });
   }
 
   private onFrames(frames: Frames): Promise<void> | undefined {
@@ -207,8 +243,8 @@ export class Client {
     const [route, payload] = frames;
     const frame = route && frames.length === 2 ? decodeToClient(route) : undefined;
     if (!frame) return; // Not of this protocol. If something is missing now, it is asked for again.
-    if (frame.type === 'attached') this.codec = createClientCodec(frame.cluster);
-    const message = frame.type === 'data' && payload ? this.codec.decodeMessage(payload) : undefined;
+    if (frame.type === 'attached') this.codec = codecOf(frame.cluster);
+    const message = frame.type === 'data' && payload ? messageOf(payload, this.codec) : undefined;
     if (message && 'bad' in message) return;
     this.perform(this.session.onFrame(frame, message, this.now()));
   }
@@ -220,6 +256,7 @@ export class Client {
       else if (effect.type === 'send') this.send(effect.frame, effect.request);
       else void effect.request.then((request) => this.send(effect.frame, request));
     }
+    this.wake();
   }
 
   private emit(event: ClientEvent): void {

@@ -18,6 +18,10 @@ export class Erasures {
     private readonly emit: (event: ErasedEvent) => void,
   ) {}
 
+  get isResting(): boolean {
+    return !this.awaited;
+  }
+
   onDeleted(position: number, nowMs: number): void {
     this.awaited = { position, sinceMs: nowMs };
   }

@@ -58,6 +58,8 @@ export class Link {
     private readonly limits: ClientLimits,
     random: Random,
     private readonly out: EffectQueue,
+    /** Whether the connection itself notices a silent balancer. Then there are no pings. */
+    private readonly isOnSharedLink = false,
   ) {
     this.name = cluster;
     this.helloAgain = new Retry(limits.silenceMs, limits.resendMostMs, random);
@@ -99,7 +101,7 @@ export class Link {
 
   /** The balancer may have gone while this process was suspended, so it counts as silent since then. */
   private onAwake(nowMs: number): void {
-    if (nowMs - this.awakeMs > STOPPED_MS) this.unansweredMs ??= this.awakeMs;
+    if (!this.isOnSharedLink && nowMs - this.awakeMs > STOPPED_MS) this.unansweredMs ??= this.awakeMs;
     this.awakeMs = nowMs;
   }
 
@@ -241,6 +243,7 @@ export class Link {
       if (this.helloAgain.due(nowMs)) this.onNoAnswer(nowMs);
       return false;
     }
+    if (this.isOnSharedLink) return false;
     if (nowMs - this.heardMs >= this.limits.silenceMs) {
       this.detach('connecting');
       this.emitNoAnswer();

@@ -10,6 +10,10 @@ export class ReadMarkers {
   /** @param post returns false if the command cannot be taken now */
   constructor(private readonly post: (room: string, index: number) => boolean) {}
 
+  get isResting(): boolean {
+    return this.unsent.size === 0;
+  }
+
   mark(room: string, index: number): void {
     if (index <= (this.unsent.get(room) ?? this.sent.get(room) ?? 0)) return;
     // A room that is already waiting keeps its place.

@@ -2,8 +2,10 @@
  * Reads the log for a session: each event once, in order, without a gap. First it reads what was missed, page by page. Then it
  * takes what the server delivers. When something is missing, it reads pages again.
  */
+
 import { eventsOf } from '../../chat/events';
 import type { Random } from '../../lib/prng';
+import { rememberingLast } from '../../lib/remembering';
 import type { ServerMessage, WireEvent, WireRun } from '../../wire/client';
 import type { ClientLimits } from './limits';
 import { Retry } from './retry';
@@ -17,6 +19,9 @@ export interface LogReaderOut {
   /** The next event. */
   take(event: WireEvent): void;
 }
+
+/** The clients of a door get the same delivery, one after the other. */
+const sharedEventsOf = rememberingLast((runs: readonly WireRun[]) => eventsOf(runs));
 
 export class LogReader {
   private lastPosition = 0;
@@ -37,6 +42,11 @@ export class LogReader {
   /** Whether everything that was missed has been read, so that the server now delivers new events. */
   get live(): boolean {
     return this.isLive;
+  }
+
+  /** Whether nothing is asked for. */
+  get isResting(): boolean {
+    return this.isLive && !this.again.armed;
   }
 
   /** The position of the last event taken, or of the end of the last page. */
@@ -118,7 +128,7 @@ export class LogReader {
   /** @returns whether any event was new */
   private takeAll(runs: readonly WireRun[]): boolean {
     const before = this.lastPosition;
-    for (const event of eventsOf(runs)) {
+    for (const event of sharedEventsOf(runs)) {
       if (event.position <= this.lastPosition) continue;
       this.lastPosition = event.position;
       this.out.take(event);

@@ -39,6 +39,19 @@ export interface RoomsOptions {
   readonly onlyJoined?: boolean;
   /** Whether to show tags of IRC clients, and in pages also the events that are folded into their target. */
   readonly tags?: boolean;
+  /** Whether it shares its connection with others. That notices a silent balancer, so the session can rest. */
+  readonly isOnSharedLink?: boolean;
+}
+
+/** The clients on a shared link get the same events of the log, and so can share what they make of them. */
+const sharedEvents = new WeakMap<WireEvent, MessageEvent | RoomEvent | undefined>();
+
+function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
+  const known = sharedEvents.get(event);
+  if (known) return known;
+  const made = eventOf(event);
+  sharedEvents.set(event, made);
+  return made;
 }
 
 export class Rooms {
@@ -250,7 +263,7 @@ export class Rooms {
   /** @param later for a line from before the join: the events that have a line of its page as their target */
   private show(event: WireEvent | Entry, later?: readonly WireEvent[]): void {
     if (event.kind === 'entry') return this.showEntry(event);
-    const shown = eventOf(event);
+    const shown = this.options.isOnSharedLink ? sharedEventOf(event) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
     // Conversations are left out, because strangers may begin as many as they like.
     if (!isConversation(event.room)) this.shown.set(event.room, event.index);

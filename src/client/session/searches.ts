@@ -1,7 +1,8 @@
 /** A search. A server may stop early, so that others get their turn: then it is asked again for the lines before. */
+
 import { eventsOf } from '../../chat/events';
 import { ANYTHING, parseQuery, type Query } from '../../search/query';
-import { placesOf, type Range, termsOf } from '../../search/words';
+import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../search/words';
 import type { EffectQueue } from './effects';
 import { type FoundEvent, type FoundLine, idOf } from './events';
 import type { Answer, Asking, Questions } from './questions';
@@ -17,9 +18,6 @@ export interface SearchQuestion {
   /** Filters that are not in the text. */
   readonly filters?: Partial<Query>;
 }
-
-/** How many matches of one line are marked. */
-const MAX_MATCHES = 32;
 
 /** Emits `found`, or an error. */
 export function search(questions: Questions, out: EffectQueue, question: SearchQuestion, asking: Asking): void {

@@ -13,6 +13,7 @@
 
 import { type Command, toGroupCommands } from '../../chat/commands';
 import { changesTarget } from '../../chat/kinds';
+import { MAX_WATCHED } from '../../chat/limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
 import type { RefusalReason } from '../../transport/security';
@@ -69,6 +70,9 @@ export class ClientSession {
   /** Whether an earlier process began the session and no server has welcomed it since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
+  private watched: string | undefined;
+  /** The latest edition of the news of presence. Somebody who shares several rooms is in the news of each. */
+  private news: { readonly first: MessageOf<'presence'>; told?: Set<string> } | undefined;
   /** What the servers said when they refused the usual key of this device; '' if they did not. */
   private ownerOfDevice = '';
 
@@ -97,7 +101,7 @@ export class ClientSession {
 
     this.spareNicks = [...spareNicks];
     this.identity = new Identity(nick, options, resumed);
-    this.link = new Link(cluster, endpoint, limits, random, out);
+    this.link = new Link(cluster, endpoint, limits, random, out, options.isOnSharedLink);
     this.openAgain = new Retry(limits.resendMs, limits.resendMostMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;
@@ -106,7 +110,7 @@ export class ClientSession {
     });
     this.markers = new ReadMarkers((room, index) => this.posts.addReadMarker(room, index, this.nowMs));
     this.reader = new LogReader(limits, random, {
-      read: (after) => request({ type: 'read', after }),
+      read: (after) => request({ type: 'read', after, ...(this.watched && { watched: this.watched }) }),
       take: (event) => this.onEvent(event),
     });
     this.questions = new Questions(
@@ -199,6 +203,18 @@ export class ClientSession {
     return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.link.nextTryMs(nowMs);
   }
 
+  /** Whether `tick` has nothing to do until the next call of another method. */
+  get isResting(): boolean {
+    const { options, stage, reader, posts, questions, erasures, markers } = this;
+    if (!options.isOnSharedLink || stage !== 'reading') return false;
+    return reader.isResting && posts.size + questions.size === 0 && erasures.isResting && markers.isResting;
+  }
+
+  /** How far the log was read. */
+  get seen(): Pick<SavedSession, 'position' | 'epoch'> {
+    return this.reader;
+  }
+
   snapshot(): SavedSession {
     return this.saver.snapshot();
   }
@@ -235,6 +251,17 @@ export class ClientSession {
   /** Notes that the person has read a room up to this index. A later `tick` tells the servers. */
   markRead(room: string, index: number): void {
     this.markers.mark(room, index);
+  }
+
+  /** From now on the session is told when these people come and go, even if they share no room with it. */
+  watch(nicks: readonly string[], nowMs: number): Effects {
+    this.nowMs = nowMs;
+    this.watched = nicks
+      .filter((nick) => nick.length <= MAX_NAME_UNITS && nick.isWellFormed())
+      .slice(0, MAX_WATCHED)
+      .join();
+    if (this.stage === 'reading') this.reader.catchUp(nowMs);
+    return this.out.take();
   }
 
   /** Says that the person writes in a room, or has stopped. Without a server, nobody hears it. */
@@ -332,6 +359,7 @@ export class ClientSession {
       case 'attached':
         if (this.link.onAttached(frame)) {
           this.onServerLost();
+          this.news = undefined;
           this.outages.onAttached(frame.reason, frame.unservedMs, this.link.lastPayloadMs);
           this.open();
         }
@@ -637,8 +665,15 @@ export class ClientSession {
   }
 
   /** Somebody came, went, or marked themselves away. */
-  private onPresence({ position, people }: MessageOf<'presence'>): void {
+  private onPresence(news: MessageOf<'presence'>): void {
+    const { position, people } = news;
+    // Most editions have one message for a session, and need no set.
+    if (this.news?.first.edition !== news.edition) this.news = { first: news };
+    else this.news.told ??= new Set(this.news.first.people.map(({ before }) => before));
+    const { told } = this.news;
     for (const { before, nick, person, online, away: text } of people) {
+      if (told?.has(before)) continue;
+      told?.add(before);
       // Whoever is in no room learns only here that their nick has changed.
       if (before === this.identity.nick && nick !== before) this.onNewNick(nick, position);
       const event = !online ? 'offline' : text === '' ? 'online' : 'away';

@@ -160,7 +160,9 @@ export class Transfers {
         open.push({ bytes, answer: send(at + 1, bytes) });
       }
       const [first] = open as [(typeof open)[number]];
-      const { pieces } = await first.answer;
+      let { pieces } = await first.answer;
+      // That answer may be from before the last piece was stored.
+      if (pieces <= stored) ({ pieces } = await send(stored + 1, first.bytes));
       if (pieces < stored)
         throw new TransferError('no-such-file', 'the servers went back to an older copy; send it again');
       if (pieces === stored) first.answer = send(stored + 1, first.bytes);

@@ -71,6 +71,8 @@ export class DoorCache {
   private readonly topicChanges = new Map<string, TopicChange>();
   /** The folded nicks of the people in each room that a connection is in, by folded room. */
   private readonly members = new Map<string, Set<string>>();
+  /** The events that `members` has already. */
+  private joins = new WeakSet<RoomEvent>();
   /** The times that clients named when they marked something as read, by folded nick and room. */
   private readonly readTimes = new Map<string, Map<string, ReadTime>>();
   /** The position of the last reaction that somebody has got in a room, by their number and the room. */
@@ -84,7 +86,7 @@ export class DoorCache {
   }
 
   setGuest({ author }: Who, isGuest: boolean): void {
-    if (author) remember(this.isGuest, author, isGuest);
+    if (author && this.isGuest.get(author) !== isGuest) remember(this.isGuest, author, isGuest);
   }
 
   /** How lines name their author: `nick!user@host`. */
@@ -98,12 +100,12 @@ export class DoorCache {
 
   /** The away text of somebody, as far as is known; '' if they are here. */
   awayOf(nick: string): string {
-    return this.awayTexts.get(fold(nick)) ?? '';
+    return (this.awayTexts.size > 0 && this.awayTexts.get(fold(nick))) || '';
   }
 
   setAway(nick: string, text: string): void {
-    if (text === '') this.awayTexts.delete(fold(nick));
-    else remember(this.awayTexts, fold(nick), text);
+    if (text !== '') remember(this.awayTexts, fold(nick), text);
+    else if (this.awayTexts.size > 0) this.awayTexts.delete(fold(nick));
   }
 
   topicOf(room: string): TopicChange | undefined {
@@ -122,6 +124,8 @@ export class DoorCache {
 
   setMembers(room: string, nicks: readonly string[]): void {
     remember(this.members, fold(room), new Set(nicks.map(fold)));
+    // The list may be from before them.
+    this.joins = new WeakSet();
   }
 
   /** Whether somebody is in one of these rooms. */
@@ -155,6 +159,8 @@ export class DoorCache {
     const { event, room, nick, author, text, time, before } = happened;
     switch (event) {
       case 'join':
+        if (this.joins.has(happened)) return;
+        this.joins.add(happened);
         this.members.get(fold(room))?.add(fold(nick));
         this.setGuest({ nick, author }, happened.guest === true);
         return;

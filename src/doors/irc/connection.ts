@@ -22,10 +22,14 @@ import { answerLines, erasedText, outageText } from '../../client/text/events';
 import { RecentLines } from '../../client/text/recent';
 import type { Logger } from '../../lib/log';
 import { type Machine, settledWithin } from '../../lib/machine';
+import { addTo, removeFrom } from '../../lib/multimap';
+import type { Random } from '../../lib/prng';
 import type { Guesses } from '../accounts';
 import { type Connect, DoorSession } from '../cluster-link';
 import type { Credentials, Doorkeeper } from '../doorkeeper';
+import type { Progress } from '../front';
 import type { Output } from '../output';
+import type { Turnstile } from '../turnstile';
 import type { Handler } from '../worker';
 import { type DoorCache, userName, type Who } from './cache';
 import { showWelcome } from './commands/door';
@@ -48,7 +52,8 @@ import {
   timeText,
 } from './relay';
 import { Reply } from './reply';
-import { type OpenBatch, readState, writeState } from './saved-connection';
+import { type OpenBatch, readState, writeProgress, writeState } from './saved-connection';
+import { isAlikeForAll, type SharedLines } from './shared-lines';
 import { tagsOf } from './tag-messages';
 import { joinWithin } from './text';
 
@@ -70,10 +75,15 @@ export interface Door {
   readonly uploadUrl?: string;
   readonly keeper: Doorkeeper;
   readonly guesses: Guesses;
+  readonly turnstile: Turnstile;
   readonly connect: Connect;
   readonly cache: DoorCache;
   readonly connections: Set<Connection>;
+  /** Those that are in, by the number of their person. */
+  readonly byPerson: Map<number, Set<Connection>>;
+  readonly sharedLines: SharedLines;
   readonly machine: Machine;
+  readonly random: Random;
   readonly log: Logger;
 }
 
@@ -95,6 +105,8 @@ const STUCK_MS = 120_000;
 
 /** The lines with which a login begins. */
 const LOGIN_LINE = /^(?:@\S* +)?(?:PASS|CAP +(?:LS|REQ))\b/i;
+
+const PONG_LINE = /^PONG :?(\w+)$/;
 
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const LENIENT = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -159,12 +171,14 @@ export class Connection implements Handler, Recipient {
   private jobs = 0;
   /** How many of the lines that wait begin a login. */
   private loginsAhead = 0;
-  /** The number of the person as the last worker knew it. */
+  /** The number of the person with whom the client is in. */
   private person = 0;
   /** The reply to the line that is carried out, until that line counts as done. */
   private current: Reply | undefined;
   /** When the client has closed, or its last line since then was done. */
   private closedMs: number | undefined;
+  /** With what it has last tried to get in without logging in. */
+  private tried: Credentials | undefined;
   private isLeaving = false;
   /** False while the client changes from one person to another. */
   private canResume = true;
@@ -179,7 +193,11 @@ export class Connection implements Handler, Recipient {
   private pingedMs: number | undefined;
   private fullSinceMs: number | undefined;
   private hasMajority = true;
-  readonly receipts = new Receipts((room, index) => this.session.markRead(room, index));
+  /** Whether more than its progress may have changed since the state was saved. */
+  private isChanged = true;
+  /** The last away text that the client was told, with the nick. */
+  private toldAway = '';
+  readonly receipts: Receipts;
 
   constructor(
     readonly door: Door,
@@ -189,6 +207,7 @@ export class Connection implements Handler, Recipient {
   ) {
     this.sinceMs = door.machine.clock.monotonicMs();
     this.heardMs = this.sinceMs;
+    this.receipts = new Receipts((room, index) => this.session.markRead(room, index), door.random.next());
     door.connections.add(this);
   }
 
@@ -202,6 +221,10 @@ export class Connection implements Handler, Recipient {
 
   get isIn(): boolean {
     return this.stage === 'in';
+  }
+
+  get isAdmitted(): boolean {
+    return this.isIn || this.stage === 'entering';
   }
 
   get nick(): string {
@@ -231,10 +254,25 @@ export class Connection implements Handler, Recipient {
 
   /** Sends a line, with the tags that the client understands. */
   write(answer: Answer): void {
-    if (this.stage === 'gone') return;
-    if (answer.command === 'TAGMSG' && !this.capabilities.has('message-tags')) return;
-    const tags: Tags = new Map([...(answer.tags ?? [])].filter(([name]) => this.understands(name)));
-    this.output.send(formatMessage({ ...answer, tags }));
+    this.isChanged = true;
+    if (this.stage !== 'gone') for (const line of this.format([answer])) this.output.send(line);
+  }
+
+  private format(answers: readonly Answer[]): readonly string[] {
+    return answers.flatMap((answer) => {
+      if (answer.command === 'TAGMSG' && !this.capabilities.has('message-tags')) return [];
+      const tags: Tags = new Map([...(answer.tags ?? [])].filter(([name]) => this.understands(name)));
+      return formatMessage({ ...answer, tags });
+    });
+  }
+
+  /** Passes on what all in a room get alike. That changes nothing but the progress. @returns the copy of the event that all share */
+  private passOn<Event extends MessageEvent | RoomEvent>(event: Event, answers: () => readonly Answer[]): Event {
+    const shared = this.door.sharedLines.of(event, this.capabilities, () => this.format(answers()));
+    // While a crowd comes, a client is told of many at once.
+    const canWait = event.type === 'presence' && this.door.turnstile.isCrowded;
+    for (const line of shared.lines) this.output.send(line, canWait);
+    return shared.event;
   }
 
   private understands(tag: string): boolean {
@@ -273,6 +311,12 @@ export class Connection implements Handler, Recipient {
   /** @param line a character for each byte; '': it was too long */
   onLine(line: string): void {
     this.heardMs = this.door.machine.clock.monotonicMs();
+    const [, token] = (this.isIn && this.jobs === 0 && PONG_LINE.exec(line)) || [];
+    if (token !== undefined) {
+      // Most lines of a crowd are these, and they change nothing but the progress.
+      this.receipts.onPong([token]);
+      return this.output.onLineDone(true);
+    }
     const logins = !this.isIn && LOGIN_LINE.test(line) ? 1 : 0;
     this.loginsAhead += logins;
     this.enqueue(async () => {
@@ -299,6 +343,7 @@ export class Connection implements Handler, Recipient {
 
   /** From now on, the next worker would not carry out the present line again. */
   private onLineDone(): void {
+    this.isChanged = true;
     if (this.current) this.output.onLineDone();
     if (this.closedMs !== undefined) this.closedMs = this.door.machine.clock.monotonicMs();
     this.current = undefined;
@@ -398,7 +443,16 @@ export class Connection implements Handler, Recipient {
     this.password = '';
     if (this.account === '' && invalidNick !== '') return this.onRefused(badNick(invalidNick, door.names));
     this.stage = 'entering';
-    this.chat ??= this.openSession(door.keeper.credentialsFor(wantedNick, this.address));
+    this.output.touch();
+    await door.turnstile.pass('new', () => this.enter());
+  }
+
+  private async enter(): Promise<void> {
+    if (this.isGone) return;
+    const { door, wantedNick, address } = this;
+    // An opening that was sent twice may be refused first and accepted later. Then the nick is this client's own.
+    if (!this.chat && this.tried?.nick !== wantedNick) this.tried = door.keeper.credentialsFor(wantedNick, address);
+    this.chat ??= this.openSession(this.tried as Credentials);
     const opened = await this.opening(this.chat);
     // The client may have gone meanwhile.
     if (this.isGone) return;
@@ -424,6 +478,7 @@ export class Connection implements Handler, Recipient {
   /** Tells the client who is in these rooms, and what it has missed anywhere. */
   private async showRooms(rooms: readonly string[]): Promise<void> {
     for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
+    if (this.held.size > 0) await this.markElsewhere();
     for (const [room, events] of this.held) {
       if (isGroup(room)) await this.enterGroup(room);
       const { lines, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
@@ -440,6 +495,19 @@ export class Connection implements Handler, Recipient {
     }
   }
 
+  /** What the person's other clients at this door have got is not missed. One of them may be this client, before its link broke. */
+  private async markElsewhere(): Promise<void> {
+    const marked = Array.from(this.door.byPerson.get(this.person) ?? [], (other) => {
+      other.receipts.mark();
+      return other.chat?.marked;
+    });
+    await settledWithin(
+      GOODBYE_MS,
+      Promise.all(marked).then(() => {}),
+      this.door.machine,
+    );
+  }
+
   /** Opens a session, whose events count while it is that of this client. */
   openSession(credentials: Credentials, resumed?: SavedSession): DoorSession {
     const { output } = this;
@@ -448,7 +516,10 @@ export class Connection implements Handler, Recipient {
       onEvent: (event) => session === this.chat && this.onEvent(event),
       // While the client does not read, nothing more is read for it from the cluster.
       ready: () => (output.isFull ? output.drained() : undefined),
-      afterSaved: (send) => output.afterSaved(send),
+      afterSaved: (send) => {
+        this.isChanged = true;
+        output.afterSaved(send);
+      },
     });
     return session;
   }
@@ -469,6 +540,7 @@ export class Connection implements Handler, Recipient {
     const { chat: before, isIn } = this;
     const rooms = [...this.rooms.values()].filter((room) => !isConversation(room));
     this.wantedNick = this.nick;
+    this.receipts.mark();
     this.chat = session;
     this.account = account;
     // A login that was slowed down may have taken most of that time.
@@ -484,6 +556,7 @@ export class Connection implements Handler, Recipient {
     if (this.isGone) return;
     this.stage = 'in';
     this.setProfile();
+    if (this.monitored.size > 0) this.watchMonitored();
     confirm();
     const shown = opened.type === 'welcome' && this.showOwnRooms(opened);
     for (const room of rooms) {
@@ -496,7 +569,20 @@ export class Connection implements Handler, Recipient {
     this.canResume = true;
   }
 
+  /** Tells the servers whom the client monitors. */
+  watchMonitored(): void {
+    this.session.watch([...this.monitored.values()]);
+  }
+
+  /** Lists the connection under its present person. */
+  private enrol(): void {
+    removeFrom(this.door.byPerson, this.person, this);
+    this.person = this.me.author ?? 0;
+    addTo(this.door.byPerson, this.person, this);
+  }
+
   private setProfile(): void {
+    this.enrol();
     const { account, realName, nick, user } = this;
     this.cache.setProfile(this.me, {
       user: userName(user),
@@ -564,6 +650,8 @@ export class Connection implements Handler, Recipient {
   // ---- What happens in the chat -----------------------------------------------------------------------------------
 
   private onEvent(event: ClientEvent): void {
+    if (this.passesOn(event)) return;
+    this.isChanged = true;
     if (event.type === 'ended') return this.onSessionEnded();
     // A conversation may begin after the session was opened and before the client is in.
     if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
@@ -601,6 +689,27 @@ export class Connection implements Handler, Recipient {
     }
   }
 
+  /** The short way for most events: somebody else says something in a room, comes or goes. @returns false: it is none of these */
+  private passesOn(event: ClientEvent): boolean {
+    if (event.type !== 'message' && event.type !== 'presence') return false;
+    const { room, author } = event;
+    if (!this.isIn || this.isLeaving || this.held.size > 0 || room === '' || isConversation(room)) return false;
+    if (author === undefined || author === this.session.person) return false;
+    if (event.type === 'message') {
+      if (!isAlikeForAll(event, this.capabilities)) return false;
+      this.onSent(this.passOn(event, () => linesOfMessage(event, this)));
+      return true;
+    }
+    if (event.event !== 'join' || event.nick === this.nick) return false;
+    this.cache.onPresence(event);
+    this.passOn(event, () => linesOfEvent(event, this));
+    const away = this.cache.awayOf(event.nick);
+    this.toldAway = '';
+    // For the people of other doors, news follows.
+    if (away !== '' && this.door.byPerson.has(author)) this.tellAway(event, away);
+    return true;
+  }
+
   /** Sends a line of the chat. */
   private tell(line: MessageEvent): void {
     if (isGroup(line.room)) void this.enterGroup(line.room);
@@ -618,6 +727,7 @@ export class Connection implements Handler, Recipient {
 
   /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
   echo(line: MessageEvent, reply: Reply, resends = 0): void {
+    this.isChanged = true;
     if (isGroup(line.room)) void this.enterGroup(line.room);
     const answers = linesOfMessage(line, this, { resends });
     if (this.capabilities.has('echo-message')) reply.only(answers);
@@ -678,7 +788,6 @@ export class Connection implements Handler, Recipient {
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
     if (isAboutLine(event)) this.onTagsSent(event);
-    if (what === 'join' && this.cache.awayOf(nick) !== '') this.tellAway(event, this.cache.awayOf(nick));
     if (what === 'nick') this.onMonitored(nick, { nick: event.text, author: event.author });
     if (what === 'quit') this.tellGone(nick);
     if (what === 'renamed') this.onRenamed(event);
@@ -728,7 +837,9 @@ export class Connection implements Handler, Recipient {
 
   /** @param text '': they are back */
   private tellAway(who: Who, text: string): void {
-    if (!this.capabilities.has('away-notify')) return;
+    const told = `${who.nick} ${text}`;
+    if (!this.capabilities.has('away-notify') || (text !== '' && told === this.toldAway)) return;
+    this.toldAway = told;
     this.write({ source: this.cache.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
   }
 
@@ -757,7 +868,15 @@ export class Connection implements Handler, Recipient {
 
   // ---- From one worker to the next --------------------------------------------------------------------------------
 
-  save(): string {
+  save(): ReturnType<Handler['save']> {
+    const { chat, jobs, posts, held } = this;
+    if (chat && !this.isChanged && jobs + posts.size + held.size === 0)
+      return { progress: writeProgress(chat.seen, this.receipts.unmarked) };
+    this.isChanged = false;
+    return { state: this.wholeState() };
+  }
+
+  private wholeState(): string {
     if (this.isLeaving || !this.canResume) return writeState(undefined);
     const { chat, current, wantedNick, user, realName, hasPassword, isNegotiating, account } = this;
     const { invalidNick, password, saslParts, openBatch, batches, hasMajority } = this;
@@ -790,14 +909,14 @@ export class Connection implements Handler, Recipient {
       held: [...this.held.keys()],
       monitored: [...this.monitored.values()],
       online: [...this.online],
-      unconfirmed: Array.from(this.receipts.unconfirmed, ([room, index]) => ({ room, index })),
+      unmarked: Array.from(this.receipts.unmarked, ([room, index]) => ({ room, index })),
       replies: replies.filter(({ label, isOver }) => label !== '' && !isOver),
     });
   }
 
   /** Goes on where another worker stopped. Its session goes on too, so no line is posted or shown twice. */
-  resume(state: string): void {
-    const saved = readState(state);
+  resume(state: string, progress?: Progress): void {
+    const saved = readState(state, progress);
     if (!saved) return this.end('this door has restarted; connect again');
     const { plain, chat, powers, profile } = saved;
     Object.assign(this, plain);
@@ -813,9 +932,11 @@ export class Connection implements Handler, Recipient {
     if (!profile) return;
     this.stage = 'in';
     this.cache.setProfile(this.me, profile);
+    this.enrol();
+    if (this.monitored.size > 0) this.watchMonitored();
     // When this is written, the lines of the last worker are too.
-    if (saved.unconfirmed.length > 0) this.ping(this.server);
-    for (const line of saved.unconfirmed) this.awaitReceipt(line);
+    if (saved.unmarked.length > 0) this.ping(this.server);
+    for (const line of saved.unmarked) this.awaitReceipt(line);
     for (const { label, batch } of saved.replies) this.onPosted(this.newReply(label, batch), [this.session.caughtUp]);
     this.enqueue(async () => {
       await this.session.caughtUp;
@@ -828,6 +949,7 @@ export class Connection implements Handler, Recipient {
 
   /** To be called every second or so. */
   tick(): void {
+    this.output.flush();
     const now = this.door.machine.clock.monotonicMs();
     if (this.closedMs !== undefined && now - this.closedMs > STUCK_MS) return this.lose('closed');
     // While lines of the client wait, it is the door that is slow.
@@ -841,12 +963,19 @@ export class Connection implements Handler, Recipient {
       this.pingedMs = now;
       this.ping(this.server);
     } else if (now - this.pingedMs > SILENCE_MS) return this.lose('ping timeout');
-    const token = this.receipts.tick(now, () => this.newBatch(), this.capabilities.has('draft/chathistory'));
+    // The next worker has other tokens.
+    const newToken = () => this.door.machine.clock.wallMs().toString(36);
+    const token = this.receipts.tick(
+      now,
+      newToken,
+      this.capabilities.has('draft/chathistory'),
+      this.door.connections.size,
+    );
     if (token !== undefined) this.ping(token);
   }
 
   private ping(token: string): void {
-    this.write({ source: this.server, command: 'PING', params: [token] });
+    this.output.send(`:${this.server} PING ${token}`);
   }
 
   /**
@@ -873,6 +1002,7 @@ export class Connection implements Handler, Recipient {
     this.output.close();
     if (!this.receipts.isOverdue(this.door.machine.clock.monotonicMs())) this.receipts.settle();
     await this.work;
+    this.receipts.mark();
     this.end('the door has closed');
     await this.chat?.close();
   }
@@ -883,7 +1013,7 @@ export class Connection implements Handler, Recipient {
     if (!isIn || !chat?.credentials.guest || !door.keeper.onLost({ ...chat.credentials, nick }, address))
       return this.end(reason);
     this.leave(reason);
-    void settledWithin(GOODBYE_MS, chat.marked, door.machine).then(() => chat.drop());
+    void this.endSession(() => settledWithin(GOODBYE_MS, chat.marked, door.machine).then(() => chat.drop()));
   }
 
   /** The client leaves. @param text what a guest says to their rooms */
@@ -893,7 +1023,11 @@ export class Connection implements Handler, Recipient {
     await settledWithin(GOODBYE_MS, this.output.drained(), machine);
     this.receipts.settle();
     // A guest's nick is free when the client is told.
-    if (this.chat) await settledWithin(GOODBYE_MS, this.chat.close(text), machine);
+    await settledWithin(
+      GOODBYE_MS,
+      this.endSession((chat) => chat.close(text)),
+      machine,
+    );
     this.end(text || 'bye');
   }
 
@@ -901,7 +1035,19 @@ export class Connection implements Handler, Recipient {
   end(reason: string): void {
     if (this.isGone) return;
     this.leave(reason);
-    void this.chat?.close(reason);
+    void this.endSession((chat) => chat.close(reason));
+  }
+
+  /** When its turn has come, tells the log what the client has got, and ends the session. */
+  private async endSession(end: (chat: DoorSession) => Promise<void>): Promise<void> {
+    const { chat, door } = this;
+    if (chat) {
+      await door.turnstile.pass('out', () => {
+        this.receipts.mark();
+        return end(chat);
+      });
+    }
+    removeFrom(door.byPerson, this.person, this);
   }
 
   private leave(reason: string): void {

@@ -1,12 +1,18 @@
 /**
  * Finds out which lines a client has got, so that it gets the others when it returns. The answer to a PING shows that it has got all lines
- * before the PING.
+ * before the PING. The log is told when the client leaves, and otherwise only now and then.
  */
 
 /** So long after a line the client is asked. */
 const ASK_MS = 5000;
+/** At a crowded door it is later: so long for each of its clients. That is 500 questions a second at most. */
+const ASK_MS_FOR_EACH = 2;
 /** The same for a client that fetches what it missed: its answer only moves the read marker. */
 const ASK_FETCHER_MS = 60_000;
+/** So long after its answer the log is told. */
+const MARK_MS = 60_000;
+/** The same at a crowded door, for each of its clients. That is about 40 of them a second. */
+const MARK_MS_FOR_EACH = 30;
 /** A client that takes longer to answer may be gone. */
 const ANSWER_MS = 2000;
 
@@ -14,18 +20,27 @@ const ANSWER_MS = 2000;
 type Lines = Map<string, number>;
 
 export class Receipts {
-  /** Lines that were sent and are not confirmed. */
-  readonly unconfirmed: Lines = new Map();
-  /** Those of them that the system has taken. */
+  /** Lines that were sent, and that the log does not have as read. */
+  readonly unmarked: Lines = new Map();
+  /** Those of them that the client has confirmed. */
+  private readonly got: Lines = new Map();
+  private gotSinceMs: number | undefined;
+  /** Those that the system has taken, and that it has not confirmed. */
   private readonly written: Lines = new Map();
   private sinceMs: number | undefined;
   private asked: { readonly token: string; readonly lines: Lines; readonly atMs: number } | undefined;
 
-  /** @param onGot the client has got the lines of a room up to this index */
-  constructor(private readonly onGot: (room: string, index: number) => void) {}
+  /**
+   * @param onGot the client has got the lines of a room up to this index
+   * @param lot from 0 to 1. It varies the times, so that those who got the same line do not all act at once
+   */
+  constructor(
+    private readonly onGot: (room: string, index: number) => void,
+    private readonly lot = 0,
+  ) {}
 
   onSent(room: string, index: number): void {
-    raise(this.unconfirmed, room, index);
+    raise(this.unmarked, room, index);
   }
 
   onWritten(room: string, index: number): void {
@@ -34,7 +49,7 @@ export class Receipts {
 
   /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
   onNameFreed(room: string, next?: string): void {
-    for (const lines of [this.unconfirmed, this.written, this.asked?.lines]) {
+    for (const lines of [this.unmarked, this.got, this.written, this.asked?.lines]) {
       const index = lines?.get(room);
       lines?.delete(room);
       if (lines && next !== undefined && index !== undefined) raise(lines, next, index);
@@ -42,10 +57,14 @@ export class Receipts {
   }
 
   /** To be called every second or so. @returns the token of a PING to send now */
-  tick(nowMs: number, newToken: () => string, fetchesItself = false): string | undefined {
+  tick(nowMs: number, newToken: () => string, fetchesItself = false, clients = 1): string | undefined {
+    if (this.got.size > 0) this.gotSinceMs ??= nowMs;
+    if (nowMs - (this.gotSinceMs ?? nowMs) >= Math.max(MARK_MS, MARK_MS_FOR_EACH * clients) * (1 - this.lot / 2))
+      this.mark();
     if (this.asked || this.written.size === 0) return undefined;
     this.sinceMs ??= nowMs;
-    if (nowMs - this.sinceMs < (fetchesItself ? ASK_FETCHER_MS : ASK_MS)) return undefined;
+    const askMs = fetchesItself ? ASK_FETCHER_MS : Math.max(ASK_MS, ASK_MS_FOR_EACH * clients);
+    if (nowMs - this.sinceMs < askMs * (1 + this.lot / 2)) return undefined;
     this.sinceMs = undefined;
     this.asked = { token: newToken(), lines: new Map(this.written), atMs: nowMs };
     return this.asked.token;
@@ -65,11 +84,21 @@ export class Receipts {
     this.confirm(this.written);
   }
 
+  /** Tells the log what the client has confirmed. */
+  mark(): void {
+    this.gotSinceMs = undefined;
+    for (const [room, index] of this.got) {
+      if (this.unmarked.get(room) === index) this.unmarked.delete(room);
+      this.onGot(room, index);
+    }
+    this.got.clear();
+  }
+
   private confirm(lines: Lines): void {
     this.asked = undefined;
     for (const [room, index] of lines) {
-      for (const open of [this.unconfirmed, this.written]) if (open.get(room) === index) open.delete(room);
-      this.onGot(room, index);
+      if (this.written.get(room) === index) this.written.delete(room);
+      raise(this.got, room, index);
     }
   }
 }

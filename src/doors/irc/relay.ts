@@ -24,7 +24,6 @@ export interface Recipient {
   readonly cache: DoorCache;
   /** The last lines that it got. */
   readonly recent: RecentLines;
-  newBatch(): string;
 }
 
 const NO_TAGS: Tags = new Map();
@@ -100,6 +99,7 @@ export function linesOfMessage(
     if (parts.length > 1)
       return batchOf(
         recipient,
+        `m${line.position.toString(36)}`,
         { tags: first, source, command, params: [target] },
         atMost(parts, { part: LEFT_OUT, isConcat: false }),
       );
@@ -142,13 +142,13 @@ function linesIn(text: string, joints = ''): readonly Part[] {
   return parts;
 }
 
-/** A text of several lines for clients that put it together again. */
+/** A text of several lines for clients that put it together again. @param batch its name */
 function batchOf(
   recipient: Recipient,
+  batch: string,
   { tags, source, command, params: [target = ''] }: Answer,
   parts: readonly Part[],
 ): readonly Answer[] {
-  const batch = recipient.newBatch();
   const tagsOfPart = (isConcat: boolean): Tags => {
     return new Map([['batch', batch], ...(isConcat ? ([['draft/multiline-concat', '']] as const) : [])]);
   };

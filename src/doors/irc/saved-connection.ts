@@ -1,4 +1,5 @@
 /** What the next worker needs to go on with a connection. It has secret keys, and is only ever in the memory of a door. */
+
 import { SavedSession } from '../../client/session/saved-session';
 import {
   count,
@@ -14,10 +15,11 @@ import {
   toRow,
 } from '../../lib/schema';
 import { Credentials } from '../doorkeeper';
+import type { Progress } from '../front';
 import { Profile } from './cache';
 
 /** Raise it with each change below. Clients with another version have to connect again. */
-const VERSION = 4;
+const VERSION = 5;
 
 /** A text of several lines that the client is still sending. */
 const OpenBatch = record({
@@ -64,7 +66,7 @@ const SavedConnection = record({
   held: listOf(text),
   monitored: listOf(text),
   online: listOf(text),
-  unconfirmed: listOf(record({ room: text, index: count })),
+  unmarked: listOf(record({ room: text, index: count })),
   replies: listOf(record({ label: text, batch: text })),
 });
 export type SavedConnection = Of<typeof SavedConnection>;
@@ -74,7 +76,29 @@ export function writeState(saved: SavedConnection | undefined): string {
   return JSON.stringify(saved ? [VERSION, toRow(SavedConnection, saved)] : []);
 }
 
-export function readState(state: string): SavedConnection | undefined {
+/** What changes while a client only listens: how far its session has read, and the last line that it was sent in each room. */
+export function writeProgress(
+  { position, epoch }: Pick<SavedSession, 'position' | 'epoch'>,
+  lines: ReadonlyMap<string, number>,
+): Progress {
+  const progress = [position, epoch];
+  for (const [room, index] of lines) progress.push(room, index);
+  return progress;
+}
+
+/** @param progress what came after the state */
+export function readState(state: string, progress?: Progress): SavedConnection | undefined {
+  const saved = readWhole(state);
+  if (!saved?.chat || !progress) return saved;
+  const [position, epoch, ...lines] = progress;
+  const session = { ...saved.chat.session, position: Number(position), epoch: String(epoch) };
+  const unmarked = lines.flatMap((room, at) =>
+    at % 2 === 0 ? { room: String(room), index: Number(lines[at + 1]) } : [],
+  );
+  return { ...saved, chat: { ...saved.chat, session }, unmarked };
+}
+
+function readWhole(state: string): SavedConnection | undefined {
   const [version, row] = JSON.parse(state);
   try {
     return version === VERSION ? fromRow(SavedConnection, row, 'connection') : undefined;

@@ -1,12 +1,18 @@
 /** IRC in the worker of a door: a `Connection` for each client. */
 
+import { freshRandom } from '../../lib/machine';
 import { Guesses } from '../accounts';
 import type { DoorSession } from '../cluster-link';
+import { Turnstile } from '../turnstile';
 import type { Service } from '../worker';
 import { DoorCache } from './cache';
 import { Connection, type Door } from './connection';
+import { SharedLines } from './shared-lines';
 
-export type IrcOptions = Omit<Door, 'since' | 'cache' | 'guesses' | 'connections'>;
+export type IrcOptions = Omit<
+  Door,
+  'since' | 'random' | 'cache' | 'guesses' | 'turnstile' | 'connections' | 'byPerson' | 'sharedLines'
+>;
 
 export interface IrcService extends Service {
   /** The session of the client that has this token for its uploads. */
@@ -19,7 +25,11 @@ export function ircService(options: IrcOptions): IrcService {
     since: options.machine.clock.wallMs(),
     cache: new DoorCache(),
     guesses: new Guesses(options.machine),
+    turnstile: new Turnstile(options.machine.timers),
+    random: freshRandom(options.machine),
     connections: new Set(),
+    byPerson: new Map(),
+    sharedLines: new SharedLines(),
   };
   return {
     open: (address, output) => new Connection(door, address, output),

@@ -110,7 +110,7 @@ function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers): void {
       if (socket.writable && !isDeaf)
         socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || isDeaf || onWritten?.());
     },
-    admit: newcomers.remover(socket),
+    setAdmitted: newcomers.setterFor(socket),
     pause: () => {
       isPaused = true;
     },

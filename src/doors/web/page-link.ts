@@ -6,10 +6,11 @@
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../client/session/limits';
 import { TokenBucket } from '../../lib/rate';
+import { rememberingLast } from '../../lib/remembering';
 import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../transport/transport';
 import { createClientCodec } from '../../wire/client';
-import { decodeClient, decodeToClient, encodeClient } from '../../wire/frames';
+import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../wire/frames';
 import type { ClusterLink } from '../cluster-link';
 import type { Output } from '../output';
 import { remember } from '../remember';
@@ -24,14 +25,26 @@ export interface Greeting {
 
 /** What the connections of all pages share. */
 export interface PageDoor extends ClusterLink {
-  /** A larger frame would close the connection that other clients use, too. */
+  /** A larger frame would close the link that other clients use, too. */
   readonly frameBytes: number;
   readonly throttle: LoginThrottle;
 }
 
 /** A page is closed if it has no session, says nothing or reads nothing for this long. It comes back by itself. */
 const PATIENCE_MS = 60_000;
-/** How often keys that the door does not know may try from one address. Each try is a guess of a code, and an entry in the log. */
+/** A page pings every second. After so many without a line it is gone. */
+const SILENT_TICKS = 10;
+const HELLOS_PER_SECOND = 1;
+const HELLOS_AT_ONCE = 8;
+/** What a bundle adds to a payload (wire/bundles.ts), and some more. */
+const BUNDLING_BYTES = 64;
+const NOTHING = new Uint8Array(0);
+const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
+const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
+/** Pages get the same payload, one after the other. */
+const payloadText = rememberingLast(toBase64);
+
+/** How often keys that the door does not know may try in vain from one address. Each try is a guess of a code, and an entry in the log. */
 const TRIES_PER_SECOND = 5;
 const TRIES_AT_ONCE = 200;
 
@@ -47,14 +60,16 @@ export class LoginThrottle {
     return tries.take(1, nowMs);
   }
 
-  onOutcome(key: string, isIn: boolean): void {
+  onOutcome(key: string, address: string, isIn: boolean): void {
+    // A whole team may have one address, and a new worker knows nobody.
+    if (isIn && !this.isKnown.has(key)) this.tries.get(address)?.giveBack(1);
     if (isIn) remember(this.isKnown, key, true);
     else this.isKnown.delete(key);
   }
 }
 
 export function pageService(link: ClusterLink, frameBytes: number): Service {
-  const door = { ...link, frameBytes, throttle: new LoginThrottle() };
+  const door = { ...link, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
   return { open: (address, output) => new PageLink(door, address, output) };
 }
 
@@ -63,12 +78,19 @@ export class PageLink implements Handler {
   isGone = false;
   private readonly dealer: Dealer;
   private codec = createClientCodec('');
-  /** Messages of other attachments may be those of the client that had this channel before. */
+  /** 0: it has none now; undefined: it has had none with this balancer. */
   private attachment: number | undefined;
   /** The device's key, once it has named one. */
   private key = '';
   private isOpening = false;
+  /** The line with an `open` that has to wait for its turn. */
+  private held: string | undefined;
+  private isLinked = false;
+  /** It has said hello in this second, and has no answer yet. */
+  private hasAsked = false;
+  private silentTicks = 0;
   private heardMs: number;
+  private readonly hellos: TokenBucket;
 
   constructor(
     private readonly door: PageDoor,
@@ -77,11 +99,14 @@ export class PageLink implements Handler {
   ) {
     const { endpoints, cluster, limits, machine } = door;
     this.heardMs = machine.clock.monotonicMs();
+    this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLOS_AT_ONCE, this.heardMs);
     this.dealer = connectBalancers(
       door,
       (frames) => this.toPage(frames),
       (state) => {
         const greeting: Greeting = { cluster, balancerKey: balancerKeyOf(door), limits };
+        this.isLinked = state === 'up';
+        this.hasAsked = false;
         if (state === 'up') output.send(JSON.stringify(greeting));
         else if (endpoints.length > 1) this.attachment = undefined;
         else if (this.attachment !== undefined) this.onClose();
@@ -89,26 +114,53 @@ export class PageLink implements Handler {
     );
   }
 
+  get isAdmitted(): boolean {
+    return this.isIn;
+  }
+
   onLine(line: string): void {
     this.output.onLineDone();
+    this.silentTicks = 0;
+    this.take(line);
+  }
+
+  private take(line: string): void {
     const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
     const frame = route && decodeClient(route);
-    if (!frame || frame.type === 'info-request' || !payload || payload.length > this.door.frameBytes)
+    if (
+      !frame ||
+      frame.type === 'info-request' ||
+      frame.type === 'bye' ||
+      !payload ||
+      payload.length > this.door.frameBytes
+    )
       return this.onClose();
     if (this.isIn && !this.output.isFull) this.heardMs = this.door.machine.clock.monotonicMs();
-    const passed = frame.type === 'data' ? frame.attachment === this.attachment && this.allowed(payload) : payload;
-    if (passed) this.dealer.send([route, passed]);
+    // What has no attachment is limited for the whole link.
+    if (frame.type === 'hello' && !this.hellos.take(1, this.door.machine.clock.monotonicMs())) return this.onClose();
+    if (frame.type === 'hello' && this.hasAsked) return;
+    this.hasAsked ||= frame.type === 'hello';
+    if (frame.type === 'ping') return this.onPing(frame.attachment);
+    const passed =
+      frame.type === 'data' ? frame.attachment === (this.attachment || -1) && this.allowed(payload, line) : NOTHING;
+    if (passed) this.dealer.send([encodeClient(frame), passed]);
+  }
+
+  /** The door's link has one heartbeat for all. So the door answers for the balancer. */
+  private onPing(attachment: number): void {
+    if (this.isLinked && !this.output.isFull) this.output.send(attachment === (this.attachment ?? 0) ? PONG : UNKNOWN);
   }
 
   /** The request as the server gets it; undefined: not at all. */
-  private allowed(payload: Uint8Array): Uint8Array | undefined {
+  private allowed(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
     if (request.type !== 'open') return this.isIn || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.door;
     this.key ||= keyText(request.key);
-    if (this.key !== keyText(request.key) || !throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()))
-      return undefined;
+    if (this.key !== keyText(request.key)) return undefined;
+    this.held = throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()) ? undefined : line;
+    if (this.held) return undefined;
     this.isOpening = true;
     // Without a nick, nobody becomes a new person.
     return this.codec.encodeRequest({ ...request, nick: '', named: false, guest: false, visit: undefined });
@@ -118,11 +170,14 @@ export class PageLink implements Handler {
     const [route, payload] = frames;
     const frame = route && decodeToClient(route);
     if (!frame || !payload || (frame.type === 'data' && frame.attachment !== this.attachment)) return undefined;
+    if (frame.type !== 'data') this.hasAsked = false;
     if (frame.type === 'attached') {
       this.attachment = frame.attachment;
       this.codec = createClientCodec(frame.cluster);
-    } else if (frame.type === 'data' && this.isOpening) this.onAnswer(payload);
-    this.output.send(frames.map((part) => Buffer.from(part).toString('base64')).join(' '));
+    } else if (frame.type === 'wait' || frame.type === 'unknown') this.attachment &&= 0;
+    else if (frame.type === 'data' && this.isOpening) this.onAnswer(payload);
+    this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
+    if (frame.type === 'refused') this.onClose();
     return this.output.isFull ? this.output.drained() : undefined;
   }
 
@@ -135,18 +190,25 @@ export class PageLink implements Handler {
     const wayIn = this.isIn && this.door.wayIn?.();
     if (wayIn) this.output.send(wayIn.slice(wayIn.indexOf('#')));
     // Anybody can name the key of somebody else.
-    if (message.type === 'welcome' || message.code !== 'bad-proof') this.door.throttle.onOutcome(this.key, this.isIn);
+    if (message.type === 'welcome' || message.code !== 'bad-proof')
+      this.door.throttle.onOutcome(this.key, this.address, this.isIn);
   }
 
-  /** The empty line wakes the page: browsers slow down the timers of hidden ones. */
+  /** The empty line wakes a page that has not pinged: browsers slow down the timers of hidden ones. */
   tick(): void {
-    if (this.door.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
-    else this.output.send('');
+    const { held } = this;
+    this.held = undefined;
+    if (held) this.take(held);
+    this.silentTicks += 1;
+    this.hasAsked = false;
+    const isSilent = this.isIn && this.silentTicks > SILENT_TICKS;
+    if (isSilent || this.door.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
+    else if (this.silentTicks > 1) this.output.send('');
   }
 
   /** A page resumes its session itself. So the next worker only has to close the connection. */
-  save(): string {
-    return 'page';
+  save() {
+    return { state: 'page' };
   }
 
   resume(): void {
@@ -155,8 +217,11 @@ export class PageLink implements Handler {
 
   onClose(): void {
     this.isGone = true;
-    this.dealer.send([encodeClient({ type: 'bye', attachment: this.attachment ?? 0 }), Buffer.alloc(0)]);
     this.dealer.close();
     this.output.close();
   }
+}
+
+function toBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64');
 }

@@ -38,6 +38,8 @@ export interface AttachedClient {
   opening: { readonly bytes: Uint8Array; proposedAtMs: number } | undefined;
   /** Whether it gets the events of its rooms as they are committed. */
   live: boolean;
+  /** The folded nicks whose presence it has asked for. */
+  watched: readonly string[];
   /** The number of the last message sent to it. */
   sent: number;
 }
@@ -69,6 +71,7 @@ export class AttachedClients {
       openId: '',
       opening: undefined,
       live: false,
+      watched: [],
       sent: 0,
     });
   }
@@ -137,6 +140,7 @@ export class AttachedClients {
     if (own?.size === 0) this.byPerson.delete(client.person);
     client.person = '';
     client.live = false;
+    client.watched = [];
   }
 
   all(): IterableIterator<AttachedClient> {

@@ -8,6 +8,8 @@ import { withoutErased } from '../../chat/erasure';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
 import { isWhole } from '../../chat/files';
 import type { PersonKey, SessionId } from '../../chat/ids';
+import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
+import { fold } from '../../chat/names';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
 import { utf8Length } from '../../chat/text';
@@ -65,6 +67,9 @@ const MAX_FOUND = 100;
 /** What a search pays for each millisecond of the index, and for how many at most. So one person gets half of its time. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
 const MAX_PAID_MS = 250;
+/** So many bytes of texts are looked through for one answer. Each costs as much as so many that are read, as that is slow. */
+const MATCHED_BYTES = 32 * 1024;
+const MATCHING_COST = 64;
 const NO_FILE = 'there is no such file; it may have been deleted';
 
 /**
@@ -217,7 +222,9 @@ export class ClientRequests {
   }
 
   /** Sends what the person missed, page by page. After the last page the client is live. */
-  private onRead(client: AttachedClient, { after }: RequestOf<'read'>, done: Done): void {
+  private onRead(client: AttachedClient, { after, watched = '' }: RequestOf<'read'>, done: Done): void {
+    client.watched =
+      watched === '' ? [] : watched.split(',', MAX_WATCHED).map((nick) => fold(nick.slice(0, MAX_NAME_UNITS)));
     const { person } = client;
     const { pageEvents, pageBytes } = this.parts.options.limits.server;
     const size = { events: pageEvents, bytes: pageBytes };
@@ -225,7 +232,13 @@ export class ClientRequests {
       const { chat, history } = this.parts;
       return readMissed(history, chat.readableRanges(person, after), after, size);
     };
-    this.read(client, 0, done, reading, (missed) => this.tellMissed(client, after, missed));
+    this.read(
+      client,
+      0,
+      done,
+      reading,
+      (missed) => MATCHING_COST * watched.length + this.tellMissed(client, after, missed),
+    );
   }
 
   /**
@@ -344,9 +357,9 @@ export class ClientRequests {
     { places, before, indexed }: NonNullable<IndexResult['found']> & { readonly indexed: number },
     done: Done,
   ): void {
-    const reading = () => readFound(this.parts.history, places, text, this.parts.options.limits.server.pageBytes / 2);
+    const reading = () => readFound(this.parts.history, places, text, MATCHED_BYTES);
     this.read(client, id, done, reading, (found) => {
-      if (room !== '' && this.readable(client, id, room) === undefined) return 0;
+      if (room !== '' && this.readable(client, id, room) === undefined) return MATCHING_COST * found.bytes;
       const { chat } = this.parts;
       const isShown = (run: EventRun) =>
         run.kind !== 'deleted' && chat.keeps(run) && chat.canRead(client.person, run.room);
@@ -358,7 +371,7 @@ export class ClientRequests {
         before: found.before || before,
         indexed,
       });
-      return bytesOf(runs);
+      return MATCHING_COST * found.bytes;
     });
   }
 

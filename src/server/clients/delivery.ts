@@ -1,6 +1,6 @@
 /**
  * Decides which attached clients get which events of a round. Clients that get the same events share one message. Each
- * client gets all its events of a round in one message, in order of position.
+ * client gets its events in order of position: in one message, or in one for each room if that makes less work.
  */
 
 import { Digest } from '../../chat/digest';
@@ -11,6 +11,9 @@ import { isConversation } from '../../chat/names';
 import type { ChatState } from '../../chat/state';
 import type { AckRun, ServerMessage, WireRun } from '../../wire/client';
 import type { AttachedClient, AttachedClients } from './attached';
+
+/** One more message costs about as much as so many more addressees of a message. */
+const MESSAGE_COST = 4;
 
 /** Events, and the clients that get them. */
 export interface Delivery {
@@ -89,6 +92,16 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Attache
       const theirs = own.flatMap(({ from, to }) => runs.slice(from, to));
       groups.set(same, { members: [client], reader: client.person, runs: theirs });
     }
+  }
+  const addressees = stretches.reduce((sum, { audience }) => sum + (live.get(audience)?.length ?? 0), 0);
+  const isPersonal = runs.some(({ room }) => isConversation(room));
+  if (!isPersonal && MESSAGE_COST * stretches.length + addressees < MESSAGE_COST * groups.size + stretchesFor.size) {
+    return stretches.flatMap(({ audience, from, to }) => {
+      const listeners = live.get(audience) ?? [];
+      return listeners.length === 0
+        ? []
+        : { clients: listeners, runs: runs.slice(from, to).map((run) => viewOf(run, '', chat)) };
+    });
   }
   return [...groups.values()].map(({ members, reader, runs: theirs }) => ({
     clients: members,

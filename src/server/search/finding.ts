@@ -20,6 +20,8 @@ export interface Found {
   readonly runs: readonly EventRun[];
   /** The position of the last place that was read, if others are left; else 0. */
   readonly before: number;
+  /** Of the texts that were looked through. */
+  readonly bytes: number;
 }
 
 /** The lines at these places that have the words now. Stops after about so many bytes of texts. */
@@ -33,7 +35,7 @@ export function* readFound(history: History, places: readonly Place[], text: str
     const { file }: { readonly file?: { readonly name: string } } = decodeDetails(run.kind, run.details) ?? {};
     if (placesOf(terms, searchedText(run.texts.at(0), file?.name)).every(({ length }) => length > 0)) runs.push(run);
     bytes += run.texts.bytes.length + (run.details?.length ?? 0);
-    if (bytes >= mostBytes) return { runs, before: position };
+    if (bytes >= mostBytes) return { runs, before: position, bytes };
   }
-  return { runs, before: 0 };
+  return { runs, before: 0, bytes };
 }

@@ -104,7 +104,7 @@ test('a silent balancer is left after a second, and the next one after two', () 
   post();
   pass(1000);
   reachOther().is('serving');
-  expect([first.sent.at(-1), told]).toEqual(['bye', ['down', 'up']]);
+  expect([first.isClosed, told]).toEqual([true, ['down', 'up']]);
   post();
   pass(1750);
   expect(sockets).toHaveLength(2);

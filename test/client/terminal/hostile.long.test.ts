@@ -70,7 +70,7 @@ const PLACES: Readonly<Record<string, Place>> = {
       story.hear({ type: 'answer', what: 'rooms', name: '', rows: [{ name, topic: '', members: 2, private: false }] }),
   },
   'what was found': {
-    own: (row, column) => row === 2 && column >= CONVERSATION.from && column < CONVERSATION.to,
+    own: (row, column) => row === 2 && column >= CONVERSATION.from,
     tell: (story, text) =>
       story.enter('/search x').hear({
         type: 'found',

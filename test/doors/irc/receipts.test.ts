@@ -11,7 +11,7 @@ function receipts() {
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
 }
 
-test('a client is asked once, and its answer confirms the lines before the question', () => {
+test('a client is asked once, and its answer confirms the lines before the question; the log gets them a minute later', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 2);
   write('lobby', 1);
@@ -20,7 +20,10 @@ test('a client is asked once, and its answer confirms the lines before the quest
   these.onPong(['another']);
   expect([got, these.isOverdue(5100), these.isOverdue(20_000)]).toEqual([[], false, true]);
   these.onPong(['t5000']);
-  expect([got, [...these.unconfirmed]]).toEqual([['lobby 2'], [['lobby', 3]]]);
+  ticks(21_000, 80_999);
+  expect(got).toEqual([]);
+  ticks(81_000);
+  expect([got, [...these.unmarked]]).toEqual([['lobby 2'], [['lobby', 3]]]);
 });
 
 test('whoever leaves in order has got all that was written', () => {
@@ -31,7 +34,17 @@ test('whoever leaves in order has got all that was written', () => {
   write('lobby', 2);
   these.onSent('lobby', 3);
   these.settle();
+  these.mark();
   expect(got).toEqual(['lobby 2', 'yard 1']);
+});
+
+test('a crowded door asks later, and not everybody at once', () => {
+  const firstAsked = (lot: number) => {
+    const these = new Receipts(() => {}, lot);
+    these.onWritten('lobby', 1);
+    return [0, 19_000, 20_000, 29_000, 30_000].find((now) => these.tick(now, () => 't', false, 10_000));
+  };
+  expect([0, 1].map(firstAsked)).toEqual([20_000, 30_000]);
 });
 
 test('a client that fetches what it missed is asked only after a minute', () => {
@@ -48,5 +61,6 @@ test('lines count under the new name of their room, and not for another room wit
   receipts.onNameFreed('deleted');
   for (const room of ['old', 'deleted']) receipts.onWritten(room, 1);
   receipts.settle();
+  receipts.mark();
   expect(got).toEqual(['new 9', 'old 1', 'deleted 1']);
 });

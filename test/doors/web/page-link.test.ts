@@ -5,9 +5,9 @@ import { Output } from '../../../src/doors/output';
 import { LoginThrottle, PageLink } from '../../../src/doors/web/page-link';
 import { thisMachine } from '../../../src/lib/machine';
 import type { OnFrames } from '../../../src/transport/sockets';
-import type { Frames } from '../../../src/transport/transport';
+import type { Frames, OnLink } from '../../../src/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/wire/client';
-import { encodeClient, encodeToClient } from '../../../src/wire/frames';
+import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../src/wire/frames';
 
 const codec = createClientCodec('test');
 const OPEN: ClientRequest = {
@@ -33,13 +33,16 @@ function attached() {
   const passed: Frames[] = [];
   const time = { ms: 0 };
   let receive: OnFrames = () => {};
-  const connectDealer = (_: string, onMessage: OnFrames) => {
+  let onLink: OnLink = () => {};
+  const open = (onMessage: OnFrames, onState: OnLink) => {
+    onLink = onState;
     receive = onMessage;
     return { send: (frames: Frames) => passed.push(frames), close: () => {} };
   };
   const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
   const door = {
-    transport: { connectDealer, keyAt: () => '' },
+    sharedLink: { open },
+    transport: { connectDealer: () => open(receive, onLink), keyAt: () => '' },
     endpoints: [''],
     cluster: 'test',
     limits: defaultLimits().client,
@@ -62,6 +65,7 @@ function attached() {
     link,
     time,
     receive,
+    onLink,
     send,
     requests: () => passed.map(([, payload]) => codec.decodeRequest(payload as Uint8Array)),
   };
@@ -120,4 +124,45 @@ test("the clients' key goes only to a page that was welcomed", () => {
   expect(linesAfter({ type: 'alive' })).toEqual([]);
   expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
   expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, person: 1 })).toEqual(['#cluster=test/key=KEY']);
+});
+
+const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
+
+test('a page that says hello again and again is closed', () => {
+  const { link } = attached();
+  const gone = Array.from({ length: 9 }, () => {
+    link.onLine(lineOf({ type: 'hello', version: 1, cluster: '', previous: 0 }));
+    return link.isGone;
+  });
+  expect(gone.indexOf(true)).toBe(8);
+});
+
+test('the door answers pings itself, while it has a balancer', () => {
+  const { link, requests, onLink } = attached();
+  const answerTo = (attachment: number) => {
+    link.output.take();
+    link.onLine(lineOf({ type: 'ping', attachment, token: 0 }));
+    return link.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64'))?.type);
+  };
+  expect(answerTo(7)).toEqual([]);
+  onLink('up');
+  expect([answerTo(7), answerTo(6), requests()]).toEqual([['pong'], ['unknown'], []]);
+});
+
+test('tries that succeed do not count against an address', () => {
+  const throttle = new LoginThrottle();
+  const mayAll = Array.from({ length: 201 }, (_, number) => {
+    const may = throttle.mayTry(`key ${number}`, 'office', 0);
+    throttle.onOutcome(`key ${number}`, 'office', true);
+    return may;
+  });
+  expect(mayAll).not.toContain(false);
+});
+
+test('an opening that had to wait is passed on without being sent again', () => {
+  const { link, time, send, requests } = attached();
+  for (let count = 0; count < 201; count += 1) send(codec.encodeRequest(OPEN));
+  time.ms = 1000;
+  for (let count = 0; count < 2; count += 1) link.tick();
+  expect(requests()).toHaveLength(201);
 });

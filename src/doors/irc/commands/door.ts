@@ -1,5 +1,6 @@
 /** The door itself: its greeting, and what it tells about itself. */
 
+import { MAX_WATCHED } from '../../../chat/limits';
 import { matches } from '../../../chat/names';
 import { hexOf, toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
@@ -7,7 +8,6 @@ import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import type { Call, Commands } from './entry';
 import { MAX_LINES } from './history';
-import { MAX_MONITORED } from './people';
 import { MAX_ROOMS } from './rooms';
 import { MAX_TARGETS } from './talk';
 
@@ -92,7 +92,7 @@ function supportOf({ door, uploadToken }: Connection): readonly string[] {
     'SAFELIST',
     'UTF8ONLY',
     'WHOX',
-    `MONITOR=${MAX_MONITORED}`,
+    `MONITOR=${MAX_WATCHED}`,
     `CHATHISTORY=${MAX_LINES}`,
     'MSGREFTYPES=msgid,timestamp',
     ...(door.uploadUrl ? [`soju.im/FILEHOST=${door.uploadUrl}${uploadToken}`] : []),

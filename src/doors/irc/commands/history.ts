@@ -215,7 +215,7 @@ function entriesOf(
   const repeats = new Repeats();
   const recent = new RecentLines(lines.length);
   const { nick, me, capabilities, server, cache } = connection;
-  const recipient = { nick, me, capabilities, server, cache, newBatch: () => connection.newBatch() };
+  const recipient = { nick, me, capabilities, server, cache };
   return lines.flatMap((line) => {
     const { index, position, time } = line;
     if (line.type === 'message') {

@@ -1,6 +1,7 @@
 /** People: who somebody is, who is here, and being away. */
 
 import type { PersonRow } from '../../../chat/features/membership';
+import { MAX_WATCHED } from '../../../chat/limits';
 import { fold, isConversation } from '../../../chat/names';
 import type { RowOf } from '../../../chat/queries';
 import { hostOf, type Who, whoOf } from '../cache';
@@ -12,8 +13,6 @@ import { plain } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn } from './entry';
 import { prefixOf } from './rooms';
 
-/** How many people one client may monitor. */
-export const MAX_MONITORED = 100;
 /** How many nicks one command may name. */
 const MAX_NICKS = 8;
 
@@ -162,12 +161,13 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
   const named = listOf(nicks);
   switch (verb.toUpperCase()) {
     case '+': {
-      const left = MAX_MONITORED - monitored.size;
+      const left = MAX_WATCHED - monitored.size;
       const taken = named.slice(0, left);
       for (const nick of taken) monitored.set(fold(nick), nick);
+      connection.watchMonitored();
       await tellPresence(connection, taken, reply);
       if (named.length > left) {
-        const most = String(MAX_MONITORED);
+        const most = String(MAX_WATCHED);
         reply.send(
           connection.numeric(ERR.MONLISTFULL, most, named.slice(left).join(','), 'You monitor as many as allowed'),
         );
@@ -179,11 +179,11 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
         monitored.delete(fold(nick));
         online.delete(fold(nick));
       }
-      return;
+      return connection.watchMonitored();
     case 'C':
       monitored.clear();
       online.clear();
-      return;
+      return connection.watchMonitored();
     case 'L':
       for (const answer of connection.numerics(RPL.MONLIST, [], [...monitored.values()], ',')) reply.send(answer);
       return reply.send(connection.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list'));

@@ -98,36 +98,38 @@ export function prefixOf({ operator, speaker }: PersonRow, all: boolean): string
   return all ? both : both.slice(0, 1);
 }
 
+/** All rooms at once, so that they are joined in one round. */
 async function join(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
-  for (const target of targetsIn(connection, reply, targets, MAX_ROOMS)) {
-    const group = isGroup(roomIn(target) ?? '') ? conversationName(nicksIn(roomIn(target) ?? ''), connection.nick) : '';
-    if (isGroup(group)) {
-      await joinGroup(connection, group, reply);
-      continue;
-    }
-    const room = roomIn(target) && roomName(target, connection.door.names);
-    if (!room) {
-      const why = target.startsWith('#') ? badRoom(target, connection.door.names).message : `rooms begin with #`;
-      reply.send(connection.numeric(ERR.BADCHANMASK, target, why));
-      continue;
-    }
-    const key = fold(room);
-    if (connection.rooms.has(key) && !connection.unasked.has(key)) continue;
-    let onJoined = () => {};
-    const joined = new Promise<string>((resolve) => {
-      onJoined = () => resolve(connection.rooms.get(key) ?? room);
-    });
-    connection.joining.set(key, { reply, onJoined });
-    const outcome = await connection.session.post({ type: 'join', room });
-    if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
-    else {
-      // The person was in the room already, so no event will come.
-      if (connection.unasked.has(key))
-        connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
-      await showRoom(connection, await joined, (answer) => reply.send(answer));
-    }
-    connection.joining.delete(key);
+  const named = targetsIn(connection, reply, targets, MAX_ROOMS);
+  await connection.door.turnstile.pass('in', () =>
+    Promise.all(named.map((target) => joinOne(connection, target, reply))),
+  );
+}
+
+async function joinOne(connection: Connection, target: string, reply: Call['reply']): Promise<void> {
+  const group = isGroup(roomIn(target) ?? '') ? conversationName(nicksIn(roomIn(target) ?? ''), connection.nick) : '';
+  if (isGroup(group)) return joinGroup(connection, group, reply);
+  const room = roomIn(target) && roomName(target, connection.door.names);
+  if (!room) {
+    const why = target.startsWith('#') ? badRoom(target, connection.door.names).message : `rooms begin with #`;
+    return reply.send(connection.numeric(ERR.BADCHANMASK, target, why));
   }
+  const key = fold(room);
+  if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.unasked.has(key))) return;
+  let onJoined = () => {};
+  const joined = new Promise<string>((resolve) => {
+    onJoined = () => resolve(connection.rooms.get(key) ?? room);
+  });
+  connection.joining.set(key, { reply, onJoined });
+  const outcome = await connection.session.post({ type: 'join', room });
+  if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
+  else {
+    // The person was in the room already, so no event will come.
+    if (connection.unasked.has(key))
+      connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
+    await showRoom(connection, await joined, (answer) => reply.send(answer));
+  }
+  connection.joining.delete(key);
 }
 
 async function joinGroup(connection: Connection, group: string, reply: Call['reply']): Promise<void> {

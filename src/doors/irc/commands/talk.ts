@@ -100,8 +100,9 @@ function post(
       const message = `posted without its tags: ${unfit.message}`;
       reply.send(refused(connection, { code: unfit.code, message }, target));
     }
-    const away = room === undefined && kind !== 'notice' ? connection.cache.awayOf(target) : '';
-    if (away !== '') reply.send(connection.numeric(RPL.AWAY, target, away));
+    const [other] =
+      (room === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
+    if (other?.online && other.away !== '') reply.send(connection.numeric(RPL.AWAY, target, other.away));
   });
   connection.onPosted(reply, outcomes);
 }

@@ -1,0 +1,182 @@
+/** The chats that a crowd can come to: a build of Synod with a door, and Ergo. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { statusKeys } from '../../src/cli/security';
+import { loadConfig } from '../../src/config/load';
+import { keyOfPassword, newKey, signerOfKey } from '../../src/doors/accounts';
+import { connectOver, DoorSession } from '../../src/doors/cluster-link';
+import { DoorLink } from '../../src/doors/link';
+import { freshRandom, thisMachine } from '../../src/lib/machine';
+import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { temporaryFolder } from '../lib/folders';
+import { freePorts } from '../lib/ports';
+import { type Launch, RealCluster } from '../lib/real-cluster';
+import { familyOf } from '../lib/usage';
+import { ircSeat } from './irc-seat';
+import { pageSeat } from './page-seat';
+import type { Seat, Visitor } from './people';
+
+export const WAYS = ['irc', 'password', 'page'] as const;
+export type Way = (typeof WAYS)[number];
+
+export interface Chat {
+  enter(visitor: Visitor): Seat;
+  pids(): readonly number[];
+  stop(): Promise<void>;
+}
+
+const PASSWORD = 'open sesame';
+const run = promisify(execFile);
+
+export class Synod extends RealCluster implements Chat {
+  private port = 0;
+  private way: Way = 'irc';
+  private readonly keys = new Map<string, string>();
+
+  /** @param isSupervised whether it has the processes of `npm start` */
+  private constructor(private readonly isSupervised: boolean) {
+    super(temporaryFolder('bench'));
+  }
+
+  static async start(bin: string, isSupervised = false): Promise<Synod> {
+    const synod = new Synod(isSupervised);
+    synod.bin = bin;
+    // Earlier builds are always open, and have another name for the door.
+    synod.isOpen = (await synod.command('init', '--help')).includes('--open');
+    await synod.init(3, isSupervised ? 2 : 1);
+    synod.configure((config) => {
+      config.people = { guests: true };
+    });
+    synod.startAll();
+    synod.port = await freePorts(2);
+    const web = synod.isOpen ? ['--web-port', String(synod.port + 1)] : [];
+    synod.start('door', [synod.isOpen ? 'door' : 'irc', '--shared', '--port', String(synod.port), ...web]);
+    await untilOpen(synod.port + web.length / 2);
+    while ((await synod.leader()) === 0) await sleep(100);
+    return synod;
+  }
+
+  /** Makes members of those who will come in another way than as guests. */
+  async expect(count: number, way: Way): Promise<void> {
+    this.way = way;
+    if (way === 'irc') return;
+    const config = loadConfig(this.file);
+    const { limits, cluster, balancers } = config;
+    const { security } = statusKeys(config, {}, () => {});
+    const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+    const endpoints = balancers.map(({ clients }) => clients);
+    const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+    const sharedLink = new DoorLink(where);
+    const secret = Buffer.from(readFileSync(path.join(config.keys, 'irc.secret'), 'utf8').trim(), 'hex');
+    const register = async (nick: string) => {
+      const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
+      const connect = connectOver({ ...where, sharedLink }, () => ({ signer: signerOfKey(key) }));
+      const session = new DoorSession(connect, { nick, key, guest: false }, { onEvent: () => {} });
+      this.keys.set(nick, key);
+      await session.opened;
+      await session.close();
+    };
+    await Promise.all(Array.from({ length: count }, (_, number) => register(`u${number}`)));
+    sharedLink.close();
+    await transport.close();
+  }
+
+  enter(visitor: Visitor): Seat {
+    const key = this.keys.get(visitor.nick);
+    if (key && this.way === 'page') return pageSeat(this.port + 1, visitor, signerOfKey(key));
+    return ircSeat(this.port, visitor, key && PASSWORD);
+  }
+
+  pids(): readonly number[] {
+    return [...this.logs.keys()].flatMap((name) => familyOf(this.pidOf(name)));
+  }
+
+  /** Kills a process, and starts it again. The front of the door does that for its worker. */
+  async kill(whom: 'leader' | 'balancer' | 'worker'): Promise<void> {
+    if (whom === 'worker') return void process.kill(familyOf(this.pidOf('door'))[1] as number, 'SIGKILL');
+    const leader = await this.leader();
+    await this.signal(whom === 'leader' ? `server ${leader}` : 'balancer', 'SIGKILL');
+    if (whom === 'leader') this.startServer(leader);
+    else this.startBalancer();
+  }
+
+  /** How often the balancer has taken a server for dead because it was silent. */
+  get silentServers(): number {
+    return (this.logs.get('balancer') ?? '').split('has been silent').length - 1;
+  }
+
+  /** Runs a command without input, as somebody with a home of their own. @returns what it prints, whatever its status */
+  async command(...words: readonly string[]): Promise<string> {
+    const env = { ...process.env, HOME: this.folder, XDG_CONFIG_HOME: this.folder, XDG_STATE_HOME: this.folder };
+    const running = run(process.execPath, [this.bin, ...words], { env });
+    running.child.stdin?.end();
+    return (await running.catch((failure) => failure)).stdout;
+  }
+
+  override start(...how: Parameters<RealCluster['start']>) {
+    if (!this.logs.has(how[0])) this.logs.set(how[0], '');
+    return super.start(...how);
+  }
+
+  protected override launchOf(): Launch {
+    return { supervised: this.isSupervised };
+  }
+
+  /** @returns 0: there is none, or no client is served yet */
+  private async leader(): Promise<number> {
+    const { leader = 0, balancer } = JSON.parse(
+      (await this.command('status', '--json', '--config', this.file)) || '{}',
+    );
+    return balancer?.phase === 'serving' ? leader : 0;
+  }
+}
+
+/** Its default configuration, but without what slows down a client or keeps out a crowd. @throws Error if it is not installed */
+export async function startErgo(): Promise<Chat> {
+  const [folder, port] = [temporaryFolder('bench'), await freePorts(1)];
+  const config = {
+    network: { name: 'bench' },
+    server: {
+      name: 'ergo.test',
+      casemapping: 'ascii',
+      listeners: { [`127.0.0.1:${port}`]: {} },
+      'max-sendq': '8M',
+      'ip-limits': { count: false, throttle: false },
+    },
+    datastore: { path: 'ircd.db', autoupgrade: true },
+    channels: { 'max-channels-per-client': 100 },
+    limits: { nicklen: 32, identlen: 20, channellen: 64, awaylen: 390, kicklen: 390, topiclen: 390 },
+    history: { enabled: true, 'channel-length': 2048, 'client-length': 256 },
+  };
+  writeFileSync(path.join(folder, 'ircd.yaml'), JSON.stringify(config));
+  const child = spawn('ergo', ['run', '--quiet'], { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
+  process.once('exit', () => child.kill('SIGKILL'));
+  await once(child, 'spawn').catch(() => {
+    throw new Error('Ergo is not installed: put its program, ergo, on the PATH');
+  });
+  await untilOpen(port);
+  return {
+    enter: (visitor) => ircSeat(port, visitor),
+    pids: () => [child.pid as number],
+    stop: async () => void child.kill('SIGKILL'),
+  };
+}
+
+async function untilOpen(port: number): Promise<void> {
+  for (let tries = 0; tries < 600; tries += 1) {
+    const socket = connect(port, '127.0.0.1');
+    const isOpen = await once(socket, 'connect').then(
+      () => true,
+      () => false,
+    );
+    socket.destroy();
+    if (isOpen) return;
+    await sleep(100);
+  }
+  throw new Error(`nothing listens at port ${port}`);
+}

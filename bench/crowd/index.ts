@@ -1,0 +1,190 @@
+/** `--workload crowd`: the load of a real chat, on this build, on another one, and on Ergo, one after the other. */
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { built, commitOf } from '../against/build';
+import { progress } from '../lib/command';
+import { figure, quantile } from '../lib/figures';
+import { BIN } from '../lib/real-cluster';
+import { cpuMsOf, proportionalMbOf } from '../lib/usage';
+import { measuredHere } from '../measure';
+import { type Chat, Synod, startErgo, type Way } from './chats';
+import { People, type Shape } from './people';
+
+/** Logins that are under way at once, when the crowd first comes. */
+const AT_ONCE = 200;
+/** Seconds: until a chat has come to rest, of the rest that counts, and of talk that does not count. */
+const SETTLE = 15;
+const REST = 5;
+const WARM_UP = 6;
+const STARTS = 9;
+
+export interface CrowdSettings extends Shape {
+  readonly seconds: number;
+  readonly way: Way;
+  readonly against?: string;
+  readonly peers?: boolean;
+}
+
+/** By what they are. A phase that fails has the reason in `failed`, and is the last one. */
+type Figures = Record<string, number | string>;
+
+export interface CrowdResult {
+  readonly settings: CrowdSettings;
+  /** This build comes first. */
+  readonly chats: Readonly<Record<string, Figures>>;
+  readonly machine: string;
+}
+
+export async function measureCrowd(settings: CrowdSettings): Promise<CrowdResult> {
+  const { against, peers, way } = settings;
+  if (way !== 'irc' && (against || peers)) throw new Error(`--way ${way} is only for this build`);
+  const other = against && path.join(built(commitOf(against)), 'src', 'bin.js');
+  const chats: Record<string, Figures> = { 'this build': await ofSynod(BIN, settings) };
+  if (other) chats[against] = await ofSynod(other, settings);
+  if (peers) chats.Ergo = await ofChat(await startErgo(), settings);
+  progress('');
+  return { settings, chats, machine: measuredHere().machine };
+}
+
+export function showCrowd({ settings: { clients, rooms, members, every, way }, chats, machine }: CrowdResult): string {
+  const [own = {}, ...others] = Object.values(chats);
+  const rows = [...new Set(Object.values(chats).flatMap(Object.keys))].map((what) => {
+    const ours = own[what];
+    const withRatio = ({ [what]: theirs }: Figures) =>
+      typeof ours === 'number' && typeof theirs === 'number' && theirs > 0
+        ? `${theirs} (${(ours / theirs).toFixed(2)})`
+        : theirs;
+    return [what, ours, ...others.map(withRatio)];
+  });
+  const table = [['', ...Object.keys(chats)], ...rows].map(([what, ...cells]) =>
+    [String(what).padEnd(48), ...cells.map((cell) => String(cell ?? '').padStart(17))].join(' '),
+  );
+  const ratios = others.length > 0 ? '; in brackets: how many times that this build has' : '';
+  const load = `${clients} people (${way}), each in ${rooms} rooms of ${members}, with a post every ${every} s`;
+  return [`crowd: ${load}`, ...table, `${machine}${ratios}`].join('\n');
+}
+
+async function ofSynod(bin: string, settings: CrowdSettings): Promise<Figures> {
+  const synod = await Synod.start(bin);
+  await synod.expect(settings.clients, settings.way);
+  return { ...(await ofChat(synod, settings)), ...(settings.against !== undefined && (await ofEmptyCluster(bin))) };
+}
+
+async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
+  const people = new People(settings, (visitor) => chat.enter(visitor));
+  const figures: Figures = {};
+  const timed = async (what: string, act: () => Promise<void>) => {
+    progress(what);
+    const startedMs = performance.now();
+    await act();
+    figures[`${what}, s`] = rounded((performance.now() - startedMs) / 1000);
+  };
+  try {
+    await timed('until all are in', () => people.come(AT_ONCE));
+    progress('at rest');
+    await sleep(1000 * SETTLE);
+    figures['CPU at rest, % of a core'] = await cpuDuring(chat, () => sleep(1000 * REST));
+    progress('they talk');
+    await people.talk(WARM_UP);
+    let times: readonly number[] = [];
+    figures['CPU while they talk, % of a core'] = await cpuDuring(chat, async () => {
+      times = await people.talk(settings.seconds);
+    });
+    figures['memory, MB'] = memoryOf(chat);
+    await people.settle();
+    Object.assign(figures, quantilesOf('a line', times));
+    await timed('until all have reconnected at once', async () => {
+      const bystanders = await chatter(chat, settings);
+      people.drop();
+      await people.come(settings.clients).finally(() => Object.assign(figures, bystanders()));
+    });
+    if (chat instanceof Synod) figures['servers taken for dead'] = chat.silentServers;
+    for (const whom of chat instanceof Synod && chat.bin === BIN ? (['leader', 'balancer', 'worker'] as const) : []) {
+      const talking = people.talk(4);
+      await sleep(2000);
+      await (chat as Synod).kill(whom);
+      await timed(`until all hear again after a killed ${whom}`, () => people.allHear());
+      await talking;
+      await people.settle();
+    }
+  } catch (error) {
+    figures.failed = (error as Error).message;
+  }
+  const { missing, wrong, cutOff } = people.faults;
+  people.drop();
+  await chat.stop();
+  return {
+    ...figures,
+    'lines missing': missing,
+    'doubled, misdelivered or out of order': wrong,
+    'people cut off': cutOff,
+  };
+}
+
+/** Two people stay, and talk while the others come back. @returns ends that */
+async function chatter(chat: Chat, { size }: CrowdSettings): Promise<() => Figures> {
+  const shape = { clients: 2, members: 2, rooms: 1, every: 0.1, size };
+  const two = new People(shape, (visitor) => {
+    const seat = chat.enter({ ...visitor, nick: `calm-${visitor.nick}`, rooms: ['calm'] });
+    return { ...seat, post: (_, text) => seat.post('calm', text) };
+  });
+  await two.come(2);
+  const all: (readonly number[])[] = [];
+  let isOver = false;
+  void (async () => {
+    while (!isOver) all.push(await two.talk(0.5));
+    two.drop();
+  })();
+  return () => {
+    isOver = true;
+    return quantilesOf('a line of others meanwhile', all.flat());
+  };
+}
+
+/** The processes of `npm start`, without foreman. */
+async function ofEmptyCluster(bin: string): Promise<Figures> {
+  progress('an empty cluster');
+  const synod = await Synod.start(bin, true);
+  const startOf = async (...command: readonly string[]) => {
+    const times: number[] = [];
+    for (let turn = 0; turn < STARTS; turn += 1) {
+      const startedMs = performance.now();
+      await synod.command(...command, '--config', synod.file);
+      times.push(performance.now() - startedMs);
+    }
+    return figure(times).median;
+  };
+  // V8 tidies up for half a minute after a start.
+  await sleep(3000 * SETTLE);
+  const figures = {
+    'empty cluster: CPU, % of a core': await cpuDuring(synod, () => sleep(2000 * REST)),
+    'empty cluster: memory, MB': memoryOf(synod),
+    'synod status, ms': await startOf('status'),
+    'synod chat, from start to end, ms': await startOf('chat', '--nick', 'alice'),
+  };
+  await synod.stop();
+  return figures;
+}
+
+async function cpuDuring(chat: Chat, act: () => Promise<unknown>): Promise<number> {
+  const cpuMs = () => chat.pids().reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+  const [before, startedMs] = [cpuMs(), performance.now()];
+  await act();
+  return rounded((100 * (cpuMs() - before)) / (performance.now() - startedMs));
+}
+
+function memoryOf(chat: Chat): number {
+  return Math.round(chat.pids().reduce((sum, pid) => sum + proportionalMbOf(pid), 0));
+}
+
+function quantilesOf(what: string, times: readonly number[]): Figures {
+  const sorted = Float64Array.from(times).sort();
+  return {
+    [`${what}: p50, ms`]: rounded(quantile(sorted, 0.5)),
+    [`${what}: p99, ms`]: rounded(quantile(sorted, 0.99)),
+  };
+}
+
+function rounded(value: number): number {
+  return Number(value.toFixed(1));
+}

@@ -1,0 +1,71 @@
+/** Somebody of a crowd with a page: the real client, over a WebSocket to the door (src/page/socket.ts). */
+import { WebSocket } from 'ws';
+import { Client } from '../../src/client/session/client';
+import type { ClientEvent } from '../../src/client/session/events';
+import type { Greeting } from '../../src/doors/web/page-link';
+import { type Machine, thisMachine } from '../../src/lib/machine';
+import type { Signer } from '../../src/lib/signer';
+import type { ClientTransport, Frames, OnLink } from '../../src/transport/transport';
+import type { Seat, Visitor } from './people';
+
+/** Thousands of clients share a core with the chat. So they tick as seldom as a hidden page does. */
+const machine: Machine = {
+  ...thisMachine,
+  timers: { ...thisMachine.timers, every: (_, act) => thisMachine.timers.every(1000, act) },
+};
+const AGAIN_MS = 200;
+
+export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer: Signer): Seat {
+  let socket: WebSocket;
+  let client: Client | undefined;
+  let link: { readonly onFrames: (frames: Frames) => unknown; readonly onLink: OnLink };
+  let [joined, isDropped, onIn] = [0, false, () => {}];
+  const onEvent = (event: ClientEvent) => {
+    if (event.type === 'message' && event.nick !== nick) onText(event.text);
+    if (event.type === 'presence' && event.event === 'join' && event.nick === nick && ++joined === rooms.length) onIn();
+  };
+  const begin = ({ cluster, balancerKey, limits }: Greeting) => {
+    const transport: ClientTransport = {
+      keyAt: () => balancerKey,
+      connectDealer: (_, onFrames, onLink) => {
+        link = { onFrames, onLink };
+        const send = (frames: Frames) => {
+          if (socket.readyState === socket.OPEN)
+            socket.send(frames.map((frame) => Buffer.from(frame).toString('base64')).join(' '));
+        };
+        return { send, close: () => socket.terminate() };
+      },
+    };
+    const where = { endpoints: ['the door'], cluster, limits, transport, machine };
+    client = new Client({ ...where, nick, signer, device: 'page', history: 0, onEvent });
+    for (const room of rooms) client.post({ type: 'join', room });
+  };
+  const dial = () => {
+    socket = new WebSocket(`ws://127.0.0.1:${port}/`, 'synod', { origin: `http://127.0.0.1:${port}` });
+    socket.on('error', () => {});
+    socket.on('message', (data) => {
+      const line = String(data);
+      if (line.startsWith('{')) {
+        if (!client) begin(JSON.parse(line));
+        link.onLink('up');
+      } else if (line.includes(' ')) link.onFrames(line.split(' ').map((part) => Buffer.from(part, 'base64')));
+    });
+    socket.on('close', () => {
+      if (isDropped) return;
+      if (client) link.onLink('down');
+      setTimeout(() => isDropped || dial(), AGAIN_MS * (0.5 + Math.random()));
+    });
+  };
+  dial();
+  return {
+    isIn: new Promise((resolve) => {
+      onIn = resolve;
+    }),
+    post: (room, text) => client?.post({ type: 'say', room, text, kind: 'message' }),
+    drop: () => {
+      isDropped = true;
+      client?.dispose();
+      socket.terminate();
+    },
+  };
+}

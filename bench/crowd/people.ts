@@ -1,0 +1,151 @@
+/** Many people who mostly listen. Each delivery is checked off by its reader. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { randomInt, seededRandom } from '../../src/lib/prng';
+
+/** A phase that takes longer has failed, milliseconds. */
+const PATIENCE_MS = 150_000;
+const PADDING = ' the quick brown fox jumps over the lazy dog'.repeat(12);
+
+export interface Shape {
+  readonly clients: number;
+  /** The people in a room, and the rooms of each person. */
+  readonly members: number;
+  readonly rooms: number;
+  /** Each posts once in so many seconds, on average, a line of so many bytes. */
+  readonly every: number;
+  readonly size: number;
+}
+
+export interface Visitor {
+  readonly nick: string;
+  readonly rooms: readonly string[];
+  /** Gets what others post. */
+  onText(text: string): void;
+  /** The connection broke after they were in. */
+  onCutOff(): void;
+}
+
+export interface Seat {
+  /** Resolves when they are in all their rooms. */
+  readonly isIn: Promise<void>;
+  post(room: string, text: string): void;
+  /** Closes the connection without a word. */
+  drop(): void;
+}
+
+interface Person extends Visitor {
+  readonly rooms: string[];
+  /** The number of the last post that they got from each author. */
+  readonly last: Map<Person, number>;
+  seat?: Seat;
+}
+
+interface Post {
+  readonly author: Person;
+  readonly sentMs: number;
+  /** Those who have not got it yet. */
+  readonly owed: Set<Person>;
+  readonly times: number[];
+}
+
+export class People {
+  /** `wrong`: a line came twice, to somebody of another room, or before an earlier one of its author. */
+  readonly faults = { missing: 0, wrong: 0, cutOff: 0 };
+  private readonly random = seededRandom(1);
+  private readonly all: readonly Person[];
+  private readonly members = new Map<string, readonly Person[]>();
+  private readonly posts: (Post | undefined)[] = [];
+
+  constructor(
+    private readonly shape: Shape,
+    private readonly enter: (visitor: Visitor) => Seat,
+  ) {
+    this.all = Array.from({ length: shape.clients }, (_, number) => {
+      const person: Person = {
+        nick: `u${number}`,
+        rooms: [],
+        last: new Map(),
+        onText: (text) => this.onText(person, text),
+        onCutOff: () => void this.faults.cutOff++,
+      };
+      return person;
+    });
+    for (let layer = 0; layer < shape.rooms; layer += 1) {
+      const drawn = this.all.map((person) => ({ person, lot: this.random.next() })).sort((a, b) => a.lot - b.lot);
+      for (let from = 0; from < drawn.length; from += shape.members) {
+        const room = `r${this.members.size}`;
+        const members = drawn.slice(from, from + shape.members).map(({ person }) => person);
+        this.members.set(room, members);
+        for (const { rooms } of members) rooms.push(room);
+      }
+    }
+  }
+
+  /** Resolves when all have come, so many at once, and a line in each room has reached its people. @throws Error if that takes too long */
+  async come(atOnce: number): Promise<void> {
+    const waiting = [...this.all];
+    let count = 0;
+    const lane = async () => {
+      for (let person = waiting.pop(); person; person = waiting.pop()) {
+        person.seat = this.enter(person);
+        await person.seat.isIn;
+        count += 1;
+      }
+    };
+    for (let started = 0; started < atOnce; started += 1) void lane();
+    if (!(await until(() => count === this.all.length))) throw new Error(`only ${count} got in`);
+    await this.allHear();
+  }
+
+  async allHear(): Promise<void> {
+    for (const [room, [first]] of this.members) this.post(first as Person, room, []);
+    await this.settle();
+  }
+
+  /** @throws Error if lines stay missing */
+  async settle(): Promise<void> {
+    if (!(await until(() => this.faults.missing === 0))) throw new Error(`${this.faults.missing} lines are missing`);
+  }
+
+  /** Posts at random times, whether the chat keeps up or not. @returns gets the milliseconds of each delivery */
+  async talk(seconds: number): Promise<readonly number[]> {
+    const { random, shape, all } = this;
+    const pauseMs = () => (-Math.log(1 - random.next()) * 1000 * shape.every) / all.length;
+    const [times, endMs]: [number[], number] = [[], performance.now() + 1000 * seconds];
+    for (let dueMs = performance.now() + pauseMs(); dueMs < endMs; dueMs += pauseMs()) {
+      if (dueMs > performance.now()) await sleep(dueMs - performance.now());
+      const author = all[randomInt(random, 0, all.length)] as Person;
+      this.post(author, author.rooms[randomInt(random, 0, author.rooms.length)] as string, times);
+    }
+    return times;
+  }
+
+  drop(): void {
+    for (const { seat } of this.all) seat?.drop();
+  }
+
+  private post(author: Person, room: string, times: number[]): void {
+    const owed = new Set(this.members.get(room));
+    owed.delete(author);
+    this.faults.missing += owed.size;
+    const text = `${this.posts.length}${PADDING}`.slice(0, this.shape.size).trimEnd();
+    this.posts.push({ author, sentMs: performance.now(), owed, times });
+    author.seat?.post(room, text);
+  }
+
+  private onText(reader: Person, text: string): void {
+    const number = Number.parseInt(text, 10);
+    const post = this.posts[number];
+    if (!post?.owed.delete(reader)) return void this.faults.wrong++;
+    if (number < (reader.last.get(post.author) ?? 0)) this.faults.wrong += 1;
+    reader.last.set(post.author, number);
+    this.faults.missing -= 1;
+    post.times.push(performance.now() - post.sentMs);
+    if (post.owed.size === 0) this.posts[number] = undefined;
+  }
+}
+
+async function until(isDone: () => boolean): Promise<boolean> {
+  for (const endMs = performance.now() + PATIENCE_MS; !isDone() && performance.now() < endMs; ) await sleep(10);
+  return isDone();
+}
