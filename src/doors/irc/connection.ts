@@ -689,7 +689,7 @@ export class Connection implements Handler, Recipient {
     }
   }
 
-  /** The short way for most events: somebody else says something in a room, comes or goes. @returns false: it is none of these */
+  /** The short way for most events: somebody else says something in a room, or joins it. @returns false: it is none of these */
   private passesOn(event: ClientEvent): boolean {
     if (event.type !== 'message' && event.type !== 'presence') return false;
     const { room, author } = event;
