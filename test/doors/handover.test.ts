@@ -236,8 +236,9 @@ test('what a client has confirmed does not come again while its broken link is s
     const [own] = [...(door.worker as unknown as { connections: Map<number, Connection> }).connections.values()].filter(
       ({ account }) => account !== '',
     );
-    const tokens = [0, 1e9].flatMap((nowMs) => own?.receipts.tick(nowMs, () => 'token') ?? []);
-    await bob.does(`PONG ${tokens[0]}`);
+    // The door asks only about lines that the front has reported as written, which is a moment after Bob has them.
+    await until('the door asks', () => [0, 1e9].some((nowMs) => own?.receipts.tick(nowMs, () => 'token')));
+    await bob.does('PONG token');
     await ann.does(`PRIVMSG ${room} :second`);
     await again.does(...login, 'CAP END', ...enter('bob'));
     expect(again.texts()).toEqual(['second']);
