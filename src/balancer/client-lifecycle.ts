@@ -84,6 +84,11 @@ export class ClientLifecycle {
     this.probes.onClosed();
   }
 
+  /** Whether there are clients to test, or to try again. */
+  get isBusy(): boolean {
+    return this.probes.due > 0 || this.slowClients.size > 0;
+  }
+
   tick(nowMs: number): void {
     for (const client of this.clients.silentSince(nowMs - this.limits.clientDeadAfterMs)) this.forget(client);
     // Sending fails if the peer is gone. A client that is there takes the message for an ordinary sign of life.
@@ -149,7 +154,8 @@ export class ClientLifecycle {
  * were tested longest ago.
  */
 class PeerProbes {
-  private due = 0;
+  /** How many peers are still to be tested. */
+  due = 0;
 
   constructor(private readonly flow: FlowControl) {}
 
@@ -161,8 +167,8 @@ class PeerProbes {
   /** The peers to test now. */
   take(): readonly PeerKey[] {
     const count = Math.min(this.due, this.flow.size, PROBES_PER_TICK);
-    if (count === 0) return [];
     this.due = Math.min(this.due, this.flow.size) - count;
+    if (count === 0) return [];
     return this.flow.oldest(count).map(({ peer }) => peer);
   }
 }
@@ -174,6 +180,10 @@ class PeerProbes {
 class SlowClients {
   /** When each is tried again, milliseconds. Whoever was tried longest ago comes first. */
   private readonly dueMs = new Map<Client, number>();
+
+  get size(): number {
+    return this.dueMs.size;
+  }
 
   /** The client cannot be written to, or has too much to read. */
   add(client: Client, nowMs: number): void {

@@ -72,6 +72,13 @@ export class Clients {
     return [...this.byPeer.values()].filter((client) => client.attachment === 0 && !client.stalled);
   }
 
+  /** When the client that has been silent for longest was last heard. */
+  get firstHeardMs(): number {
+    let firstMs = Number.POSITIVE_INFINITY;
+    for (const { lastHeardMs } of this.connected) firstMs = Math.min(firstMs, lastHeardMs);
+    return firstMs;
+  }
+
   silentSince(beforeMs: number): readonly Client[] {
     const silent: Client[] = [];
     for (const client of this.connected) if (client.lastHeardMs < beforeMs) silent.push(client);

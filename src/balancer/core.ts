@@ -18,7 +18,15 @@ import { type Client, Clients } from './clients';
 import type { BalancerEffect } from './effects';
 import { EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
-import { type BalancerLimits, DROPPED_BYTES, DROPS_BEFORE_REST, LONGEST_REST_MS, REST_MS } from './limits';
+import {
+  type BalancerLimits,
+  DROPPED_BYTES,
+  DROPS_BEFORE_REST,
+  LONGEST_REST_MS,
+  LONGEST_SLEEP_MS,
+  REST_MS,
+  TICK_MS,
+} from './limits';
 import { channelKey, Links } from './links';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
@@ -67,6 +75,8 @@ export class Balancer {
   private throttled = 0;
   /** When the balancer last did anything. */
   private awakeMs: number;
+  /** How long after the last tick somebody may turn out to be gone, or a server unable to serve. */
+  private sleepMs = TICK_MS;
 
   constructor(
     private readonly options: BalancerOptions,
@@ -240,13 +250,23 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** Call this several times per second. */
+  /** How long after the last tick the next one is due, milliseconds. Any call may shorten it. */
+  get tickMs(): number {
+    return this.serverLifecycle.isBusy || this.clientLifecycle.isBusy ? TICK_MS : this.sleepMs;
+  }
+
+  /** Call this about every `tickMs`. */
   tick(nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     this.serverLifecycle.tick(nowMs);
     for (const connection of this.links.silentSince(nowMs - this.options.limits.clientDeadAfterMs))
       this.endLink(connection);
     this.clientLifecycle.tick(nowMs);
+    const { deadAfterMs, clientDeadAfterMs } = this.options.limits;
+    const goneMs = Math.min(this.clients.firstHeardMs, this.links.firstHeardMs) + clientDeadAfterMs;
+    const dueInMs = Math.ceil(Math.min(goneMs, this.serverLifecycle.dueMs) - nowMs);
+    // A longer sleep could not be told from a pause of this process.
+    this.sleepMs = Math.max(TICK_MS, Math.min(dueInMs, 0.4 * deadAfterMs, LONGEST_SLEEP_MS));
     return this.out.take();
   }
 

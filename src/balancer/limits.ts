@@ -50,6 +50,9 @@ export const LINK_QUEUES = 8;
 /** The most tokens that a client may leave unanswered. After that it gets the last one again. */
 export const MAX_CHECKS = 64;
 
+/** The time between two ticks while there is work for them, and the longest one otherwise. Milliseconds. */
+export const TICK_MS = 100;
+export const LONGEST_SLEEP_MS = 1000;
 /** How many clients each tick tests after some connection closed. */
 export const PROBES_PER_TICK = 1000;
 /** How many clients that do not read are tried again in each tick. */

@@ -83,6 +83,13 @@ export class Links {
     return bundles;
   }
 
+  /** When the link that has been silent for longest was last heard. */
+  get firstHeardMs(): number {
+    let firstMs = Number.POSITIVE_INFINITY;
+    for (const { heardMs } of this.byConnection.values()) firstMs = Math.min(firstMs, heardMs);
+    return firstMs;
+  }
+
   silentSince(beforeMs: number): readonly PeerKey[] {
     return [...this.byConnection].flatMap(([connection, { heardMs }]) => (heardMs < beforeMs ? [connection] : []));
   }

@@ -3,7 +3,7 @@
 import type { BalancerConfig, ClusterConfig } from '../config/schema';
 import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
-import type { Machine } from '../lib/machine';
+import { Alarm, type Machine } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../transport/transport';
 import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../wire/bundles';
@@ -11,8 +11,6 @@ import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token 
 import { Balancer, type BalancerFigures } from './core';
 import type { BalancerEffect } from './effects';
 
-/** How often the core's `tick` is called, milliseconds. */
-const TICK_MS = 100;
 const LINGER_MS = 100;
 /** A number holds this many random bytes exactly. */
 const TOKEN_BYTES = 6;
@@ -68,6 +66,7 @@ export async function runBalancer({
   /** Effects from before both sockets were bound. */
   const early: Performed[] = [];
   let willFlush = false;
+  let alarm: Alarm | undefined;
   const perform = (effects: readonly BalancerEffect[]) => {
     const toServers = new Map<PeerKey, Message[]>();
     for (const effect of effects) {
@@ -78,6 +77,7 @@ export async function runBalancer({
     }
     for (const [peer, messages] of toServers)
       for (const frames of bundled(messages)) routers?.servers.send(peer, frames);
+    alarm?.within(core.tickMs);
     if (willFlush || !core.hasGathered) return;
     willFlush = true;
     machine.timers.soon(() => {
@@ -117,8 +117,8 @@ export async function runBalancer({
     onDisconnect: () => perform(core.onDisconnect('server')),
   });
   routers = { clients, servers };
+  alarm = new Alarm(machine, () => perform(core.tick(now())));
   perform(early.splice(0));
-  const stopTicking = machine.timers.every(TICK_MS, () => perform(core.tick(now())));
   log.info(`started; clients at ${self.clients}, servers at ${self.servers}`);
   return {
     failed: new Promise(() => {}),
@@ -127,7 +127,8 @@ export async function runBalancer({
     peers: () => core.peerCount,
     setServers: (ids) => perform(core.setServers(ids, now())),
     async close() {
-      stopTicking();
+      alarm?.clear();
+      alarm = undefined;
       await transport.close(LINGER_MS);
     },
   };

@@ -79,6 +79,18 @@ export class ServerLifecycle {
     this.probeAgain = true;
   }
 
+  get isBusy(): boolean {
+    return this.probeAgain;
+  }
+
+  /** When the first server counts as dead, or loses its clients, unless it says something else before. */
+  get dueMs(): number {
+    const { deadAfterMs, drainAfterMs } = this.limits;
+    const dueOf = ({ lastHeardMs, idleSinceMs = Number.POSITIVE_INFINITY }: ConnectedServer) =>
+      Math.min(lastHeardMs + deadAfterMs, idleSinceMs + drainAfterMs);
+    return Math.min(...this.servers.all().map(dueOf));
+  }
+
   tick(nowMs: number): void {
     const { deadAfterMs, drainAfterMs } = this.limits;
     if (this.probeAgain) this.probe();

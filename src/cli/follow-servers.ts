@@ -1,10 +1,12 @@
 /** Lets a running server or balancer see which servers `synod members` adds to its configuration or removes from it. */
+import { watchFile } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { Keyring } from '../keys/keyring';
 import type { Logger } from '../lib/log';
+import { Alarm, thisMachine } from '../lib/machine';
 import type { SocketSecurity } from '../transport/security';
 import { insecureOn } from './security';
 
@@ -36,11 +38,15 @@ export function followServers(
       const problem = error instanceof ConfigError ? error.problems.join('; ') : (error as Error).message;
       if (problem !== warned) log.warn(`${problem}; still using the earlier configuration`);
       warned = problem;
-      return;
+      // The keys of a new server may come later.
+      return again.within(CHECK_MS);
     }
     onChange(config);
   };
-  setInterval(check, CHECK_MS).unref();
+  const again = new Alarm(thisMachine, check);
+  // The file may have changed since it was loaded.
+  again.within(CHECK_MS);
+  watchFile(config.file, { interval: CHECK_MS, persistent: false }, check);
 }
 
 function withServersOf(

@@ -12,8 +12,8 @@ export class Output {
   private isClosed = false;
   private readonly draining: (() => void)[] = [];
 
-  /** @param onChange there is a step to take */
-  constructor(private readonly onChange: () => void) {}
+  /** @param onChange there is a step to take, now or by the next `flush` */
+  constructor(private readonly onChange: (canWait?: boolean) => void) {}
 
   private get step(): NextStep {
     this.next ??= emptyStep();
@@ -31,7 +31,7 @@ export class Output {
     this.step.lines.push(line);
     this.step.chars += line.length;
     this.chars += line.length;
-    if (!canWait || this.isFull) this.onChange();
+    this.onChange(canWait && !this.isFull);
   }
 
   /** Asks for a step, though there may be no line in it. */
@@ -46,7 +46,7 @@ export class Output {
   /** The oldest line of the client is done: the next worker must not carry it out again. @param canWait as for `send` */
   onLineDone(canWait = false): void {
     this.step.done += 1;
-    if (!canWait || this.step.done > 1) this.onChange();
+    this.onChange(canWait && this.step.done === 1);
   }
 
   /** Acts once the next worker would get the present state. */

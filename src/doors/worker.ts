@@ -12,8 +12,10 @@ export interface Handler {
   readonly isGone: boolean;
   onLine(line: string): void;
   onClose(isClean: boolean): void;
-  /** Called every second. */
+  /** Called every second, but not during `restMs`. */
   tick(): void;
+  /** How long `tick` has nothing to do, unless the client says or gets something. Missing: it never rests. */
+  readonly restMs?: number;
   /** What the handler in the next worker gets for `resume`. */
   save(): Pick<Step, 'state' | 'progress'>;
   resume(state: string, progress?: Progress): void;
@@ -35,10 +37,12 @@ const TURN_MS = 1000 / TURNS;
 
 export class Worker {
   private readonly connections = new Map<number, Handler>();
-  private readonly turns = Array.from({ length: TURNS }, () => new Set<Handler>());
+  private readonly turns = Array.from({ length: TURNS }, () => new Map<number, Handler>());
   private turn = 0;
-  /** undefined while there is no connection. */
+  /** undefined while all connections sleep. */
   private stopTicking: Cancel | undefined;
+  /** The connections that have no turn, each with the timer that gives it back. */
+  private readonly sleeping = new Map<number, Cancel>();
   /** The connections that have a step to send. */
   private readonly changed = new Map<number, Handler>();
 
@@ -55,6 +59,7 @@ export class Worker {
   onEvents(events: readonly FrontEvent[]): void {
     for (const event of events) {
       const connection = this.connections.get(event.id);
+      this.wake(event.id);
       if (event.type === 'open') this.open(event);
       else if (event.type === 'line') connection?.onLine(event.line);
       else if (event.type === 'written') connection?.output.onWritten();
@@ -68,21 +73,46 @@ export class Worker {
   }
 
   private open({ id, address, protocol, state, progress }: Extract<FrontEvent, { type: 'open' }>): void {
-    const output = new Output(() => {
+    const output = new Output((canWait) => {
+      this.wake(id);
+      if (canWait) return;
       if (this.changed.size === 0) this.timers.soon(() => this.sendSteps());
       this.changed.set(id, connection);
     });
     const connection = this.services[protocol].open(address, output);
     this.connections.set(id, connection);
-    this.turns[id % TURNS]?.add(connection);
-    this.stopTicking ??= this.timers.every(TURN_MS, () => this.tick());
+    this.giveTurn(id, connection);
     if (state !== '') connection.resume(state, progress);
+  }
+
+  private giveTurn(id: number, connection: Handler): void {
+    this.turns[id % TURNS]?.set(id, connection);
+    this.stopTicking ??= this.timers.every(TURN_MS, () => this.tick());
+  }
+
+  private wake(id: number): void {
+    const cancel = this.sleeping.get(id);
+    if (!cancel) return;
+    cancel();
+    this.sleeping.delete(id);
+    this.giveTurn(id, this.connections.get(id) as Handler);
   }
 
   private tick(): void {
     this.turn = (this.turn + 1) % TURNS;
-    for (const connection of this.turns[this.turn] ?? []) if (!connection.isGone) connection.tick();
-    if (this.connections.size > 0) return;
+    const turn = this.turns[this.turn] as Map<number, Handler>;
+    for (const [id, connection] of turn) {
+      if (connection.isGone) continue;
+      connection.tick();
+      const { restMs = 0 } = connection;
+      if (restMs <= 0 || this.changed.has(id)) continue;
+      turn.delete(id);
+      this.sleeping.set(
+        id,
+        this.timers.after(restMs, () => this.wake(id)),
+      );
+    }
+    if (this.connections.size > this.sleeping.size) return;
     this.stopTicking?.();
     this.stopTicking = undefined;
   }
@@ -95,7 +125,7 @@ export class Worker {
       if (!connection.isGone)
         return { id, lines, done, ...connection.save(), stage: connection.isAdmitted ? 'admitted' : 'new' };
       this.connections.delete(id);
-      this.turns[id % TURNS]?.delete(connection);
+      this.turns[id % TURNS]?.delete(id);
       return { id, lines, done, state: '', stage: 'gone' };
     });
     this.changed.clear();

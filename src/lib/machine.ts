@@ -62,6 +62,39 @@ export const thisMachine: Machine = {
   },
 };
 
+/** One timer that sleeps until something is due. */
+export class Alarm {
+  private dueMs = Number.POSITIVE_INFINITY;
+  private cancel: Cancel | undefined;
+
+  constructor(
+    private readonly machine: Pick<Machine, 'clock' | 'timers'>,
+    private readonly act: () => void,
+  ) {}
+
+  /** Acts once, in `ms` milliseconds at the latest. An earlier time that is set stays. */
+  within(ms: number): void {
+    if (ms === Number.POSITIVE_INFINITY) return;
+    const dueMs = this.machine.clock.monotonicMs() + ms;
+    if (dueMs >= this.dueMs) return;
+    this.cancel?.();
+    this.dueMs = dueMs;
+    this.cancel = this.machine.timers.after(ms, () => this.ring());
+  }
+
+  /** Acts now, and no longer at the time that was set. */
+  ring(): void {
+    this.clear();
+    this.act();
+  }
+
+  clear(): void {
+    this.cancel?.();
+    this.cancel = undefined;
+    this.dueMs = Number.POSITIVE_INFINITY;
+  }
+}
+
 /** A random source with a seed that no other process has. */
 export function freshRandom(machine = thisMachine): Random {
   return seededRandom(machine.randomBytes(4).reduceRight((seed, byte) => 256 * seed + byte));

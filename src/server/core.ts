@@ -60,7 +60,7 @@ const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapsh
 
 /** What servers say to each other while nothing happens. */
 const AT_REST: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
-/** The time between two ticks while something happens, and the longest one at rest. Milliseconds. */
+/** The time between two ticks while something happens, and at most between two heartbeats at rest. Milliseconds. */
 const TICK_MS = 10;
 const REST_TICK_MS = 100;
 /** A server rests after nothing has happened for this long. */
@@ -335,9 +335,13 @@ export class ServerCore {
     return this.take();
   }
 
+  get isResting(): boolean {
+    return !this.isStirred && this.restMs > 0;
+  }
+
   /** How long after the last tick the next one is due, milliseconds. Any call may shorten it. */
   get tickMs(): number {
-    return this.isStirred || this.restMs === 0 ? TICK_MS : this.restMs;
+    return this.isResting ? this.restMs : TICK_MS;
   }
 
   /** Call this about every `tickMs`. Nothing depends on the exact interval. */
@@ -360,7 +364,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** At rest the leader sends half of its heartbeats. A follower that misses one wakes up, so it stands for election as soon as ever. */
+  /** At rest the leader sleeps until every second heartbeat, and a follower until one is late. So it stands for election as soon as ever. */
   private maybeRest(nowMs: number): void {
     if (this.isStirred) this.stirredMs = nowMs;
     this.isStirred = false;
@@ -369,8 +373,9 @@ export class ServerCore {
     const { heartbeatMs } = this.options.limits.paxos;
     const { leader, peers } = this.replica.view();
     const restMs = Math.min(2 * heartbeatMs, REST_TICK_MS);
-    const heardMs = peers.find(({ id }) => id === leader)?.lastHeardMs ?? nowMs;
-    if (nowMs - heardMs < restMs + heartbeatMs) this.restMs = restMs;
+    const heardMs = peers.find(({ id }) => id === leader)?.lastHeardMs;
+    const lateMs = heardMs === undefined ? restMs : Math.round(heardMs + restMs + heartbeatMs - nowMs);
+    this.restMs = Math.max(0, Math.min(lateMs, 1.5 * REST_TICK_MS));
   }
 
   /** A `wake` effect asked for this: commands can be proposed now. */

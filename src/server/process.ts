@@ -8,8 +8,7 @@ import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
 import { balancerName } from '../lib/format';
 import type { Logger } from '../lib/log';
-import type { Cancel, Clock, Machine } from '../lib/machine';
-import { settledWithin } from '../lib/machine';
+import { Alarm, type Cancel, type Clock, type Machine, settledWithin } from '../lib/machine';
 import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
@@ -97,7 +96,8 @@ class ServerProcess implements RunningServer {
   private performer: Performer | undefined;
   private commit: GroupCommit | undefined;
   private timers: readonly Cancel[] = [];
-  private ticking: { readonly ms: number; readonly cancel: Cancel } | undefined;
+  /** undefined until the server has started. */
+  private alarm: Alarm | undefined;
   private readonly sockets: Closable[] = [];
   private ended = false;
 
@@ -160,7 +160,8 @@ class ServerProcess implements RunningServer {
       ...(freeBytes ? [timers.every(DISK_MS, measureDisk)] : []),
       timers.after(UNREACHED_MS, () => this.tellUnreached()),
     ];
-    this.keepTicking(core);
+    this.alarm = new Alarm(this.options.machine, () => this.perform(core.tick()));
+    this.alarm.within(core.tickMs);
     const found = stored.log
       ? `with ${stored.log.accepted.length} rounds in ${this.self.dataDir}`
       : 'with nothing stored yet';
@@ -243,14 +244,7 @@ class ServerProcess implements RunningServer {
 
   private perform(effects: readonly ServerEffect[]): void {
     if (!this.ended) this.performer?.perform(effects);
-    if (this.core && this.ticking) this.keepTicking(this.core);
-  }
-
-  private keepTicking(core: ServerCore): void {
-    const ms = core.tickMs;
-    if (this.ended || ms === this.ticking?.ms) return;
-    this.ticking?.cancel();
-    this.ticking = { ms, cancel: this.options.machine.timers.every(ms, () => this.perform(core.tick())) };
+    if (this.core && !this.ended) this.alarm?.within(this.core.tickMs);
   }
 
   private onPublished(from: number, payload: Uint8Array): void {
@@ -303,6 +297,8 @@ class ServerProcess implements RunningServer {
     }
     this.core.logClock.onHeard(from, wallMs);
     this.perform(this.core.onPeer(from, birth, message, question, tip));
+    // A follower at rest is awake now anyway. So its own timer only rings if a heartbeat is missing.
+    if (message.type === 'Heartbeat' && this.core.isResting && !this.ended) this.alarm?.ring();
   }
 
   private toTool({ question, message: asked }: PeerEnvelope): Uint8Array {
@@ -371,7 +367,7 @@ class ServerProcess implements RunningServer {
   private async end(): Promise<void> {
     this.ended = true;
     for (const cancel of this.timers) cancel();
-    this.ticking?.cancel();
+    this.alarm?.clear();
     await this.commit?.idle();
     for (const socket of [...this.sockets, ...this.subscribers.values(), ...this.requesters.values()]) socket.close();
     await this.options.transport.close(LINGER_MS);

@@ -339,3 +339,13 @@ test('frames that cannot be decoded are counted, and logged at most once per sec
     'dropped an undecodable frame from a server (and 5 more before)',
   ]);
 });
+
+test('the balancer sleeps while all is well, and wakes when a silent server is due', () => {
+  const world = World.open({ servers: 1 });
+  world.pass(3000);
+  expect(world.balancer.tickMs).toBe(600);
+  world.beat(world.server(1));
+  world.server(1).runs = false;
+  world.pass(LIMITS.deadAfterMs + 100);
+  expect(connected(world)).toEqual([]);
+});

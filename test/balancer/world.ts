@@ -30,7 +30,6 @@ export const LIMITS: BalancerLimits = {
 };
 export const NOTHING = new Uint8Array(0);
 const STEP_MS = 50;
-const TICK_MS = 100;
 const BEAT_MS = 250;
 const PING_MS = 1000;
 
@@ -88,6 +87,7 @@ export class World {
   private readonly ids: readonly number[];
   private readonly limits: BalancerLimits;
   private readonly hasSiblings: boolean;
+  private tickedMs = 0;
   private peers = 0;
   private instances = 0;
   private tokens = 0;
@@ -234,17 +234,18 @@ export class World {
     this.balancer = this.create();
   }
 
-  /** Lets time pass. Running processes send signs of life, and the balancer ticks. */
+  /** Lets time pass. Running processes send signs of life, and the balancer ticks when it wants to. */
   pass(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end; ) {
       this.nowMs += STEP_MS;
       if (this.nowMs % BEAT_MS === 0) for (const server of this.servers) if (server.runs) this.beat(server);
       if (this.nowMs % PING_MS === 0) for (const client of this.clients.values()) if (client.runs) this.ping(client);
-      if (this.nowMs % TICK_MS === 0) this.tick();
+      if (this.nowMs >= this.tickedMs + this.balancer.tickMs) this.tick();
     }
   }
 
   tick(): void {
+    this.tickedMs = this.nowMs;
     this.perform(this.balancer.tick(this.nowMs));
   }
 

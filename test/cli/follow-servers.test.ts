@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import fs, { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { followServers, idsOf } from '../../src/cli/follow-servers';
@@ -7,6 +7,7 @@ import { loadConfig } from '../../src/config/load';
 import { Keyring } from '../../src/keys/keyring';
 import { makeKeyFor } from '../../src/keys/make';
 import { readPublicKeys } from '../../src/keys/public-keys';
+import { Alarm } from '../../src/lib/machine';
 import { newKeyPair } from '../../src/transport/security';
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-follow-'));
@@ -30,20 +31,22 @@ async function following() {
   const keyring = new Keyring(config, readPublicKeys(config), { servers: newKeyPair() });
   const log = { debug: jest.fn(), info: jest.fn(), warn: jest.fn(), error: jest.fn() };
   const seen: string[] = [];
-  const timer = jest.spyOn(global, 'setInterval');
+  const watch = jest.spyOn(fs, 'watchFile').mockImplementation();
+  const later = jest.spyOn(Alarm.prototype, 'within').mockImplementation();
   followServers(config, keyring, log, (next) => seen.push(idsOf(next)));
-  clearInterval(timer.mock.results[0]?.value);
-  const check = timer.mock.calls[0]?.[0] as () => Promise<void>;
-  return { config, keyring, write, check, seen, warnings: () => log.warn.mock.calls.flat() };
+  const check = watch.mock.lastCall?.at(-1) as () => Promise<void>;
+  later.mockClear();
+  return { config, keyring, write, check, later, seen, warnings: () => log.warn.mock.calls.flat() };
 }
 
 test('a newcomer is let in once its key has arrived, and a removed server no more', async () => {
-  const { config, keyring, write, check, seen, warnings } = await following();
+  const { config, keyring, write, check, later, seen, warnings } = await following();
   const keyOf = (id: number) => readPublicKeys(config).get(`server-${id}`) ?? '';
   write([1, 2, 3, 4]);
   await check();
   await check();
   expect(warnings()).toEqual([expect.stringContaining('server-4 has no key')]);
+  expect(later).toHaveBeenCalledTimes(2);
   await makeKeyFor(loadConfig(config.file), 'server-4');
   await check();
   expect(keyring.connecting(serverOf(4).pub).theirs).toBe(keyOf(4));

@@ -3,13 +3,13 @@
  * is silent or has no server, the client asks all of them how they are, and goes to the first that does better. To the owner this looks
  * like a connection that closes and opens again.
  */
-import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
+import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
 import type { RefusalReason } from '../../transport/security';
 import type { ClientTransport, Dealer, Frames, LinkState, OnLink } from '../../transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../../wire/frames';
 
-/** Time is counted in ticks, so that a pause of this process does not count as silence of the balancer. */
+/** Silence is counted in ticks, so that a pause of this process does not count. There are none while nothing is awaited. */
 const TICK_MS = 250;
 /** Posts may go unanswered because of the servers. So after this silence the balancer is asked something that it answers itself. */
 const ASK_AFTER_TICKS = 2;
@@ -17,7 +17,7 @@ const ASK_AFTER_TICKS = 2;
 const PATIENCE_TICKS = 4;
 const MOST_PATIENCE_TICKS = 16;
 /** After this long with one balancer, patience is as short as at first. */
-const SETTLED_TICKS = 240;
+const SETTLED_MS = 60_000;
 const ASK_EVERY_TICKS = 4;
 
 const NO_PAYLOAD = new Uint8Array(0);
@@ -70,7 +70,8 @@ class Failover implements Dealer {
   private told: LinkState | 'nothing' = 'nothing';
   /** The owner's first hello, until a connection opens. */
   private hello: Frames | undefined;
-  /** Since the client came to the current balancer. */
+  /** When the client last went to another balancer, and the ticks since then. */
+  private movedMs = 0;
   private ticks = 0;
   /** Since the first message that nothing has followed; undefined if there is none. */
   private silentTicks: number | undefined;
@@ -78,7 +79,7 @@ class Failover implements Dealer {
   /** While the owner does not read, silence means nothing. */
   private isReading = true;
   private isClosed = false;
-  private readonly stopTicking: Cancel;
+  private readonly alarm: Alarm;
 
   constructor(
     private readonly balancers: Balancers,
@@ -86,19 +87,21 @@ class Failover implements Dealer {
     private readonly tellOwner: OnLink,
   ) {
     const { endpoints, machine } = balancers;
+    this.alarm = new Alarm(machine, () => this.tick());
     this.current = this.connect(endpoints[randomInt(freshRandom(machine), 0, endpoints.length)] as string);
-    this.stopTicking = machine.timers.every(TICK_MS, () => this.tick());
+    this.wake();
   }
 
   send(frames: Frames): void {
     this.silentTicks ??= 0;
+    this.wake();
     if (this.told === 'nothing') this.hello = frames;
     else sendIfUp(this.current, frames);
   }
 
   close(): void {
     this.isClosed = true;
-    this.stopTicking();
+    this.alarm.clear();
     this.stopLooking();
     this.current.dealer.close();
   }
@@ -107,10 +110,16 @@ class Failover implements Dealer {
     return (this.silentTicks ?? 0) >= this.patienceTicks;
   }
 
+  private wake(): void {
+    const isResting = this.standing === 'serves' && this.silentTicks === undefined && this.others.length === 0;
+    if (!isResting && !this.isClosed) this.alarm.within(TICK_MS);
+  }
+
   private tick(): void {
+    this.wake();
     if (!this.isReading) return;
     this.ticks += 1;
-    if (this.ticks === SETTLED_TICKS) this.patienceTicks = PATIENCE_TICKS;
+    if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.patienceTicks = PATIENCE_TICKS;
     if (this.silentTicks !== undefined) this.silentTicks += 1;
     const asksAll = this.others.length > 0 && this.ticks % ASK_EVERY_TICKS === 0;
     if (asksAll || this.silentTicks === ASK_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
@@ -133,6 +142,7 @@ class Failover implements Dealer {
     connection.isUp = state === 'up';
     if (connection === this.current) {
       this.standing = 'unheard';
+      this.wake();
       if (state === 'down') this.look();
       this.tell(state, refused);
     } else if (refused && !this.current.isUp) this.tell('down', refused);
@@ -154,6 +164,7 @@ class Failover implements Dealer {
     else if (frame?.type === 'wait') this.standing = 'no-server';
     else if (frame?.type === 'info') this.standing = standingOf(frame.info);
     if (this.standing === 'serves') this.stopLooking();
+    else this.wake();
     const busy = this.toOwner(frames);
     if (busy) this.isReading = false;
     return busy?.then(() => {
@@ -171,6 +182,7 @@ class Failover implements Dealer {
     this.stopLooking();
     this.current = next;
     this.standing = standingOf(info);
+    this.movedMs = this.balancers.machine.clock.monotonicMs();
     this.ticks = 0;
     this.silentTicks = undefined;
     this.tell('down');

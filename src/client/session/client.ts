@@ -2,7 +2,7 @@
 
 import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
-import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
+import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { rememberingLast } from '../../lib/remembering';
 import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../wire/client';
@@ -17,7 +17,6 @@ import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
 import { Transfers } from './transfers';
 
-const TICK_MS = 100;
 const NO_PAYLOAD = new Uint8Array(0);
 
 // The clients of a door get the same payload, one after the other. It is decoded once.
@@ -48,8 +47,7 @@ export class Client {
   readonly transfers: Transfers;
   private readonly session: ClientSession;
   private readonly dealer: Dealer;
-  /** undefined while the session rests. */
-  private stopTicking: Cancel | undefined;
+  private readonly alarm: Alarm;
   private isDisposed = false;
   private codec: ClientCodec;
   private flushing = false;
@@ -74,6 +72,7 @@ export class Client {
       balancerKey,
       isOnSharedLink: !!options.sharedLink,
     });
+    this.alarm = new Alarm(machine, () => this.perform(this.session.tick(this.now(), this.listening)));
     this.transfers = new Transfers({
       post: (command, id) => this.post(command, id),
       ask: (question, then) => this.perform(this.session.askTransfer(this.now(), question, then)),
@@ -215,18 +214,12 @@ export class Client {
   /** Closes the socket and stops the clock. */
   dispose(): void {
     this.isDisposed = true;
-    this.stopTicking?.();
+    this.alarm.clear();
     this.dealer.close();
   }
 
   private wake(): void {
-    if (this.stopTicking || this.isDisposed || this.session.isResting) return;
-    this.stopTicking = this.options.machine.timers.every(TICK_MS, () => {
-      this.perform(this.session.tick(this.now(), this.listening));
-      if (!this.session.isResting) return;
-      this.stopTicking?.();
-      this.stopTicking = undefined;
-    });
+    if (!this.isDisposed) this.alarm.within(this.session.tickMs);
   }
 
   private onFrames(frames: Frames): Promise<void> | undefined {

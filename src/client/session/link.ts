@@ -23,7 +23,7 @@ type SessionFrame = Exclude<ToClientFrame, FrameOf<'pong' | 'check' | 'info'>>;
  */
 export type PayloadOrder = 'next' | 'gap' | 'late';
 
-/** `tick` is called a few times a second. A process in which nothing ran for this long was suspended. */
+/** `tick` is called at least once a second. A process in which nothing ran for this long was suspended. */
 const STOPPED_MS = 2000;
 
 export class Link {
@@ -234,6 +234,13 @@ export class Link {
     this.refusalText = refusal ? refusalInWords(refusal, 'this client') : '';
     this.out.emitStatus('connecting', 0, this.refusalText || 'the connection to the balancer is lost');
     return true;
+  }
+
+  /** How long `tick` has nothing to do while the client is attached, milliseconds. */
+  restMs(nowMs: number): number {
+    if (this.isOnSharedLink) return Number.POSITIVE_INFINITY;
+    const dueMs = Math.min(this.pingedMs + this.limits.pingMs, this.heardMs + this.limits.silenceMs);
+    return Math.min(Math.ceil(dueMs - nowMs), STOPPED_MS / 2);
   }
 
   /** @returns whether the attachment is lost */

@@ -292,7 +292,7 @@ export class Posts {
     if (isPostCommand(command)) {
       this.openPosts -= 1;
       this.remember(position, settled, nowMs);
-    } else if (id === '' || isSilent(command)) return;
+    } else if (id === '' || isSilent(settled)) return;
     const ack: AckEvent =
       postedMs === undefined
         ? { type: 'ack', id, seq, position, round }
@@ -303,7 +303,7 @@ export class Posts {
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
     for (const refused of this.outstanding.settle(seq, 1)) {
       if (isPostCommand(refused.command)) this.openPosts -= 1;
-      if (!isSilent(refused.command)) this.out.emitError(code, message, refused);
+      if (!isSilent(refused)) this.out.emitError(code, message, refused);
       this.again.arm(nowMs);
     }
   }
@@ -338,9 +338,9 @@ export class Posts {
     );
     for (const command of joinsOf(rooms)) this.take(command, NO_ORIGIN, bytesOf(command), undefined);
     for (const open of [...sent.filter(isJoin), ...neverSent]) {
-      if (open.command.type === 'read') continue; // `ReadMarkers` sends its markers again itself.
+      if (isSilent(open)) continue; // `ReadMarkers` sends its markers again itself.
       const isMeant = sameCluster || open.postedMs !== undefined || isJoin(open);
-      if (isMeant) this.take(open.command, open, open.bytes, open.postedMs);
+      if (isMeant && open.command.type !== 'read') this.take(open.command, open, open.bytes, open.postedMs);
       else this.out.emitError(NOT_POSTED, isPost(open) ? FOR_OTHER_LOG : notDone(open.command), open);
     }
     return unknown;
@@ -398,7 +398,7 @@ export class Posts {
   /** Emits an error for each post, and for each other command with an id. @returns how many of them are posts */
   private emitLost(lost: readonly OutstandingCommand[], message: string): number {
     for (const open of lost) {
-      if (isPost(open) || (open.id !== '' && !isSilent(open.command))) this.out.emitError(UNCONFIRMED, message, open);
+      if (isPost(open) || (open.id !== '' && !isSilent(open))) this.out.emitError(UNCONFIRMED, message, open);
     }
     return lost.filter(isPost).length;
   }
@@ -430,9 +430,9 @@ function isChange(command: Command): boolean {
   return !isPostCommand(command) && command.type !== 'read';
 }
 
-/** Whether nothing is emitted about a command, because the person did not ask for it. */
-function isSilent({ type }: Command): boolean {
-  return type === 'read';
+/** Whether nothing is emitted about a command: the person did not ask for it, and nobody in this process waits for it. */
+function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
+  return command.type === 'read' && (id === '' || postedMs === undefined);
 }
 
 /** The error for a command of an earlier process. It quotes the command, which is on no screen any more. */

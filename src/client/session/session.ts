@@ -59,6 +59,9 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly resumed?: SavedSession | undefined;
 }
 
+/** The time between two ticks while the session waits for something. */
+const TICK_MS = 100;
+
 type MessageOf<Type extends ServerMessage['type']> = Extract<ServerMessage, { readonly type: Type }>;
 type Effects = readonly SessionEffect[];
 
@@ -203,11 +206,11 @@ export class ClientSession {
     return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.link.nextTryMs(nowMs);
   }
 
-  /** Whether `tick` has nothing to do until the next call of another method. */
-  get isResting(): boolean {
-    const { options, stage, reader, posts, questions, erasures, markers } = this;
-    if (!options.isOnSharedLink || stage !== 'reading') return false;
-    return reader.isResting && posts.size + questions.size === 0 && erasures.isResting && markers.isResting;
+  /** How long after the last call the next `tick` is due, milliseconds; it may be never. */
+  get tickMs(): number {
+    const { stage, reader, posts, questions, erasures, markers } = this;
+    const isResting = reader.isResting && posts.size + questions.size === 0 && erasures.isResting && markers.isResting;
+    return stage === 'reading' && isResting ? Math.max(TICK_MS, this.link.restMs(this.nowMs)) : TICK_MS;
   }
 
   /** How far the log was read. */
@@ -300,7 +303,7 @@ export class ClientSession {
   }
 
   /**
-   * To be called a few times a second.
+   * To be called after `tickMs`.
    * @param listening false while nothing is read from the socket: then silence does not mean that the balancer is gone
    */
   tick(nowMs: number, listening = true): Effects {

@@ -974,6 +974,12 @@ export class Connection implements Handler, Recipient {
     if (token !== undefined) this.ping(token);
   }
 
+  get restMs(): number {
+    const isWaiting = this.jobs > 0 || this.closedMs !== undefined || this.fullSinceMs !== undefined;
+    if (!this.isIn || isWaiting || !this.receipts.isResting) return 0;
+    return Math.floor(this.heardMs + SILENCE_MS - this.door.machine.clock.monotonicMs());
+  }
+
   private ping(token: string): void {
     this.output.send(`:${this.server} PING ${token}`);
   }

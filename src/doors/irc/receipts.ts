@@ -39,6 +39,11 @@ export class Receipts {
     private readonly lot = 0,
   ) {}
 
+  /** Whether `tick` has nothing to do. */
+  get isResting(): boolean {
+    return this.got.size + this.written.size === 0;
+  }
+
   onSent(room: string, index: number): void {
     raise(this.unmarked, room, index);
   }

@@ -169,3 +169,12 @@ test('the markers that the servers know come as an event', () => {
     },
   ]);
 });
+
+test('whoever posts a marker with an id gets its outcome', () => {
+  const script = online();
+  for (const id of ['first', '', 'third']) script.command({ type: 'read', room: 'lobby', index: 1 }, id);
+  script.flush().acks(1, 2, 0).says({ type: 'failed', seq: 3, code: 'no-such-line', message: 'no', round: 1 });
+  const effects = script.look();
+  const outcomes = [...eventsIn(effects, 'ack'), ...eventsIn(effects, 'error')];
+  expect(outcomes.map(({ id }) => id)).toEqual(['first', 'third']);
+});

@@ -58,6 +58,7 @@ interface PageFields {
 }
 
 export class Script {
+  private dueMs = Number.POSITIVE_INFINITY;
   readonly session: ClientSession;
   nowMs = 0;
   attachment = 0;
@@ -74,6 +75,7 @@ export class Script {
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
       onlyJoined?: true;
+      isOnSharedLink?: true;
       otherSigner?: () => Signer;
       outbox?: { readonly saved: SavedSession | undefined };
     } = {},
@@ -97,6 +99,7 @@ export class Script {
       spareNicks: options.spareNicks ?? [],
       ...(options.outbox && { outbox: options.outbox }),
       ...(options.otherSigner && { otherSigner: options.otherSigner, named: true }),
+      ...(options.isOnSharedLink && { isOnSharedLink: true }),
       ...(options.onlyJoined && { onlyJoined: true }),
     });
     this.did(this.session.start(this.nowMs));
@@ -200,10 +203,13 @@ export class Script {
     return this.did(this.session.flush(this.nowMs));
   }
 
-  /** Lets time pass in ticks of 100 ms. The balancer answers pings unless it is `silent`. */
+  /** Lets time pass in steps of 100 ms, with a tick whenever one is due. The balancer answers pings unless it is `silent`. */
   pass(ms: number, silent = false): this {
     for (const end = this.nowMs + ms; this.nowMs < end; ) {
+      this.dueMs = Math.min(this.dueMs, this.nowMs + this.session.tickMs);
       this.nowMs += 100;
+      if (this.nowMs < this.dueMs) continue;
+      this.dueMs = Number.POSITIVE_INFINITY;
       const effects = this.session.tick(this.nowMs);
       this.did(effects);
       const pinged = effects.some((effect) => effect.type === 'send' && effect.frame.type === 'ping');
@@ -215,6 +221,7 @@ export class Script {
   /** Notes what the session did. The server answers a greeting at once, unless it is deaf. */
   did(effects: readonly SessionEffect[]): this {
     this.effects.push(...effects);
+    this.dueMs = Math.min(this.dueMs, this.nowMs + this.session.tickMs);
     if (!this.deaf && requestsIn(effects, 'greet').length > 0) this.says({ type: 'challenge', nonce: NONCE });
     return this;
   }

@@ -512,3 +512,9 @@ function textsIn(root: unknown): readonly string[] {
   }
   return texts;
 }
+
+test('a session at rest sleeps until its next ping, and on a shared link until something happens', () => {
+  const [own, shared] = [new Script().online(), new Script({ isOnSharedLink: true }).online()];
+  expect([own.session.tickMs, shared.session.tickMs]).toEqual([1000, Number.POSITIVE_INFINITY]);
+  expect([own, shared].map((script) => script.post('hello').session.tickMs)).toEqual([100, 100]);
+});
