@@ -175,6 +175,16 @@ export const mutants: readonly Mutant[] = [
     from: 'return voters.length >= membership.majority ||',
     to: 'return voters.length >= membership.majority - 1 ||',
   }),
+  mutant('votes-again-without-the-promise-it-was-told', {
+    path: 'src/paxos/recovery.ts',
+    from: 'if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);',
+    to: '',
+  }),
+  mutant('votes-again-without-the-values-it-was-told', {
+    path: 'src/paxos/recovery.ts',
+    from: 'if (value.round >= memory.committed && isNews) memory.hold(value);',
+    to: '',
+  }),
   mutant('an-older-copy-is-not-noticed', {
     path: 'src/paxos/identity.ts',
     from: 'known === memory.incarnation && !memory.remembers(spoken)',

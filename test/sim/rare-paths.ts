@@ -5,7 +5,7 @@
 import { type Batch, countOfAll } from '../../src/chat/commands';
 import type { ChatState } from '../../src/chat/state';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../src/paxos/ballot';
-import type { AcceptedValue, CrashVector, RecoverReply } from '../../src/paxos/messages';
+import type { AcceptedValue, CrashVector, PaxosMessage, RecoverReply } from '../../src/paxos/messages';
 import type { Ignored } from '../../src/paxos/parts';
 import type { Quorum } from '../../src/paxos/quorum';
 import type { Replica } from '../../src/paxos/replica';
@@ -95,8 +95,16 @@ export class RarePaths {
     this.hearings.set(core, hearing);
     const { onPeer } = core;
     core.onPeer = (from, birth, message, question) => {
+      hearing.onArrived(from, message);
+      return onPeer.call(core, from, birth, message, question);
+    };
+    // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
+    // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
+    const { step } = replica;
+    replica.step = (from, message, nowMs, question) => {
+      if (from === replica.parts.me) return step.call(replica, from, message, nowMs, question);
       hearing.begin(from, message);
-      const effects = onPeer.call(core, from, birth, message, question);
+      const effects = step.call(replica, from, message, nowMs, question);
       hearing.end(from, message);
       return effects;
     };
@@ -194,7 +202,7 @@ function nothingTold(incarnation: number): Told {
 
 /** What one server, in one of its lives, makes of what it hears. */
 class Hearing {
-  private hears: Message | undefined;
+  private hears: PaxosMessage | undefined;
   private isIgnored = false;
   private wasLeader = false;
   /** Where pages that are still to come begin. */
@@ -226,7 +234,13 @@ class Hearing {
     };
   }
 
-  begin(from: number, message: Message): void {
+  /** A message has reached the server. Those about files never go on to Paxos. */
+  onArrived(from: number, message: Message): void {
+    if (message.type === 'LatestSnapshot') this.beforeSnapshot(message.file?.name);
+    else if (message.type === 'FetchPiece') this.paths.onFetch(from, message.name, this.me);
+  }
+
+  begin(from: number, message: PaxosMessage): void {
     this.hears = message;
     this.isIgnored = false;
     this.wasLeader = this.replica.election.role === 'leader';
@@ -237,11 +251,9 @@ class Hearing {
     if (message.type === 'Accept') this.beforeValues([message]);
     else if (message.type === 'Values') this.beforeValues(message.values);
     else if (message.type === 'Prepare') this.beforePrepare(message);
-    else if (message.type === 'LatestSnapshot') this.beforeSnapshot(message.file?.name);
-    else if (message.type === 'FetchPiece') this.paths.onFetch(from, message.name, this.replica.parts.me);
   }
 
-  end(from: number, message: Message): void {
+  end(from: number, message: PaxosMessage): void {
     this.hears = undefined;
     this.checkLives();
     if (this.isIgnored) return;

@@ -1,0 +1,70 @@
+/** The check of a server that votes again: it was told what reached Paxos, not what the server still holds back. */
+import type { Ballot } from '../../src/paxos/ballot';
+import type { RecoverReply } from '../../src/paxos/messages';
+import { Recovery } from '../../src/paxos/recovery';
+import type { ServerCore } from '../../src/server/core';
+import { accepted, Bench, ballot } from '../paxos/bench';
+import { RarePaths } from './rare-paths';
+
+const VECTOR = [1, 1, 2, 1, 1];
+const [EARLIER, LATER] = [ballot(1, 1), ballot(2, 5)];
+
+function answer(promised: Ballot): RecoverReply {
+  return {
+    type: 'RecoverReply',
+    incarnation: 2,
+    known: 2,
+    spoken: { ballot: ballot(0, 0), votes: 0 },
+    standing: 'voter',
+    promised,
+    from: 0,
+    accepted: [accepted(0, promised, 'a')],
+    next: -1,
+    first: 0,
+    committed: 0,
+    vector: VECTOR,
+  };
+}
+
+/** Server 3 of five recovers. It holds back whatever arrives, and the test says what Paxos gets. */
+function recovering() {
+  const bench = new Bench({ servers: 5, me: 3, state: { standing: 'recovering', incarnation: 2, vector: VECTOR } });
+  const core = { replica: bench.replica, restoring: {}, onPeer: () => [] } as unknown as ServerCore;
+  const paths = new RarePaths();
+  const check = () => paths.after(core, 0);
+  paths.watch(core);
+  check();
+  return { bench, core, check };
+}
+
+afterEach(() => jest.restoreAllMocks());
+
+// Seed 518263601 found this.
+test('a server need not take over an answer that was held back until it voted again', () => {
+  const { bench, core, check } = recovering();
+  for (const peer of [5, 2]) {
+    core.onPeer(peer, '', answer(EARLIER));
+    bench.step(peer, answer(EARLIER));
+  }
+  core.onPeer(1, 'birth', answer(EARLIER));
+  core.onPeer(2, 'birth', answer(LATER));
+  bench.step(1, answer(EARLIER));
+  bench.step(2, answer(LATER));
+  expect(bench.replica.parts.memory).toMatchObject({ standing: 'voter', promised: EARLIER });
+  expect(check).not.toThrow();
+});
+
+test('a server must take over the answers that were passed on to Paxos', () => {
+  jest.spyOn(Recovery.prototype, 'takeOver').mockImplementation(() => {});
+  const { bench, check } = recovering();
+  for (const peer of [5, 2, 1]) bench.step(peer, answer(EARLIER));
+  expect(check).toThrow('votes again without all that it was told');
+});
+
+test('an answer that is held back does not count among the f+1', () => {
+  const { bench, core, check } = recovering();
+  for (const peer of [5, 2, 1]) core.onPeer(peer, 'birth', answer(EARLIER));
+  for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
+  bench.replica.parts.memory.become('voter', 2);
+  expect(check).toThrow('told by 2 voters');
+});
