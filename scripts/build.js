@@ -1,20 +1,10 @@
 /**
- * `npm run build`: compiles `src` into `dist`, unless that is up to date. A cluster may run from `dist` meanwhile, and start a
- * server from it at any moment: so this writes a new folder and puts it in the place of the old one as a whole. It checks no
- * types; `npm run typecheck` does.
+ * `npm run build`: compiles and bundles `src` into `dist`, unless that is up to date. A cluster may run from `dist` meanwhile, and
+ * start a server from it at any moment: so this writes a new folder and puts it in the place of the old one as a whole. It checks
+ * no types; `npm run typecheck` does.
  */
 'use strict';
-const { spawnSync } = require('node:child_process');
-const {
-  existsSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} = require('node:fs');
+const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 
 const root = path.join(__dirname, '..');
@@ -38,7 +28,7 @@ function isBuilt() {
 function newest(name) {
   const stats = statSync(name);
   if (!stats.isDirectory()) return stats.mtimeMs;
-  return Math.max(...readdirSync(name).map((entry) => newest(path.join(name, entry))));
+  return Math.max(...readdirSync(name).map((entry) => newest(`${name}/${entry}`)));
 }
 
 /** Node takes `imports` from the nearest package.json. Those of the root name sources, so `dist` gets its own. */
@@ -48,19 +38,8 @@ function writeImports(folder) {
   writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ type: 'commonjs', imports }));
 }
 
-function bundleZod(folder) {
-  const licence = readFileSync(path.join(path.dirname(require.resolve('zod/package.json')), 'LICENSE'), 'utf8');
-  require('esbuild').buildSync({
-    entryPoints: [path.join(root, 'src/lib/zod.ts')],
-    outfile: path.join(folder, 'lib/zod.js'),
-    banner: { js: `/*! zod\n${licence}*/` },
-    bundle: true,
-    minify: true,
-    platform: 'node',
-  });
-}
-
 function build() {
+  const { spawnSync } = require('node:child_process');
   const began = new Date();
   const next = path.join(root, `dist-${process.pid}`);
   const last = `${next}-last`;
@@ -70,7 +49,7 @@ function build() {
       process.exitCode = spawnSync(process.execPath, step, { stdio: 'inherit' }).status ?? 1;
       if (process.exitCode !== 0) return;
     }
-    bundleZod(next);
+    require('./bundle').bundle(next);
     writeImports(next);
     utimesSync(path.join(next, MAIN), began, began);
     if (existsSync(dist)) renameSync(dist, last);

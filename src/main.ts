@@ -69,3 +69,6 @@ function endWithoutOutput(error: NodeJS.ErrnoException): void {
   if (error.code === 'EPIPE') process.exit(EXIT.ok);
   process.exit(report(new ExitError(EXIT.disk, `cannot write to standard output: ${error.message}`)));
 }
+
+// biome-ignore lint/complexity/noUselessEmptyExport: without an export, the bundler takes this file for CommonJS
+export {};

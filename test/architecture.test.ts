@@ -82,7 +82,7 @@ describe('a rule sees what breaks it', () => {
     ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in transport/'],
     ['storage/records.ts', `import { Packr } from 'msgpackr';`, 'msgpackr lives in wire/'],
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
-    ['wire/peer.ts', `import { z } from 'zod';`, 'zod lives in lib/zod.ts'],
+    ['wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
   ])('%s: %s', (name, text, expected) => {
     expect(violationsOf({ path: name, text }).join('\n')).toContain(expected);

@@ -198,7 +198,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'node-sqlite3-wasm': ['search/database.ts'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
-  zod: ['lib/zod.ts'],
+  zod: ['config/', 'keys/', 'backup/', 'transfer/'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/terminal/'],
   'markdown-it': ['client/text/markdown.ts'],

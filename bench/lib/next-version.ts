@@ -1,5 +1,5 @@
 /** A stand-in for the version after this one, for tests and measurements of upgrades: this build with higher version numbers. */
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { FORMAT } from '../../src/storage/folder';
 import { PROTOCOL_VERSION } from '../../src/wire/frames';
@@ -13,13 +13,15 @@ export function installNextVersion(folder: string): string {
     cpSync(path.join(ROOT, name), path.join(root, name), { recursive: true });
   }
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(root, 'node_modules'));
-  raise(path.join(root, 'dist/wire/frames.js'), 'PROTOCOL_VERSION', PROTOCOL_VERSION);
-  raise(path.join(root, 'dist/storage/folder.js'), 'FORMAT', FORMAT);
+  raise(root, 'PROTOCOL_VERSION', PROTOCOL_VERSION);
+  raise(root, 'FORMAT', FORMAT);
   return path.join(root, 'src/bin.js');
 }
 
-function raise(file: string, name: string, value: number): void {
-  const [code, line] = [readFileSync(file, 'utf8'), `exports.${name} = ${value};`];
-  if (!code.includes(line)) throw new Error(`${file}: ${name} is not ${value}; run npm run build`);
-  writeFileSync(file, code.replace(line, `exports.${name} = ${value + 1};`));
+function raise(root: string, name: string, value: number): void {
+  const [folder, line] = [path.join(root, 'dist/program'), `var ${name} = ${value};`];
+  const files = readdirSync(folder).map((one) => path.join(folder, one));
+  const [file, ...others] = files.filter((one) => readFileSync(one, 'utf8').includes(line));
+  if (!file || others.length > 0) throw new Error(`${folder}: not just one file has "${line}"; run npm run build`);
+  writeFileSync(file, readFileSync(file, 'utf8').replace(line, `var ${name} = ${value + 1};`));
 }

@@ -10,6 +10,7 @@
 
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import * as z from 'zod';
 import { areOfOneLog } from '../chat/birth';
 import { NEVER_ERASED } from '../chat/erasure';
 import type { ChatState } from '../chat/state';
@@ -22,7 +23,6 @@ import type { History } from '../history/history';
 import { type VolumeInfo, writeVolume } from '../history/volume';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
-import { z } from '../lib/zod';
 import { systemFailure } from '../storage/failures';
 import { KINDS } from '../storage/files';
 import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../storage/folder';

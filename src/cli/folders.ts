@@ -6,7 +6,6 @@ import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { EXIT, ExitError } from '../lib/exit';
 import { ownerOf } from '../storage/folder';
 import { FolderDisk } from '../storage/folder-disk';
-import { openStorage } from '../storage/server-storage';
 import type { Storage, StorageIdentity } from '../storage/storage';
 
 export function identityOf({ cluster, founders }: ClusterConfig, { id }: Pick<ServerConfig, 'id'>): StorageIdentity {
@@ -69,5 +68,7 @@ export async function openFolderOf(config: ClusterConfig, server: ServerConfig):
       `${dataDir}: server ${id} has no data there; has it ever been started with this configuration?`,
     );
   }
+  // Only now, because `synod status` uses this file too.
+  const { openStorage } = await import('../storage/server-storage');
   return openStorage(dataDir, identityOf(config, server));
 }

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import type * as z from 'zod';
 import { fileProblem } from '../lib/system-errors';
-import type { z } from '../lib/zod';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, suggest } from './problems';

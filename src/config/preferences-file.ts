@@ -5,9 +5,9 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import * as z from 'zod';
 import { makeFolder } from '../lib/directories';
 import { xdgFolder } from '../lib/files';
-import { z } from '../lib/zod';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,

@@ -1,8 +1,8 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
+import * as z from 'zod';
 import { ACCESS_MODES, type AccessRules } from '../chat/access';
 import { isKeyText } from '../lib/signer';
-import { z } from '../lib/zod';
 import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
 
 /** The possible numbers of servers: 2f+1 for f = 0, 1, 2, 3. */

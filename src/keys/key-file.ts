@@ -1,10 +1,10 @@
 /** Key files. Each contains the secret key of one holder, and only its owner may read it. */
 import path from 'node:path';
+import * as z from 'zod';
 import { ConfigError } from '../config/problems';
 import { isAddress, isPageUrl, MAX_BALANCERS } from '../config/schema';
 import { InvariantError } from '../lib/assert';
 import { isZ85Key } from '../lib/z85';
-import { z } from '../lib/zod';
 import type { KeyPair, Security } from '../transport/security';
 import { CLIENT, roleOf } from './holders';
 import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeWhole } from './text-file';

@@ -4,11 +4,11 @@
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import * as z from 'zod';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { shellWord } from '../lib/format';
 import { isZ85Key } from '../lib/z85';
-import { z } from '../lib/zod';
 import { HOLDERS, partsOf, roleOf } from './holders';
 import { parsed, refuseWriters, textOf, writeWhole } from './text-file';
 

@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
+import type * as z from 'zod';
 import { ConfigError } from '../config/problems';
 import { syncDirectory } from '../lib/directories';
 import { shellWord } from '../lib/format';
 import { fileProblem } from '../lib/system-errors';
-import type { z } from '../lib/zod';
 
 /** The mode of a file that only its owner may read. */
 export const OWNER_ONLY = 0o600;

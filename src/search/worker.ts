@@ -18,3 +18,6 @@ try {
 }
 
 parentPort?.on('message', (task: IndexTask) => parentPort?.postMessage(database.run(task)));
+
+// biome-ignore lint/complexity/noUselessEmptyExport: without an export, the bundler takes this file for CommonJS
+export {};

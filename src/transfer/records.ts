@@ -1,5 +1,6 @@
 /** What an export has, one record on each line (docs/EXPORT.md). The files of other chats are turned into the same records. */
 
+import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_PAUSE_MS, MAX_STRING_BYTES } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
@@ -9,7 +10,6 @@ import { showPath } from '../config/problems';
 import { plain } from '../doors/irc/text';
 import { EXIT, ExitError } from '../lib/exit';
 import { PERSON_KEY } from '../lib/signer';
-import { z } from '../lib/zod';
 
 export const VERSION = 1;
 export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;

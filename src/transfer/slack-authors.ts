@@ -1,5 +1,5 @@
 /** Who wrote a message of a Slack export, and what they are called. Pure. */
-import { z } from '../lib/zod';
+import * as z from 'zod';
 
 /** Old exports and other programs' have odd values, which are no reason to refuse a message. */
 export const maybeText = z.string().min(1).optional().catch(undefined);

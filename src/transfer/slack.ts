@@ -2,11 +2,11 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
+import * as z from 'zod';
 import type { LineKind } from '../chat/features/lines';
 import { MAX_EMOJI_UNITS } from '../chat/features/reactions';
 import { MAX_IN_CONVERSATION } from '../chat/limits';
 import { emojiOf } from '../client/text/emoji';
-import { z } from '../lib/zod';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
 import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';

@@ -39,6 +39,7 @@ export function projectWithPackage(): string {
   }
   run(process.execPath, [TSC, '-p', ROOT, '--noCheck', '--outDir', path.join(source, 'dist')], ROOT);
   require('../../scripts/build').writeImports(path.join(source, 'dist'));
+  require('../../scripts/bundle').bundle(path.join(source, 'dist'));
   run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder], source);
   const packed = readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? '';
 

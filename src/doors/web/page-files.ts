@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Context, Hono } from 'hono';
+import { ROOT } from '../../lib/version';
 
-const FOLDER = path.resolve(__dirname, '../../../dist/page');
+const FOLDER = path.join(ROOT, 'dist/page');
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html',
   '.js': 'text/javascript',

@@ -1,0 +1,80 @@
+/**
+ * Joins the modules of the program into few files, because Node takes longer to find and read a small module than to run it. Each
+ * module is in one file only, and a command loads only the files that it needs (docs/adr/0042-the-program-is-bundled.md).
+ */
+'use strict';
+const { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } = require('node:fs');
+const path = require('node:path');
+const { setFlagsFromString } = require('node:v8');
+const { Script } = require('node:vm');
+const { buildSync } = require('esbuild');
+const { dependencies } = require('../package.json');
+
+const root = path.join(__dirname, '..');
+/** Packages of many files that most commands load. Only what is used of them is taken. */
+const INCLUDED = ['commander', 'zod'];
+
+/** The search finds its worker beside its own file. The last two replace what the compiler has written. */
+const ENTRIES = {
+  'program/main': 'src/main.ts',
+  'program/worker': 'src/search/worker.ts',
+  'library/index': 'src/library/index.ts',
+  'paxos/index': 'src/paxos/index.ts',
+};
+
+module.exports = { bundle };
+
+/** @param outdir where the compiler has written */
+function bundle(outdir) {
+  const both = {
+    absWorkingDir: root,
+    outdir,
+    platform: 'node',
+    target: 'node20',
+    sourcemap: true,
+    sourcesContent: false,
+  };
+  // esbuild can split only ES modules, which Node loads more slowly. So a second step turns them into CommonJS.
+  const { metafile } = buildSync({
+    ...both,
+    entryPoints: ENTRIES,
+    // As deep as src/lib, so that `__dirname` leads to the root in the same way.
+    chunkNames: 'program/[name]-[hash]',
+    external: Object.keys(dependencies).filter((name) => !INCLUDED.includes(name)),
+    bundle: true,
+    splitting: true,
+    metafile: true,
+    format: 'esm',
+  });
+  buildSync({
+    ...both,
+    entryPoints: Object.keys(metafile.outputs).filter((name) => name.endsWith('.js')),
+    allowOverwrite: true,
+    format: 'cjs',
+    supported: { 'dynamic-import': false },
+    // Values instead of getters, which would slow down each call from another file. So no module may `export let`.
+    footer: { js: 'module.exports = { ...module.exports };' },
+  });
+  writeFileSync(path.join(outdir, 'program/LICENSES.txt'), INCLUDED.map(licenceOf).join('\n'));
+  copyFileSync(path.join(__dirname, 'start.js'), path.join(outdir, 'main.js'));
+  saveBytecode(outdir);
+}
+
+/** In the form that start.js reads. */
+function saveBytecode(outdir) {
+  const folder = path.join(outdir, `bytecode/${process.version}-${process.platform}-${process.arch}`);
+  mkdirSync(folder, { recursive: true });
+  for (const name of readdirSync(path.join(outdir, 'program')).filter((one) => one.endsWith('.js'))) {
+    const source = readFileSync(path.join(outdir, 'program', name));
+    const code = `(function (module, require, __filename, __dirname) {${source}\n})`;
+    // Compiles every function. The bytecode records the flags, so they must be the usual ones again when it is saved.
+    setFlagsFromString('--no-lazy');
+    const script = new Script(code, { filename: `dist/program/${name}` });
+    setFlagsFromString('--lazy');
+    writeFileSync(path.join(folder, name), Buffer.concat([source, script.createCachedData()]));
+  }
+}
+
+function licenceOf(name) {
+  return `${name}\n\n${readFileSync(path.join(path.dirname(require.resolve(name)), 'LICENSE'), 'utf8')}`;
+}
