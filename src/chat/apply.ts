@@ -10,18 +10,22 @@ import { withChange, withVersion } from './cluster';
 import {
   type Batch,
   type CheckedLine,
+  carriedBy,
   countOf,
   countOfAll,
   type Detach,
   type Entry,
   type Group,
   GroupCommand,
+  type PlainCommand,
   type Touch,
 } from './commands';
 import type { Erasure } from './erasure';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome, Refusal } from './events';
+import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
 import { applyLines } from './features/lines';
+import { applyExpire } from './features/locks';
 import { applyRescue } from './features/people';
 import { applyPiece } from './features/uploads';
 import type { StoredFile } from './files';
@@ -30,7 +34,7 @@ import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './id
 import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
 import { AUDIT_ROOM, isConversation } from './names';
 import { pushOutcome } from './outcomes';
-import { type EditablePerson, endMembership, type Person } from './people';
+import { type EditablePerson, endMembership, isBot, type Person } from './people';
 import { dueFloor, EVENT_BYTES, markBefore } from './retention';
 import { type EditableRoom, isAbandoned, listenersOf, type Room } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
@@ -44,6 +48,7 @@ const LEADERS_DIFFER_MS = 1000;
 const MAX_TOLD_CONVERSATIONS = 256;
 /** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
+const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a hook only posts into its room' };
 const NO_LINES: readonly CheckedLine[] = [];
 
 /** Who caused an event. */
@@ -173,7 +178,11 @@ export class Application implements Applied {
     person.rooms.set(room.key, this.state.position + 1);
     // Those in the room may not know it.
     if (person.away !== '') this.onChanged(person);
-    const happening = { kind: 'join', guest: person.role === 'guest' || undefined } as const;
+    const happening = {
+      kind: 'join',
+      guest: person.role === 'guest' || undefined,
+      bot: isBot(person) || undefined,
+    } as const;
     if (author) this.addEvent(room, author, happening);
     else this.addAbout(room, person, happening);
   }
@@ -282,6 +291,8 @@ function applyEntry(application: Application, entry: Entry): void {
         : applyGroup(application, entry.group, entry.lines);
     case 'piece':
       return applyPiece(application, entry);
+    case 'expire':
+      return applyExpire(application, entry);
     case 'erase':
       return; // It counts for the end of its round.
     case 'limits':
@@ -375,7 +386,9 @@ function isStale(
   const isNew =
     group.firstSeq + countOfAll(group.commands) - 1 >
     (sessions.get(group.session)?.lastSeq ?? Number.POSITIVE_INFINITY);
-  return erasedAt !== lastErasure.round && isNew && group.commands.some(({ type }) => type === 'edit');
+  return (
+    erasedAt !== lastErasure.round && isNew && group.commands.flatMap(carriedBy).some(({ type }) => type === 'edit')
+  );
 }
 
 function skipStale({ state, stale }: Application, { session }: Group): void {
@@ -417,7 +430,7 @@ function applyNewCommand(
   const before = state.position;
   const addOutcome = (count: number, firstPosition: number, whole?: Refusal) => {
     const refusal = whole && { code: whole.code, message: clipped(whole.message, MAX_REFUSAL_UNITS) };
-    if (refusal || firstPosition === before) work.addOutcomes(1);
+    if (refusal || firstPosition <= before) work.addOutcomes(1);
     pushOutcome(outcomes, { session: id, firstSeq: session.lastSeq + 1, count, round, firstPosition, refusal });
     session.lastSeq += count;
   };
@@ -439,29 +452,41 @@ function applyNewCommand(
     }
   } else {
     const first = runs.length;
-    const refusal = applyCommand(application, session, command, checked);
+    const result = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
     // The session may have ended by its first command, which is counted only now.
     if (!state.sessions.has(id)) state.rememberEnded(id);
-    addOutcome(1, state.position > position ? position + 1 : position, refusal);
+    if (typeof result === 'number') addOutcome(1, result);
+    else addOutcome(1, state.position > position ? position + 1 : position, result);
   }
 }
 
 const FEATURE_COMMANDS = new Map<string, unknown>(GroupCommand.members.map((one) => [one.type, one]));
 
-/** Has the feature of a command carry it out, as the next one of its session. */
+/**
+ * Has the feature of a command carry it out, as the next one of its session.
+ * @returns a position if it was carried out there before
+ */
 function applyCommand(
   application: Application,
-  session: Session,
-  command: GroupCommand,
+  session: EditableSession,
+  command: Exclude<GroupCommand, { readonly type: 'lines' }>,
   checked: readonly CheckedLine[],
-): Result {
+): Result | number {
   const { state } = application;
   const person = state.editPerson(session.person);
   const author = { session: session.id, seq: session.lastSeq + 1, nick: person.nick, number: person.number };
-  const emit: Request['emit'] = (room, happening) => application.addEvent(room, author, happening);
-  const { apply } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
-  return apply({ application, state, person, author, checked, emit }, command);
+  const emit: Request['emit'] = (room, happening) =>
+    application.addEvent(room, author, { ...happening, ...(isBot(person) && { bot: true }) });
+  const request = { application, state, person, author, checked, emit };
+  const run = (one: PlainCommand): Result => {
+    if (one.type === 'say')
+      return applyLines(application, session, { ...one, type: 'lines', texts: Texts.of([one.text]) })[0]?.refusal;
+    if (person.role === 'hook' && one.type !== 'close') return ONLY_POSTS;
+    return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
+  };
+  if (command.type === 'once') return applyOnce(request, command, run);
+  return command.type === 'advance' ? applyAdvance(request, command, run) : run(command);
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {
@@ -487,6 +512,7 @@ function applySweep(application: Application): void {
   }
   forgetOverdue(application);
   state.dropFiles(state.overdueUploads(steady));
+  state.usedKeys.sweep(steady);
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, steady)) {
       state.removeRoom(room.key);

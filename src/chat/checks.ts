@@ -4,7 +4,7 @@ import type { Refusal } from './events';
 import type { Asking } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
 import { fold, isConversation } from './names';
-import type { Person } from './people';
+import { isBot, type Person } from './people';
 import { type EditableRoom, newRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
 import { excerpt } from './text';
@@ -14,9 +14,9 @@ const MAX_RECENT_POSTS = 10_000;
 /** How many operators a refusal names, at most. */
 const MAX_NAMED = 4;
 
-/** The room with this name, if the person is in it. */
-export function roomOf(state: ChatState, { rooms }: Person, name: string): EditableRoom | undefined {
-  const key = state.roomNamed(name)?.key ?? '';
+/** The room with this name, if the person is in it. For a hook, any name means its room. */
+export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
+  const key = (role === 'hook' ? rooms.keys().next().value : state.roomNamed(name)?.key) ?? '';
   return rooms.has(key) ? state.editRoom(key) : undefined;
 }
 
@@ -188,6 +188,11 @@ export function refusePosting(
 export function requireClusterOperator(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
   if (state.isOperator(key)) return undefined;
   return { code: 'not-operator', message: `only operators of the cluster may ${what}` };
+}
+
+/** Whether this is a bot or a hook that the person owns. Operators may run all of them. */
+export function mayRun(state: ChatState, { key }: Person, bot: Person): boolean {
+  return isBot(bot) && (bot.inviter === key || state.isOperator(key));
 }
 
 /** Refuses one more person if the cluster is full. Anybody can be many guests, so they get only half of it. */

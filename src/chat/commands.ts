@@ -16,6 +16,7 @@ import {
   optional,
   record,
   type Schema,
+  type TypedSchema,
   text,
   textLike,
   typed,
@@ -24,11 +25,13 @@ import {
 import { AccessRules } from './access';
 import { FileId } from './attachments';
 import { BirthId, isBorn } from './birth';
+import { describeAdvance, describeOnce } from './exactly-once';
 import { numbered } from './feature';
 import { FEATURES } from './features';
 import { type Lines, Say } from './features/lines';
 import { CODE_HASH, ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
+import { ClaimId, LockName } from './locks';
 import { Texts } from './text';
 
 /** The most servers that vote. */
@@ -37,8 +40,36 @@ const MAX_MEMBERS = 7;
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
 /** The commands of all features, by their numbers on the wire. */
-const COMMANDS = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
+const OF_FEATURES = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
 type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
+
+/** A command of a feature, with a `say` for each line. */
+export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Lines>;
+/** What a consumer can answer with. None of these causes more than one event. */
+export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
+export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
+
+function withSay<One extends TypedSchema<{ readonly type: string }>>(
+  commands: ReadonlyMap<number, One>,
+  isWanted: (type: string) => boolean,
+): Schema<unknown> {
+  const all = Array.from(commands, ([number, one]) => [number, one.type === 'lines' ? Say : one] as const);
+  return numberedUnion(new Map(all.filter(([, { type }]) => isWanted(type))));
+}
+
+const Once = describeOnce(
+  withSay(OF_FEATURES, (type) => type !== 'close' && type !== 'depart') as Schema<PlainCommand>,
+);
+const Advance = describeAdvance(
+  withSay(OF_FEATURES, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
+);
+/** The commands that carry others are those of no feature, and have the numbers from here on. */
+const CARRIERS_FROM = 10_000;
+const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>([
+  ...OF_FEATURES,
+  [CARRIERS_FROM, Once],
+  [CARRIERS_FROM + 1, Advance],
+]);
 
 /** A command in a group. */
 export const GroupCommand = numberedUnion(COMMANDS);
@@ -47,15 +78,21 @@ export type GroupCommand = Of<typeof GroupCommand>;
 /** What a person or a bot asks for. Its place in a group gives it a sequence number within its session. */
 export type Command = Of<typeof Say> | Exclude<GroupCommand, Lines>;
 /** As on the wire, but with a `say` for each line. */
-export const Command = numberedUnion(
-  new Map(Array.from(COMMANDS, ([number, one]) => [number, one.type === 'lines' ? Say : one] as const)),
-) as unknown as Schema<Command>;
+export const Command = withSay(COMMANDS, () => true) as Schema<Command>;
 
 export type CommandOf<Type extends Command['type']> = Extract<Command, { readonly type: Type }>;
 
 /** The commands that programs send as they are. */
 export type PublicCommand = Extract<FeatureCommand, { readonly isPublic: true }>;
 export const PUBLIC_COMMANDS = GroupCommand.members.filter((one): one is PublicCommand => one.isPublic);
+
+/** The commands that this one carries, or else itself. */
+export function carriedBy<One extends Command | GroupCommand>(
+  command: One,
+): readonly (Exclude<One, { readonly type: 'once' | 'advance' }> | PlainCommand)[] {
+  if (command.type === 'once') return [command.command];
+  return command.type === 'advance' ? command.answers : [command as never];
+}
 
 /** How many sequence numbers a command of a group takes. */
 export function countOf(command: GroupCommand): number {
@@ -111,7 +148,7 @@ const ABOUT_LINE = new Set<string>(GroupCommand.members.flatMap((one) => ('isAbo
 
 /** The lines of which the commands of a group need to know who wrote them. */
 export function linesAskedBy({ commands }: Group): readonly { readonly room: string; readonly index: number }[] {
-  return commands.flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
+  return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
 }
 
 /** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
@@ -204,6 +241,10 @@ export type Rescue = Of<typeof Rescue>;
 const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
 export type Piece = Of<typeof Piece>;
 
+/** Ends a lease, unless it was renewed after this round (features/locks.ts). */
+const Expire = typed('expire', { lock: LockName, person: PersonKey, claim: ClaimId, round: count });
+export type Expire = Of<typeof Expire>;
+
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -231,6 +272,7 @@ export const Entry = union(
   /** After this round every server erases all that was deleted so far (erasure.ts). */
   typed('erase', {}),
   Piece,
+  Expire,
 );
 export type Entry = Of<typeof Entry>;
 

@@ -90,6 +90,13 @@ export const RefusalCode = oneOf([
   'file-too-large',
   'over-quota',
   'no-such-file',
+  'not-allowed',
+  'key-reused',
+  'no-such-consumer',
+  'consumer-moved',
+  'bad-position',
+  'locked',
+  'no-claim',
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
 

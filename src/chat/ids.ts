@@ -26,7 +26,12 @@ export const PersonKey = textLike(PERSON_KEY, "a person's key");
 export type PersonKey = string;
 
 /** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
-export function madeUpKey(kind: 'guest' | 'link' | 'read', session: SessionId, round: number, step: number): PersonKey {
+export function madeUpKey(
+  kind: 'guest' | 'link' | 'read' | 'bot',
+  session: SessionId,
+  round: number,
+  step: number,
+): PersonKey {
   const digits = (number: number, length: number) => number.toString(36).padStart(length, '0');
   // Not every character can end a key.
   return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;

@@ -24,6 +24,14 @@ export const MAX_TOUCH_SESSIONS = 4096;
 
 const DAY_MS = 24 * 3600 * 1000;
 
+/** Answers that move a consumer together. */
+export const MAX_ANSWERS = 16;
+/** How long the key of a `once` may be remembered. */
+export const MAX_KEEP_MS = DAY_MS;
+/** The shortest and the longest lease of a lock. */
+export const MIN_LEASE_MS = 1000;
+export const MAX_LEASE_MS = 3600 * 1000;
+
 /**
  * The limits that are set by the log, each with its least and greatest value. All servers must use the same ones,
  * so a leader with another configuration proposes an entry `limits`. Values outside these bounds are ignored. With

@@ -4,15 +4,15 @@
  * names them, and lets nobody in.
  */
 
-import { converted, count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
+import { converted, count, flag, listOf, type Of, oneOf, record, text, textLike } from '../lib/schema';
 import type { Refusal } from './events';
 import { PersonKey } from './ids';
 import { Level } from './levels';
 import type { Editable } from './state';
 import { clipped } from './text';
 
-/** A guest is forgotten a minute after leaving. Nobody else who has joined ever is. */
-export const Role = oneOf(['operator', 'member', 'guest']);
+/** A guest is forgotten a minute after leaving. Nobody else who has joined ever is. For `bot` and `hook`, see features/bots.ts. */
+export const Role = oneOf(['operator', 'member', 'guest', 'bot', 'hook']);
 export type Role = Of<typeof Role>;
 
 /** `invited`: has never had a device. `removed`: by an operator, who can undo that. */
@@ -40,6 +40,9 @@ export const Membership = record({
 });
 export type Membership = Of<typeof Membership>;
 
+export const MAX_CONSUMERS = 16;
+export const ConsumerName = textLike(/^[\w.-]{1,64}$/, 'a name of up to 64 letters, digits, _, . and -');
+
 const facts = {
   key: PersonKey,
   nick: text,
@@ -56,7 +59,7 @@ const facts = {
   codeUntil: count,
   /** The key of whoever made that code; '' for nobody. */
   codeBy: text,
-  /** The key of whoever invited the person; '' for nobody. */
+  /** The key of whoever invited the person, or owns the bot; '' for nobody. */
   inviter: text,
   /** How they first came (`Visit` in commands.ts). A `command` chose no nick, so their first chat still may. */
   cameAs: oneOf(['chat', 'command', 'passer-by']),
@@ -90,6 +93,8 @@ export const Person = record({
   formerRooms: listOf(record({ room: text, wasPrivate: flag })),
   /** The rooms and conversations that do not have the usual level, by key. */
   levels: listOf(record({ room: text, level: Level })),
+  /** How far their programs are: each has the position of the last event that it has handled. */
+  consumers: listOf(record({ name: ConsumerName, position: count }), MAX_CONSUMERS),
 });
 export type Person = Of<typeof Person>;
 
@@ -125,7 +130,7 @@ export function newPerson(key: PersonKey, nick: string): Person {
     number: 0,
     lines: 0,
   };
-  return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists };
+  return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...nothing, ...lists, consumers: [] };
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster than spreading. */
@@ -154,8 +159,14 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
     formerNicks,
     formerRooms,
     levels: person.levels,
+    consumers: person.consumers,
     edition,
   };
+}
+
+/** A hook is a bot, too. */
+export function isBot({ role }: Pick<Person, 'role'>): boolean {
+  return role === 'bot' || role === 'hook';
 }
 
 /** Whether the person was in the room at this position. */
@@ -175,6 +186,7 @@ export function endMembership(person: EditablePerson, room: string, position: nu
 export function refuseDevice({ role, devices, revoked }: Person, promised = 0): Refusal | undefined {
   const refusal = (message: string): Refusal => ({ code: 'too-many-devices', message });
   if (role === 'guest') return refusal('a guest has only one device; ask somebody for an invitation');
+  if (isBot({ role })) return refusal('a bot has only its token; its owner can renew that');
   if (devices.length + promised >= MAX_DEVICES)
     return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);
   if (devices.length + promised + revoked.length < MAX_DEVICES_EVER) return undefined;

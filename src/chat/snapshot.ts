@@ -1,6 +1,6 @@
 /**
  * Snapshots of the chat. A snapshot is a list of chunks, which the caller packs one at a time while the service
- * continues: a head, then people, sessions, rooms, read markers and files in the order in which the state has
+ * continues: a head, then people, sessions, rooms, read markers, files, used keys and locks in the order in which the state has
  * them, then an end.
  */
 
@@ -9,16 +9,18 @@ import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
 import { Epoch } from './epochs';
 import { LastErasure, StoredErasure } from './erasure';
+import { UsedKey } from './exactly-once';
 import { StoredFile } from './files';
 import { isReader, PersonKey, SessionId } from './ids';
 import { PresentLimits } from './limits';
+import { Lock } from './locks';
 import { fold } from './names';
 import { Person } from './people';
 import { ReadMarker } from './read-markers';
 import { namesOf, StoredRoom } from './rooms';
 import { Session } from './sessions';
 
-const VERSION = 13;
+const VERSION = 14;
 
 /** A chunk is full once it has about this many bytes. This keeps each step short; the reader takes chunks of any size. */
 const CHUNK_BYTES = 64 * 1024;
@@ -55,6 +57,8 @@ export interface ChatImage extends ChatFacts {
   readonly rooms: readonly Of<typeof StoredRoom>[];
   readonly markers: readonly Of<typeof MarkersOf>[];
   readonly files: readonly StoredFile[];
+  readonly usedKeys: readonly UsedKey[];
+  readonly locks: readonly Lock[];
 }
 
 /** The lists of an image, in the order in which chunks have them. */
@@ -64,6 +68,8 @@ export const LISTS = {
   rooms: StoredRoom,
   markers: MarkersOf,
   files: StoredFile,
+  usedKeys: UsedKey,
+  locks: Lock,
 } as const;
 const NAMES = Object.keys(LISTS) as readonly ListName[];
 type ListName = keyof typeof LISTS;
@@ -143,7 +149,7 @@ type Items = { readonly [Name in ListName]: Of<(typeof LISTS)[Name]> };
 type Lists = { readonly [Name in ListName]: Items[Name][] };
 
 export function emptyLists(): Lists {
-  return { people: [], sessions: [], rooms: [], markers: [], files: [] };
+  return { people: [], sessions: [], rooms: [], markers: [], files: [], usedKeys: [], locks: [] };
 }
 
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
@@ -252,6 +258,15 @@ class Consistency {
   files({ id, room, line }: StoredFile): void {
     this.once('file', id);
     if (line > (this.lines.get(room) ?? 0)) throw new SchemaError(`a file is ahead of its room ${room}`);
+  }
+
+  usedKeys({ person, key }: UsedKey): void {
+    this.once('used key', person + key);
+  }
+
+  locks({ name, claims }: Lock): void {
+    this.once('lock', name);
+    if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} has no holder`);
   }
 
   end(): void {

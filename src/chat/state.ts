@@ -14,11 +14,13 @@ import { Digest } from './digest';
 import { Epochs } from './epochs';
 import { Erasure, NEVER_ERASED } from './erasure';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
+import { type UsedKey, UsedKeys } from './exactly-once';
 import { Files, type StoredFile } from './files';
 import { isOverdue } from './forgetting';
 import type { PersonKey, SessionId } from './ids';
 import { LINES } from './kinds';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
+import { Claim, type Lock } from './locks';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from './names';
 import { Nicks } from './nicks';
 import {
@@ -26,6 +28,7 @@ import {
   type EditablePerson,
   editablePerson,
   hasDevice,
+  isBot,
   MAX_FORMER_NICKS,
   type Membership,
   ONGOING,
@@ -87,7 +90,7 @@ export class ChatState {
   /** What was deleted since the last erasure. */
   unerased: Erasure;
   lastErasure = NEVER_ERASED;
-  // Change the next five only through the methods of this class, which note each change for the digest.
+  // Change the next six only through the methods of this class, which note each change for the digest.
   /** Who may come in. */
   access = OPEN_TO_ALL;
   /** Who has which nick. An index of the people. */
@@ -95,6 +98,7 @@ export class ChatState {
   /** How far each person has read. */
   readonly markers: ReadMarkers;
   readonly files: Files;
+  readonly usedKeys: UsedKeys;
   /** When server processes started, to recognize a log that was put back. */
   readonly epochs: Epochs;
   /** A hash chain over the results of all batches, without the texts of events. */
@@ -129,6 +133,10 @@ export class ChatState {
   /** How many of the rooms and conversations each person has founded. */
   private readonly foundedTable = new Map<PersonKey, number>();
 
+  private readonly lockTable = new Map<string, Lock>();
+
+  /** By name, in the order in which they were taken. */
+  readonly locks: ReadonlyMap<string, Lock> = this.lockTable;
   /** In the order of their first session. */
   readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
   /** In the order of opening. */
@@ -147,6 +155,7 @@ export class ChatState {
   constructor(image?: ChatImage) {
     this.markers = new ReadMarkers(image?.markers.map(({ key, markers }) => [key, markers]));
     this.files = new Files(image?.files);
+    this.usedKeys = new UsedKeys(image?.usedKeys);
     this.epochs = new Epochs(image?.epochs);
     this.unerased = new Erasure(image?.unerased);
     if (!image) return;
@@ -162,6 +171,7 @@ export class ChatState {
     this.access = image.access;
     for (const person of image.people) this.addPerson(person);
     for (const session of image.sessions) this.addSession(session);
+    for (const lock of image.locks) this.lockTable.set(lock.name, lock);
     for (const id of image.ended) this.endedTable.add(id);
     const members = membersOf(image.people);
     for (const room of image.rooms) this.addRoom({ ...room, members: members.get(room.key) ?? [] });
@@ -194,6 +204,8 @@ export class ChatState {
       rooms: [...this.roomTable.values()],
       markers: Array.from(this.markers, ([key, markers]) => ({ key, markers })),
       files: this.files.all,
+      usedKeys: this.usedKeys.all,
+      locks: [...this.lockTable.values()],
     };
   }
 
@@ -396,6 +408,24 @@ export class ChatState {
     if (this.markers.advance(key, marker)) this.edited.notes.push(`${key} read ${marker.room} ${marker.index}`);
   }
 
+  setConsumers(person: EditablePerson, consumers: Person['consumers']): void {
+    person.consumers = consumers;
+    this.edited.notes.push(...consumers.map(({ name, position }) => `consumer ${name} ${position}`));
+  }
+
+  useKey(used: UsedKey): void {
+    this.usedKeys.add(used);
+    this.edited.notes.push(`key ${used.key} ${this.usedKeys.size}`);
+  }
+
+  /** Adds or replaces a lock. One without claims ends. */
+  setLock(lock: Lock): void {
+    const { name, claims } = lock;
+    if (claims.length > 0) this.lockTable.set(name, lock);
+    else this.lockTable.delete(name);
+    this.edited.notes.push(`lock ${name}`, ...claims.map((claim) => toRow(Claim, { ...claim, why: '' }).join(' ')));
+  }
+
   setAccess(rules: AccessRules): void {
     this.access = rules;
     this.unlimited = undefined;
@@ -552,6 +582,10 @@ export class ChatState {
     return this.inviteeTable.get(inviter) ?? new Set();
   }
 
+  isHook(key: PersonKey): boolean {
+    return this.people.get(key)?.role === 'hook';
+  }
+
   isOperator(key: PersonKey): boolean {
     return this.operatorTable.has(key);
   }
@@ -631,6 +665,7 @@ export class ChatState {
 
   /** The ranges of events after a position that the person may read: they were in the room, and the events are still kept. */
   readableRanges(person: PersonKey, after: number): readonly Membership[] {
+    if (this.isHook(person)) return [];
     return this.memberships(person).flatMap(({ room: key, from, to }) => {
       const room = this.roomsByKey.get(key);
       if (!room || to <= after || room.lastPosition <= after) return [];
@@ -655,15 +690,16 @@ export class ChatState {
 
   /**
    * Everybody can read a room, unless it is invite-only: then only its members can. Only its people can read a conversation, and
-   * only operators the audit room.
+   * only operators the audit room. A bot reads only the rooms that it is in, and a hook none.
    */
   canRead(person: PersonKey, room: string): boolean {
     if (room === AUDIT_ROOM) return this.isOperator(person);
     if (isConversation(room)) return conversationOf(room).includes(person);
     const found = this.roomsByKey.get(room);
     if (found?.isDeleted) return false;
-    if (!found?.rules.includes('invite-only')) return true;
-    return this.people.get(person)?.rooms.has(room) ?? false;
+    const reader = this.people.get(person);
+    if (!found?.rules.includes('invite-only') && !(reader && isBot(reader))) return true;
+    return reader !== undefined && reader.role !== 'hook' && reader.rooms.has(room);
   }
 
   /** The key of the conversation with whoever has these nicks (`bob,carol`), begun or not; undefined: nobody has one of them. */
@@ -716,7 +752,7 @@ export class ChatState {
     for (const session of this.sessions.values()) if (this.isExpired(session, steady)) return true;
     for (const room of this.roomsByKey.values()) if (dueFloor(room, steady) || isAbandoned(room, steady)) return true;
     for (const person of this.people.values()) if (isOverdue(this, person, steady)) return true;
-    return this.overdueUploads(steady).length > 0;
+    return this.overdueUploads(steady).length > 0 || this.usedKeys.isSweepDue(steady);
   }
 
   /** The files that have waited too long for their line. */
@@ -783,7 +819,7 @@ interface Edited {
   readonly people: readonly Person[];
   readonly sessions: readonly Session[];
   readonly rooms: readonly Room[];
-  /** Changes to devices, access, epochs, files and read markers, as texts. */
+  /** Changes to devices, access, epochs, files, locks and other tables, as texts. */
   readonly notes: readonly string[];
 }
 

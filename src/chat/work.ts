@@ -16,6 +16,8 @@ const UNIT_BYTES = 3;
 const TARGET_BYTES = 256;
 /** What a command counts that causes no event. */
 const OUTCOME_BYTES = 64;
+/** So many bytes cost a person's rate as much as one command. */
+export const COMMAND_BYTES = 2048;
 /** So many people's fan-out fits into one round. */
 const SHARES = 64;
 
@@ -51,6 +53,15 @@ export class Work {
   charge(person: PersonKey, runs: readonly EventRun[], first: number): void {
     if (runs.length <= first + 1) return;
     const bytes = runs.slice(first + 1).reduce((sum, run) => sum + workOf(run), 0);
+    this.owe(person, bytes);
+  }
+
+  /** Notes so many more commands that were inside of one. */
+  chargeCommands(person: PersonKey, count: number): void {
+    if (count > 0) this.owe(person, COMMAND_BYTES * count);
+  }
+
+  private owe(person: PersonKey, bytes: number): void {
     this.fanOut.set(person, (this.fanOut.get(person) ?? 0) + bytes);
   }
 }

@@ -88,6 +88,8 @@ function entryOf(entry: Entry): string {
       return `members ${entry.change.tickets.map(({ id }) => id).join(', ')}`;
     case 'piece':
       return `piece ${entry.index} of file ${entry.number}`;
+    case 'expire':
+      return `expire ${entry.lock}`;
     case 'sweep':
     case 'erase':
       return entry.type;

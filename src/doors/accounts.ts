@@ -3,12 +3,13 @@
  * cluster share (scrypt). So nothing that one could try a chosen password on without the secret is ever in the log.
  */
 
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type JsonWebKey, scrypt, sign } from 'node:crypto';
+import { scrypt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
-import { KEY_BYTES, keyText, type Signer, signerOf } from '../lib/signer';
+import { keyOfSeed } from '../lib/secret-keys';
+import { KEY_BYTES } from '../lib/signer';
 import { remember } from './remember';
 
 /** 16 MB and some tens of milliseconds for each attempt. */
@@ -18,8 +19,6 @@ const lanes: Promise<unknown>[] = Array.from(
   { length: Math.min(3, Math.ceil(availableParallelism() / 2)) },
   async () => {},
 );
-/** An Ed25519 private key in PKCS#8 is its seed behind these bytes (RFC 8410). */
-const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 /** The secret key of whoever has this name and password. */
 export async function keyOfPassword(secret: Uint8Array, name: string, password: string): Promise<string> {
@@ -32,30 +31,6 @@ export async function keyOfPassword(secret: Uint8Array, name: string, password: 
   const seed = (lanes.shift() as Promise<unknown>).then(hash);
   lanes.push(seed.catch(() => {}));
   return keyOfSeed(await seed);
-}
-
-/** A secret key as text: its seed and its public key in base64url, with a dot between them. */
-export function keyOfSeed(seed: Uint8Array): string {
-  const secret = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, seed]), format: 'der', type: 'pkcs8' });
-  return `${keyText(seed)}.${keyText(signerOf(secret, createPublicKey(secret)).key)}`;
-}
-
-/** A random one, ten times as fast as from a seed. */
-export function newKey(): string {
-  // Node's types lack this format.
-  const generate = generateKeyPairSync as unknown as (type: string, how: object) => { privateKey: JsonWebKey };
-  const { d, x } = generate('ed25519', {
-    privateKeyEncoding: { format: 'jwk' },
-    publicKeyEncoding: { format: 'jwk' },
-  }).privateKey;
-  return `${d}.${x}`;
-}
-
-/** Ten times as fast as from the seed alone. A new worker needs thousands at once. */
-export function signerOfKey(key: string): Signer {
-  const [d = '', x = ''] = key.split('.');
-  const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
-  return { key: Buffer.from(x, 'base64url'), sign: (bytes) => sign(null, bytes, secret) };
 }
 
 /** So many wrong passwords are free for one account from one address … */

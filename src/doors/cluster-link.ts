@@ -5,7 +5,7 @@ import { ChatSession, type SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
 import type { IdentityOptions } from '../client/session/identity';
 import type { ClientLimits } from '../client/session/limits';
-import { signerOfKey } from './accounts';
+import { signerOfKey } from '../lib/secret-keys';
 import type { Credentials } from './doorkeeper';
 
 export interface ClusterLink extends Balancers {

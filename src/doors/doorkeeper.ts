@@ -4,14 +4,15 @@ import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
 import { flag, type Of, optional, record, text } from '../lib/schema';
-import { keyOfPassword, newKey } from './accounts';
+import { newKey } from '../lib/secret-keys';
+import { keyOfPassword } from './accounts';
 import { isLoopback } from './addresses';
 
 /** What opens a session of the chat. */
 export const Credentials = record({
   /** '': only somebody whom the chat knows gets in. */
   nick: text,
-  /** The secret key (accounts.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
+  /** The secret key (lib/secret-keys.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
   key: text,
   guest: flag,
   /** A password that the chat made is a code as well. */

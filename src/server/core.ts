@@ -40,6 +40,7 @@ import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
 import { FileWork } from './disk/file-work';
 import { Housekeeping } from './housekeeping';
+import { Leases } from './leases';
 import { LogClock } from './log-clock';
 import type { ServerCoreOptions, ServerEffect, ServerParts } from './parts';
 import { Divergence } from './peers/divergence';
@@ -86,6 +87,7 @@ export class ServerCore {
   private readonly applier: Applier;
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
+  private readonly leases: Leases;
   private readonly balancers: Balancers;
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
@@ -163,6 +165,7 @@ export class ServerCore {
     this.typing = new TypingNews(this.parts);
     this.requests = new ClientRequests(this.parts, this.typing, this.uploads, this.indexer);
     this.housekeeping = new Housekeeping(this.parts);
+    this.leases = new Leases(this.parts);
     this.balancers = new Balancers(this.parts, this.housekeeping);
     this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
     this.divergence = new Divergence(this.parts);
@@ -349,6 +352,7 @@ export class ServerCore {
     this.founding.tick();
     if (!this.founding.isWaiting) this.carry(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
+    this.leases.tick(this.nowMs());
     this.balancers.tick(this.nowMs());
     this.members.tick(this.nowMs(), this.restoring.permille !== undefined);
     this.divergence.tick(this.applier.applied, this.restoring.active);

@@ -8,7 +8,7 @@ export const MAX_PAYLOAD_BYTES = 8 * 1024 * 1024;
 /** Bytes of a payload from a client: enough for a full group of commands or the longest text. */
 export const MAX_REQUEST_BYTES = 128 * 1024;
 /** How deep arrays may nest. */
-export const MAX_DEPTH = 8;
+export const MAX_DEPTH = 10;
 /** Values in one payload, including those in its arrays. */
 export const MAX_VALUES = 1024 * 1024;
 /** Values in a request from a client. An encoded group in it counts as one. */

@@ -1,5 +1,6 @@
 /** Passwords: the same key from every door, and no quick way to try many. */
-import { Guesses, keyOfPassword, signerOfKey } from '../../src/doors/accounts';
+import { Guesses, keyOfPassword } from '../../src/doors/accounts';
+import { signerOfKey } from '../../src/lib/secret-keys';
 import { keyText } from '../../src/lib/signer';
 
 const SECRET = Buffer.alloc(32, 1);

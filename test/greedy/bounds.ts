@@ -68,6 +68,8 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'files.share': 43,
     'files.type': 32,
     'files.room': roomKey,
+    'locks.claims.room': roomKey,
+    'locks.claims.why': limits.topicBytes,
     'markers.markers': 256,
     'markers.markers.room': roomKey,
   };

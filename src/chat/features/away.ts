@@ -63,6 +63,7 @@ const whois = query(
           withReason('rooms', row.rooms.join(' ')),
           ...(row.operatorOf.length > 0 ? [`operator of: ${row.operatorOf.join(' ')}`] : []),
           ...(row.guest ? ['guest: yes'] : []),
+          ...(row.bot ? ['bot: yes'] : []),
         ]),
       ),
   },

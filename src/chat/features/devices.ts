@@ -1,4 +1,4 @@
-/** The devices and IRC passwords of a person. A new one joins with a code, when it opens its first session (apply-open.ts). */
+/** The devices, IRC passwords and tokens of a person. A new one joins with a code, when it opens its first session (apply-open.ts). */
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
 import { refuseCode } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
@@ -20,17 +20,15 @@ const invite = command('invite', { code: text }, ({ application, state, person }
   return refusal;
 });
 
-/** Adds a password for IRC, of which `code` is the hash. It is a code that waits for its first use as long as it takes. */
-const addPassword = command(
-  'add-password',
-  { name: Name, code: text },
-  ({ application, state, person }, { name, code }): Result => {
+/** Adds a password for IRC or a token for HTTP, of which `code` is the hash. It is a code that waits for its first use as long as it takes. */
+function addSecret<const Type extends string>(type: Type, usualName: string) {
+  return command(type, { name: Name, code: text }, ({ application, state, person }, { name, code }): Result => {
     const refusal = refuseDevice(person, person.code === '' ? 0 : 1) ?? refuseCode(state, code);
     if (refusal) return refusal;
-    const password = { key: unusedPasswordKey(code), name: freeDeviceName(person, name || 'IRC password') };
+    const password = { key: unusedPasswordKey(code), name: freeDeviceName(person, name || usualName) };
     state.addDevice(person, { ...password, since: application.time, lastUse: 0 });
-  },
-);
+  });
+}
 
 /** Removes a device, by its name or the beginning of its key. */
 const remove = command('remove', { device: text }, ({ application, state, person }, { device: asked }): Result => {
@@ -83,4 +81,12 @@ const ownDevices = query(
   },
 );
 
-export const devices = feature({ commands: [internal(invite), remove, internal(addPassword)], queries: [ownDevices] });
+export const devices = feature({
+  commands: [
+    internal(invite),
+    remove,
+    internal(addSecret('add-password', 'IRC password')),
+    internal(addSecret('add-token', 'token')),
+  ],
+  queries: [ownDevices],
+});

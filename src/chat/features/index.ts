@@ -1,10 +1,13 @@
 /** All features of the chat. Add new ones at the end: the place gives their commands, events and queries their numbers. */
 import { attention } from './attention';
 import { away } from './away';
+import { bots } from './bots';
 import { changes } from './changes';
+import { consumers } from './consumers';
 import { devices } from './devices';
 import { invitations } from './invitations';
 import { lines } from './lines';
+import { locks } from './locks';
 import { membership } from './membership';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
@@ -35,4 +38,7 @@ export const FEATURES = [
   changes,
   attention,
   uploads,
+  bots,
+  consumers,
+  locks,
 ] as const;

@@ -10,7 +10,7 @@ import { endLink } from '../forgetting';
 import { madeUpKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
-import { newPerson, type Person } from '../people';
+import { isBot, newPerson, type Person } from '../people';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
 
@@ -42,7 +42,11 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
 /** Takes a link back. If it made the person, the nick is free again. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const invited = state.people.get(state.nicks.holderOf(nick) ?? '');
-  if (!invited || (![invited.inviter, invited.codeBy].includes(person.key) && !state.isOperator(person.key))) {
+  if (
+    !invited ||
+    isBot(invited) ||
+    (![invited.inviter, invited.codeBy].includes(person.key) && !state.isOperator(person.key))
+  ) {
     return { code: 'no-such-person', message: `you have not invited ${excerpt(nick)}` };
   }
   if (invited.code === '' || (invited.codeBy !== person.key && !state.isOperator(person.key))) {
@@ -57,7 +61,8 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
 export const invitations = feature({ commands: [internal(invitePerson), uninvite] });
 
 function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undefined {
-  return role === 'guest' ? { code: 'not-operator', message: 'a guest cannot invite people' } : refuseMuted(state, key);
+  if (role !== 'guest' && !isBot({ role })) return refuseMuted(state, key);
+  return { code: 'not-operator', message: `a ${role} cannot invite people` };
 }
 
 /** Whoever makes a link can use it. So a member gets a new one only for a plain member whom their own link has made. */
@@ -70,15 +75,18 @@ function refuseAgain(
   if (now === 'invited' && (isOperator || (known.inviter === inviter.key && known.until > 0 && role === 'member')))
     return undefined;
   const advice =
-    isOperator && role !== 'guest' ? `; for a new link to the same person: synod people recover ${nick}` : '';
+    isOperator && role !== 'guest' && !isBot({ role })
+      ? `; for a new link to the same person: synod people recover ${nick}`
+      : '';
   return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };
 }
 
 /** Operators can always invite. */
-function refuseOneMore(state: ChatState, { key }: Person): Refusal | undefined {
+export function refuseOneMore(state: ChatState, { key }: Person): Refusal | undefined {
   if (state.isOperator(key)) return undefined;
   const most = state.limits.invitedPerPerson;
   if (state.inviteesOf(key).size < most || state.isUnlimited(key)) return refuseNewPerson(state, false);
-  const why = most === 0 ? 'only operators may invite people' : `you have invited ${most} people, the most allowed`;
+  const why =
+    most === 0 ? 'only operators may invite people' : `you have invited ${most} people and bots, the most allowed`;
   return { code: 'too-many-people', message: `${why}; ask an operator` };
 }

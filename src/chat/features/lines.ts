@@ -8,7 +8,7 @@ import type { Refusal } from '../events';
 import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn } from '../names';
-import type { Person } from '../people';
+import { isBot, type Person } from '../people';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
@@ -23,8 +23,8 @@ export type LineKind = Of<typeof LineKind>;
 const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the line that it answers. That line may have been deleted. With `tags`, one that never was is ignored. */
 const target = optional(countFrom(1));
-/** `edited`: only from the history, which has the latest text in place of the first one. */
-const DETAILS = { tags, edited: optional(flag) };
+/** `edited`: only from the history, which has the latest text in place of the first one. `bot`: a bot or a hook has posted it. */
+const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
 
 /** A line for a room, as clients keep it. They send several in a row as one `Lines`. */
 export const Say = typed('say', { room: text, text, kind: LineKind, tags, target });
@@ -118,7 +118,7 @@ function targetIn({ lines }: Room, { target }: Answering): number | undefined {
 
 /** The key of the conversation with these people. It begins only if all would read it, and goes on while one of them would. */
 export function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
-  const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed';
+  const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isHook(one);
   const nicks = nicksIn(`@${named}`);
   const found = state.conversationWith(key, named);
   const people = found === undefined ? [] : conversationOf(found);
@@ -141,7 +141,8 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
   if (found !== undefined && (isGoingOn || people.every(isReading))) return found;
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.people.get(state.nicks.holderOf(nick) ?? '');
-  const message = other ? `${other.nick} is no longer in this chat` : `nobody has the nick ${excerpt(nick)}`;
+  const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a hook, and reads nothing';
+  const message = other ? `${other.nick} ${why}` : `nobody has the nick ${excerpt(nick)}`;
   return { code: 'no-such-nick', message };
 }
 
@@ -160,7 +161,8 @@ export function applyLines(application: Application, session: EditableSession, l
   const { texts, kind } = lines;
   const person = state.people.get(session.person) as Person;
   const room = roomOf(state, person, lines.room);
-  const details = lines.tags && JSON.stringify({ tags: lines.tags });
+  const bot = isBot(person) || undefined;
+  const details = (lines.tags || bot) && JSON.stringify({ tags: lines.tags, bot });
   const post = (from: number, to: number): LinesResult => {
     const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
     application.addRun(

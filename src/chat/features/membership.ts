@@ -19,7 +19,7 @@ import { type Asking, command, event, feature, type Happened, internal, listed, 
 import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
-import type { Person } from '../people';
+import { isBot, type Person } from '../people';
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';
@@ -39,6 +39,10 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
   if (known && create) return nameTaken(known.name);
   if (known && person.rooms.has(known.key)) return undefined;
+  if (isBot(person)) {
+    const message = `a bot cannot join by itself; ${state.nickOf(person.inviter)} can /invite ${person.nick} in #${name}`;
+    return { code: 'not-allowed', message };
+  }
   if (holder && !create && !mayEnter(state, holder, person.key) && !person.rooms.has(holder.key)) {
     return { code: 'invite-only', message: `#${known?.name ?? name} is only for people who were invited` };
   }
@@ -94,6 +98,8 @@ export const PERSON_ROW = {
   /** The away text; '' if they are not away. */
   away: text,
   guest: flag,
+  /** A bot or a hook. */
+  bot: flag,
   operator: flag,
   /** Whether they may post while the room is moderated. */
   speaker: flag,
@@ -103,11 +109,20 @@ export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 export function personRow(state: ChatState, key: PersonKey, operator: boolean, speaker = false): PersonRow {
   const { nick, number, away, role } = state.people.get(key) as Person;
   const guest = role === 'guest';
-  return { name: nick, person: number, online: state.isOnline(key), away, guest, operator, speaker };
+  return {
+    name: nick,
+    person: number,
+    online: state.isOnline(key),
+    away,
+    guest,
+    bot: isBot({ role }),
+    operator,
+    speaker,
+  };
 }
 
-export function personWords({ name, online, away, guest, operator }: PersonRow): string {
-  const who = `${operator ? '@' : ''}${name}${guest ? ' (guest)' : ''}`;
+export function personWords({ name, online, away, guest, bot, operator }: PersonRow): string {
+  const who = `${operator ? '@' : ''}${name}${guest ? ' (guest)' : bot ? ' (bot)' : ''}`;
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
@@ -175,8 +190,8 @@ export const membership = feature({
   commands: [join, leave, internal(close), internal(depart)],
   events: [
     event('join', {
-      details: { guest: optional(flag) },
-      words: ({ nick, guest }) => `${nick} has joined${guest ? ' as a guest' : ''}`,
+      details: { guest: optional(flag), bot: optional(flag) },
+      words: ({ nick, guest, bot }) => `${nick} has joined${guest ? ' as a guest' : bot ? ' as a bot' : ''}`,
     }),
     event('leave', { words: hasLeft }),
     // Somebody left all rooms: a guest for good, or somebody who was removed. One event in each room.

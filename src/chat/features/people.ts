@@ -11,12 +11,13 @@ import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
-import { type EditablePerson, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
+import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, withReason } from '../text';
 import { DEVICE_ROW, deviceRows, useWords } from './devices';
 import { LINK_MS } from './invitations';
+import { endClaimsOf } from './locks';
 import { type Done, operatorCommand, reason } from './moderation';
 
 /** How many rooms and conversations get an event when somebody is erased. */
@@ -30,7 +31,7 @@ const setRole = operatorCommand(
     const found = findPerson(state, who) ?? unknown(who);
     if (!('key' in found)) return found;
     const refusal =
-      refuseGuest(found) ?? (role === 'operator' ? refusePromotion(state, found) : refuseLast(state, found));
+      refuseNonMember(found) ?? (role === 'operator' ? refusePromotion(state, found) : refuseLast(state, found));
     if (refusal) return refusal;
     // They may have made a link to somebody else's account.
     if (role === 'member' && found.role === 'operator') endLinksOf(application, found.key);
@@ -51,7 +52,7 @@ const recover = operatorCommand('recover', { nick: text, code: text }, (request,
       message: 'that would lock you out; remove a lost device of yours with /devices remove',
     };
   }
-  const refusal = refuseGuest(found) ?? refuseCode(state, code);
+  const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, person);
 });
 
@@ -63,7 +64,8 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
   return refuseLast(state, found) ?? remove(request, state.editPerson(found.key), text);
 });
 
-function remove({ application, state, author }: Request, person: EditablePerson, text: string): string {
+/** @returns what was done, in words */
+export function remove({ application, state, author }: Request, person: EditablePerson, text: string): string {
   const told: Refusal = { code: 'removed', message: withReason(`${author.nick} has removed you from this chat`, text) };
   const why = `was removed by ${author.nick}`;
   if (person.until > 0) forget(application, person, why, told);
@@ -71,8 +73,10 @@ function remove({ application, state, author }: Request, person: EditablePerson,
     lockOut(application, person, told);
     person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
     person.away = '';
+    state.setConsumers(person, []);
+    endClaimsOf(application, person.key);
     application.removeEverywhere(person, why, 'quit');
-    state.setRights(person, 'member', 'removed');
+    state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   }
   return `removed ${person.nick}`;
 }
@@ -113,7 +117,7 @@ const erased = event('erased', { details: { person: count }, words: ({ nick }) =
 /** Says why the key of a server cannot make this operator; undefined: it can. */
 export function refuseRescue(state: ChatState, { nick, code }: Rescue): Refusal | undefined {
   const found = findPerson(state, nick);
-  return (found ? refuseGuest(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
+  return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
 }
 
 /** How many lines the audit room has. */
@@ -175,8 +179,8 @@ function recoverPerson(
   return before === 'removed' ? `let ${nick} back in` : `recovered the account of ${nick}`;
 }
 
-/** Ends all that lets somebody in as this person, and all links that they have made. */
-function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
+/** Ends all that lets somebody in as this person, all links that they have made, and the tokens of their bots. */
+export function lockOut(application: Application, person: EditablePerson, refusal: Refusal): void {
   const { state } = application;
   for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
   state.revokeDevices(
@@ -184,6 +188,13 @@ function lockOut(application: Application, person: EditablePerson, refusal: Refu
     person.devices.map(({ key }) => key),
   );
   endLinksOf(application, person.key);
+  // Sorted, so that a restored state has the same order.
+  for (const key of [...state.inviteesOf(person.key)].sort()) {
+    const { role, devices } = state.people.get(key) as Person;
+    const message = `this token has ended with the devices of its owner, ${person.nick}; an operator can renew it`;
+    if (isBot({ role }) && devices.length > 0)
+      lockOut(application, state.editPerson(key), { code: 'device-removed', message });
+  }
 }
 
 function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
@@ -197,7 +208,12 @@ function unknown(who: string): Refusal {
   };
 }
 
-function refuseGuest({ nick, role }: Person): Refusal | undefined {
+function refuseNonMember({ nick, role }: Person): Refusal | undefined {
+  if (isBot({ role }))
+    return {
+      code: 'no-such-person',
+      message: `${nick} is a ${role}, and stays one; /${role} renew gives it a new token`,
+    };
   return role === 'guest'
     ? { code: 'no-such-person', message: `${nick} is only a guest; invite them instead` }
     : undefined;

@@ -9,6 +9,7 @@ import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
 import {
   invitedTo,
+  mayRun,
   noSuchRoom,
   notInRoom,
   readableRoom,
@@ -27,6 +28,7 @@ import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { roomLabel } from '../names';
 import { findPresent } from '../nicks';
+import { isBot, type Person } from '../people';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
 import type { ChatState } from '../state';
 import { PERSON_ROW, personRow, personWords } from './membership';
@@ -105,7 +107,7 @@ function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]
   };
 }
 
-/** Invites somebody into a room. They read it in their conversation with whoever invites them. */
+/** Invites somebody into a room. They read it in their conversation with whoever invites them. A bot is in the room at once. */
 const askIn = command('ask-in', { room: text, nick: text }, (request, { room: name, nick }): Result => {
   const { state, person } = request;
   const room = roomOf(state, person, name);
@@ -121,6 +123,7 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
   if (room.members.includes(key)) {
     return { code: 'already-in-room', message: `${state.nickOf(key)} is in #${room.name} already` };
   }
+  if (isBot(invited)) return letBotIn(request, invited, room);
   const conversation = conversationKey(person.key, key);
   const full = refuseRoom(state, conversation, person);
   if (full) return full;
@@ -131,6 +134,20 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
   }
   return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
 });
+
+/** Puts a bot into a room, where a person would only be invited. */
+function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
+  if (bot.role === 'hook') return { code: 'not-allowed', message: `${bot.nick} is a hook, and has only one room` };
+  if (!mayRun(state, person, bot)) {
+    return {
+      code: 'not-allowed',
+      message: `only its owner, ${state.nickOf(bot.inviter)}, can let ${bot.nick} into a room`,
+    };
+  }
+  if (bot.rooms.size >= state.limits.roomsPerPerson)
+    return { code: 'too-many-rooms', message: `${bot.nick} is in ${bot.rooms.size} rooms, the most allowed` };
+  return application.enter(state.editPerson(bot.key), state.editRoom(room.key));
+}
 
 /** The rules of a room that are on. */
 const rules = query(

@@ -5,8 +5,8 @@ import type { CommandEntry } from './entry';
 export const DEVICES: readonly CommandEntry[] = [
   {
     name: 'devices',
-    usage: '[add|password|remove NAME]',
-    help: 'list your devices; add gives a link for a new one, password a password for IRC',
+    usage: '[add|password|token|remove NAME]',
+    help: 'list your devices; add gives a link for a new one, password a password for IRC, token one for HTTP',
     action: devices,
   },
 ];
@@ -16,6 +16,7 @@ export function devices(typed: string): Action {
   if (verb === '') return ask({ type: 'query', what: 'devices', name: '' });
   if (verb === 'add' && name === '') return invite({ type: 'invite' });
   if (verb === 'password') return invite({ type: 'add-password', name });
+  if (verb === 'token') return invite({ type: 'add-token', name });
   if (verb === 'remove' && name !== '') return post({ type: 'remove', device: name });
-  return problem('/devices takes add, password, or remove NAME');
+  return problem('/devices takes add, password, token, or remove NAME');
 }

@@ -5,6 +5,7 @@ import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '.
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
+import { PROGRAMS_JSON } from './programs';
 import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './table';
 
 /** Arguments that may be many words. */
@@ -83,6 +84,7 @@ const JSON_FORMS: readonly JsonForm[] = [
   ),
   ...COMMANDS.flatMap(({ json }) => json ?? []),
   ...PEOPLE_JSON,
+  ...PROGRAMS_JSON,
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     ask({ type: 'place', room, time, position: 0 }),
   ),

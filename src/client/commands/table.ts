@@ -6,6 +6,7 @@ import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
 import { LOOK_UPS } from './look-ups';
 import { FOR_OPERATORS } from './operators';
+import { PROGRAMS } from './programs';
 import { ROOM_RULES } from './room-rules';
 import { OWN_POSTS, TALK } from './talk';
 
@@ -15,6 +16,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   ...OWN_POSTS,
   ...DEVICES,
   ...ROOM_RULES,
+  ...PROGRAMS,
   ...FOR_OPERATORS,
   ...LOCAL,
   {

@@ -11,7 +11,7 @@ import { hashOfCode, SALT_BYTES } from '../../wire/proof';
 import { balancerKeyOf, connectBalancers, type SharedLink } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
-import { type Invitation, linkOf, newCode } from './invitations';
+import { formOf, type Invitation, newCode } from './invitations';
 import type { Question } from './questions';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
@@ -166,9 +166,8 @@ export class Client {
     this.invited += 1;
     const id = origin.id || `invitation ${this.invited}`;
     const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.nick];
-    const way = what === 'add-password' ? undefined : wayIn?.();
-    const link = way ? { link: linkOf(way, { join: code, nick, room }) } : {};
-    this.invitations.set(id, { type: 'invited', what, nick, code, ...link, id });
+    const form = formOf(what, wayIn?.() ?? '', { join: code, nick, room });
+    this.invitations.set(id, { type: 'invited', what, nick, code, ...form, id });
     this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
   }
 

@@ -61,6 +61,8 @@ export interface MessageEvent extends LineMarks {
   readonly target?: number;
   /** The file that was sent with it. If its sender wrote nothing, `text` is its name. */
   readonly file?: Attachment | undefined;
+  /** A bot or a hook has posted it. */
+  readonly bot?: boolean;
   /** Posted with `/me`. */
   readonly action?: true;
   /** Posted with `/notice`: no bot answers it. */
@@ -401,8 +403,10 @@ export interface InvitedEvent {
   readonly nick: string;
   /** What the new device has to know; for `add-password`, the password. */
   readonly code: string;
-  /** The code, and the way to the cluster. */
+  /** The code, and the way to the cluster. For `add-hook`, the address of the hook. */
   readonly link?: string;
+  /** For `add-bot` and `add-token`: all that a program needs (keys/token.ts). */
+  readonly token?: string;
   /** The id of the command. */
   readonly id?: string;
 }

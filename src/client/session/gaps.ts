@@ -19,6 +19,8 @@ export class GapDetector {
   private readonly questions = new Set<number>();
   /** The highest sequence number of an own line. Own lines arrive in the order of these numbers. */
   private ownSeq = 0;
+  /** The answers of a consumer are one command, so they have the same number and round. */
+  private ownRound = 0;
   private missingLines = 0;
   private doubledLines = 0;
 
@@ -56,8 +58,8 @@ export class GapDetector {
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.lastIndexes.delete(event.room);
     if (event.kind === 'renamed') this.lastIndexes.set(event.text, event.index);
     if (!isOfSession || !isPostedLine(event)) return;
-    if (event.seq <= this.ownSeq) this.doubledLines += 1;
-    else this.ownSeq = event.seq;
+    if (event.seq > this.ownSeq) [this.ownSeq, this.ownRound] = [event.seq, event.round];
+    else if (event.seq < this.ownSeq || event.round !== this.ownRound) this.doubledLines += 1;
   }
 
   /** The session was replaced. */

@@ -1,10 +1,13 @@
 /** Commands that let a new device in. The client makes up a code, and the log gets only its hash. */
 import type { CommandOf } from '../../chat/commands';
 import type { Machine } from '../../lib/machine';
+import type { InvitedEvent } from './events';
 
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
 /** `invite`: another device of one's own. */
-export type Invitation = WithoutCode<CommandOf<'invite' | 'add-password' | 'invite-person' | 'recover'>>;
+export type Invitation = WithoutCode<
+  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-hook' | 'invite-person' | 'recover'>
+>;
 
 /** Without signs that look alike. Each has 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
@@ -23,6 +26,21 @@ export function newCode(type: Invitation['type'], machine: Pick<Machine, 'random
 /** Whether `newCode` may have made this password. Only such a one is too long to be guessed from its hash. */
 export function isMadePassword(password: string): boolean {
   return PASSWORD.test(password);
+}
+
+/** The form in which a new code is handed on. @param wayIn what all links to the cluster have (keys/link.ts); '' if it is not known */
+export function formOf(
+  what: Invitation['type'],
+  wayIn: string,
+  invited: Parameters<typeof linkOf>[1],
+): Pick<InvitedEvent, 'link' | 'token'> {
+  const secret = invited.join.replaceAll('-', '').toLowerCase();
+  if (what === 'add-bot' || what === 'add-token') {
+    const way = btoa(wayIn).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+    return { token: `synod_${secret}${way && `.${way}`}` };
+  }
+  if (what === 'add-hook') return { link: `${wayIn.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
+  return what === 'add-password' || wayIn === '' ? {} : { link: linkOf(wayIn, invited) };
 }
 
 /** @param wayIn what all links to the cluster have (keys/link.ts) */

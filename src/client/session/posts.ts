@@ -6,9 +6,10 @@
  * that shows which of them it has.
  */
 
-import { Command, type CommandOf } from '../../chat/commands';
+import { Command, type CommandOf, carriedBy } from '../../chat/commands';
 import type { SessionId } from '../../chat/ids';
 import { isPostedLine } from '../../chat/kinds';
+import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isService, nicksIn } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import type { Random } from '../../lib/prng';
@@ -29,6 +30,8 @@ const FOR_OTHER_LOG = 'it was written for another log of this cluster';
 const MAX_QUOTED_UNITS = 80;
 /** What a command takes on the wire besides its text. */
 const COMMAND_OVERHEAD_BYTES = 16;
+/** What a `once` or an `advance` takes besides the commands that it carries. */
+const CARRIER_BYTES = 96;
 /** What a group takes besides its commands. */
 const GROUP_OVERHEAD_BYTES = 128;
 /** The share of the balancer's limit that commands get. The rest is for questions and pings. */
@@ -447,6 +450,7 @@ export function refusalOf(
   command: Command,
   textBytes: number,
 ): { readonly code: string; readonly message: string } | undefined {
+  if (command.type === 'once' || command.type === 'advance') return refusalOfCarrier(command, textBytes);
   const name = namesIn(command).find((one) => one.length > MAX_NAME_UNITS || !one.isWellFormed());
   if (name !== undefined) {
     const code = 'room' in command ? 'bad-room' : 'bad-nick';
@@ -462,6 +466,14 @@ export function refusalOf(
     if (!text.isWellFormed()) return { code: 'bad-text', message: 'the text is not valid Unicode' };
   }
   return isPlainLine(command) ? undefined : refuseMalformed(command);
+}
+
+function refusalOfCarrier(command: CommandOf<'once' | 'advance'>, textBytes: number): ReturnType<typeof refusalOf> {
+  const carried = carriedBy(command);
+  const refusal = carried.map((one) => refusalOf(one, textBytes)).find(Boolean) ?? refuseMalformed(command);
+  // They travel in one frame.
+  if (refusal || carried.length < 2 || bytesOf(command) <= MAX_STRING_BYTES) return refusal;
+  return { code: 'text-too-long', message: `the answers have more than ${MAX_STRING_BYTES} bytes together` };
 }
 
 /** A server would refuse all commands that are sent together with one that does not match its description. */
@@ -481,6 +493,8 @@ const NO_SERVICES = {
 };
 
 function bytesOf(command: Command): number {
+  if (command.type === 'once' || command.type === 'advance')
+    return carriedBy(command).reduce((sum, one) => sum + bytesOf(one), CARRIER_BYTES);
   return [...namesIn(command), ...textsIn(command)].reduce(
     (sum, text) => sum + utf8Length(text),
     COMMAND_OVERHEAD_BYTES,

@@ -55,6 +55,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly outbox?: Pick<Outbox, 'saved'>;
   /** It opens no session, and only gets files by their ids. */
   readonly withoutSession?: boolean;
+  /** It gets the events after this position, and not only those from now on. */
+  readonly after?: number | undefined;
   /** A `snapshot` to go on from, for an owner that saves the session itself. */
   readonly resumed?: SavedSession | undefined;
 }
@@ -73,6 +75,8 @@ export class ClientSession {
   /** Whether an earlier process began the session and no server has welcomed it since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
+  /** Only the first welcome uses it: it means nothing in another log. */
+  private after: number;
   private watched: string | undefined;
   /** The latest edition of the news of presence. Somebody who shares several rooms is in the news of each. */
   private news: { readonly first: MessageOf<'presence'>; told?: Set<string> } | undefined;
@@ -103,6 +107,7 @@ export class ClientSession {
     const forget = (question: number) => this.questions.forget(question);
 
     this.spareNicks = [...spareNicks];
+    this.after = options.after ?? Number.POSITIVE_INFINITY;
     this.identity = new Identity(nick, options, resumed);
     this.link = new Link(cluster, endpoint, limits, random, out, options.isOnSharedLink);
     this.openAgain = new Retry(limits.resendMs, limits.resendMostMs, random);
@@ -457,7 +462,8 @@ export class ClientSession {
     }
     const readsOn = this.identity.onWelcome(welcome);
     this.identity.person = welcome.person;
-    if (!readsOn) this.reader.restart(position);
+    if (!readsOn) this.reader.restart(Math.min(position, this.after));
+    this.after = Number.POSITIVE_INFINITY;
     const { nick } = this.identity;
     this.link.onMajority(true, '');
     this.stage = 'reading';

@@ -118,9 +118,9 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     const told = notice(state.chat, `${event.nick} invites you to #${event.invitation}: Alt-G joins`);
     return withChat(state, onEvent(told, event));
   }
-  if (event.type === 'invited' && event.link !== undefined) {
+  if (event.type === 'invited' && (event.link ?? event.token) !== undefined) {
     return andThen(withChat(state, onEvent(state.chat, event)), (told) =>
-      withNotice(told, 'F3 lets you copy the link'),
+      withNotice(told, `F3 lets you copy the ${event.token ? 'token' : 'link'}`),
     );
   }
   if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) {

@@ -152,7 +152,10 @@ export function invitationWords({ what, nick }: Pick<InvitedEvent, 'what' | 'nic
 
 /** What to do with a new code. What has to be copied is on a line of its own. */
 export function invitationLines(invited: InvitedEvent): readonly string[] {
-  const { what, nick, code, link } = invited;
+  const { what, nick, code, link, token } = invited;
+  if (token) return [inertLine(`whoever has this token is ${nick}; it is shown only now`), token];
+  if (what === 'add-hook')
+    return [inertLine(`what is sent to this address is posted as ${nick}; it is shown only now`), link ?? ''];
   if (what === 'add-password') return [`log in to IRC as ${nick} with this password; it is shown only now`, code];
   const byCode = `synod chat --join ${code}`;
   if (link === undefined)

@@ -151,6 +151,10 @@ export class ClientRequests {
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
+    if (request.type !== 'read' && this.parts.chat.isHook(client.person)) {
+      const id = 'id' in request ? request.id : 0;
+      return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a hook reads nothing' });
+    }
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
@@ -291,7 +295,7 @@ export class ClientRequests {
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
     // A live client stays live. If it reads something again, an event was lost or the request came twice or late.
-    client.live ||= live;
+    client.live ||= live && !chat.isHook(client.person);
     this.tell(client, {
       type: 'page',
       after,

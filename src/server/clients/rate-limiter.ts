@@ -6,6 +6,7 @@
  * afterwards for the fan-out of commands (chat/work.ts).
  */
 import type { PersonKey, SessionId } from '../../chat/ids';
+import { COMMAND_BYTES } from '../../chat/work';
 import { TokenBucket } from '../../lib/rate';
 
 export interface RateLimits {
@@ -17,8 +18,6 @@ export interface RateLimits {
 
 /** A person may do as much as so many sessions. */
 export const SESSIONS_AT_FULL_RATE = 4;
-/** So many bytes cost a person as much as one command. */
-const COMMAND_BYTES = 2048;
 
 interface Account {
   readonly bucket: TokenBucket;

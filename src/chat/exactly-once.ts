@@ -1,0 +1,149 @@
+/**
+ * Two commands that carry others, for programs that keep nothing themselves (ADR 44). A session already makes each command count once.
+ * These do the same across sessions: `once` by a key, and `advance` by the position of a consumer.
+ */
+import { count, countTo, listOf, type Of, record, type Schema, textLike, typed } from '../lib/schema';
+import type { Request } from './apply';
+import type { CommandOf, PlainCommand } from './commands';
+import type { Refusal } from './events';
+import type { Result } from './feature';
+import { PersonKey } from './ids';
+import { MAX_ANSWERS, MAX_KEEP_MS } from './limits';
+import { ConsumerName } from './people';
+
+/** Made with a secret of the sender, so that it lets nobody guess a text that was erased. */
+const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
+
+/**
+ * Carries out `command`, unless the person has used `key` before: then the outcome is that of the first time. `request` stands for what
+ * was asked, and has to be the same. The key is remembered for `keepMs`, unless the command is refused.
+ */
+export function describeOnce<Inner>(command: Schema<Inner>) {
+  const fields = { key: Hash, request: Hash, keepMs: countTo(MAX_KEEP_MS), command };
+  return { ...typed('once', fields), type: 'once', isPublic: false } as const;
+}
+
+/**
+ * Moves a consumer from one position to a later one, and carries out its answers to what lies between. If the consumer is not at `from`,
+ * nothing is done. An answer that is refused is left out: the consumer moves all the same, and the outcome is that refusal.
+ */
+export function describeAdvance<Inner>(answer: Schema<Inner>) {
+  const fields = { consumer: ConsumerName, from: count, to: count, answers: listOf(answer, MAX_ANSWERS) };
+  return { ...typed('advance', fields), type: 'advance', isPublic: false } as const;
+}
+
+/** @returns why it was refused; or the position that it had the first time; undefined: it was carried out now */
+export function applyOnce(
+  { application, state, person }: Request,
+  { key, request, keepMs, command }: CommandOf<'once'>,
+  run: (command: PlainCommand) => Result,
+): Result | number {
+  const used = state.usedKeys.get(person.key, key, application.steady);
+  if (used) {
+    // Its text may be erased already, and the log has it again.
+    if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
+    return used.request === request ? used.position : KEY_REUSED;
+  }
+  const before = state.position;
+  const refusal = run(command);
+  if (refusal || keepMs === 0) return refusal;
+  const position = Math.min(state.position, before + 1);
+  state.useKey({ person: person.key, key, request, position, until: application.steady + keepMs });
+}
+
+const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used for another request; choose a new one' };
+
+export function applyAdvance(
+  { application, state, person }: Request,
+  { consumer: name, from, to, answers }: CommandOf<'advance'>,
+  run: (command: PlainCommand) => Result,
+): Result {
+  const found = person.consumers.find((one) => one.name === name);
+  if (found?.position !== from) {
+    if (answers.length > 0 && to <= state.lastErasure.position) state.unerased.hasCopies = true;
+    if (!found) return { code: 'no-such-consumer', message: `you have no consumer ${name}; add it first` };
+    return {
+      code: 'consumer-moved',
+      message: `${name} is at position ${found.position}, not ${from}; go on from there`,
+    };
+  }
+  if (to <= from || to > state.position)
+    return {
+      code: 'bad-position',
+      message: `${name} can move from ${from} to a later position, up to ${state.position}`,
+    };
+  state.setConsumers(
+    person,
+    person.consumers.map((one) => (one === found ? { name, position: to } : one)),
+  );
+  application.work.chargeCommands(person.key, answers.length - 1);
+  return answers.map(run).find((refusal) => refusal !== undefined);
+}
+
+// ---- The keys that were used --------------------------------------------------------------------------------------
+
+/** `position`: that of the command's outcome. `until`: on the log's steady clock. */
+export const UsedKey = record({ person: PersonKey, key: Hash, request: Hash, position: count, until: count });
+export type UsedKey = Of<typeof UsedKey>;
+
+/** The most keys of one person. One more replaces their oldest. */
+export const MAX_KEYS_OF_PERSON = 10_000;
+/** While there are so many in all, nobody gets more than their share. */
+export const MANY_KEYS = 100_000;
+export const SHARE_OF_KEYS = 100;
+/** Keys that have run out wait so long for a sweep, so that there are few. */
+const SWEEP_AFTER_MS = 3_600_000;
+
+/** Each person's keys are in the order of their use, also in a restored state. */
+export class UsedKeys {
+  size = 0;
+  private readonly byPerson = new Map<PersonKey, Map<string, UsedKey>>();
+
+  constructor(keys: readonly UsedKey[] = []) {
+    for (const key of keys) this.keep(key);
+  }
+
+  get all(): readonly UsedKey[] {
+    return [...this.byPerson.values()].flatMap((keys) => [...keys.values()]);
+  }
+
+  get(person: PersonKey, key: string, steady: number): UsedKey | undefined {
+    const used = this.byPerson.get(person)?.get(key);
+    return used && used.until >= steady ? used : undefined;
+  }
+
+  add(used: UsedKey): void {
+    const own = this.byPerson.get(used.person) ?? new Map<string, UsedKey>();
+    const most = this.size < MANY_KEYS ? MAX_KEYS_OF_PERSON : SHARE_OF_KEYS;
+    const replaced = own.get(used.key) ?? (own.size >= most ? own.values().next().value : undefined);
+    if (replaced) this.drop(replaced);
+    this.keep(used);
+  }
+
+  isSweepDue(steady: number): boolean {
+    for (const [oldest] of Array.from(this.byPerson.values(), (keys) => keys.values()))
+      if (oldest && oldest.until < steady - SWEEP_AFTER_MS) return true;
+    return false;
+  }
+
+  sweep(steady: number): void {
+    for (const keys of this.byPerson.values()) {
+      for (const used of keys.values()) {
+        if (used.until >= steady) break;
+        this.drop(used);
+      }
+    }
+  }
+
+  private keep(used: UsedKey): void {
+    this.byPerson.set(used.person, (this.byPerson.get(used.person) ?? new Map()).set(used.key, used));
+    this.size += 1;
+  }
+
+  private drop({ person, key }: UsedKey): void {
+    const keys = this.byPerson.get(person);
+    keys?.delete(key);
+    if (keys?.size === 0) this.byPerson.delete(person);
+    this.size -= 1;
+  }
+}

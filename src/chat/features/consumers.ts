@@ -1,0 +1,38 @@
+/** Consumers: how far a program has handled what it reads. `advance` moves one, together with its answers (exactly-once.ts). */
+import { count, text } from '../../lib/schema';
+import { command, feature, listed, query, type Result } from '../feature';
+import { ConsumerName, MAX_CONSUMERS } from '../people';
+
+/** It begins at the end of the log. One that exists stays where it is. */
+const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
+  const { consumers } = person;
+  if (consumers.some((one) => one.name === name)) return undefined;
+  if (consumers.length >= MAX_CONSUMERS)
+    return { code: 'list-full', message: `you have ${MAX_CONSUMERS} consumers, the most allowed; remove one first` };
+  state.setConsumers(person, [...consumers, { name, position: state.position }]);
+});
+
+const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
+  state.setConsumers(
+    person,
+    person.consumers.filter((one) => one.name !== name),
+  );
+  return undefined;
+});
+
+/** One's own, or the one with that name. `position`: of the last event that it has handled. */
+const list = query(
+  'consumers',
+  { name: text, position: count },
+  {
+    answer: ({ state, person, name }) =>
+      (state.people.get(person)?.consumers ?? []).filter((one) => name === '' || one.name === name),
+    words: (rows) =>
+      listed(
+        'your consumers',
+        rows.map(({ name, position }) => `${name}: at position ${position}`),
+      ),
+  },
+);
+
+export const consumers = feature({ commands: [addConsumer, removeConsumer], queries: [list] });

@@ -1,0 +1,36 @@
+/** What the state has of locks. `features/locks.ts` says what happens to them. */
+import { count, flag, listOf, type Of, record, text, textLike } from '../lib/schema';
+import { PersonKey } from './ids';
+
+/** How many claims a lock has at most, that of its holder included. */
+export const MAX_QUEUE = 32;
+
+/** In lower case. All rooms share these names, as there is only one `staging`. */
+export const LOCK_NAME = /^[a-z0-9][a-z0-9_.:/-]{0,63}$/;
+export const LockName = textLike(LOCK_NAME, "a lock's name");
+/** Tells the claims of one person apart. A program makes one up; that of a person is ''. */
+export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ and -');
+
+/** Somebody holds a lock, or waits for it. */
+export const Claim = record({
+  person: PersonKey,
+  id: ClaimId,
+  /** The key of the room in which it was asked for. */
+  room: text,
+  why: text,
+  /** The log's time when it began to wait, or to hold. */
+  since: count,
+  /** Greater than that of every earlier holder; 0 while it waits. */
+  fence: count,
+  /** It ends if it is not renewed for this long; 0: it does not end by itself. */
+  leaseMs: count,
+  /** The round in which it was last asked for or renewed. */
+  round: count,
+  /** Somebody else has ended it. Its program may still run, so it stays until its lease is over, and cannot be renewed. */
+  isRevoked: flag,
+});
+export type Claim = Of<typeof Claim>;
+
+/** The first claim holds it. A lock and its claims are replaced, never changed in place. */
+export const Lock = record({ name: LockName, claims: listOf(Claim, MAX_QUEUE) });
+export type Lock = Of<typeof Lock>;

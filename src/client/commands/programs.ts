@@ -1,0 +1,52 @@
+/** Commands for bots, webhooks and locks. */
+import { flag, text, withDefault } from '../../lib/schema';
+import { type Action, ask, bareNick, invite, ofRoom, post, problem } from './actions';
+import { type CommandEntry, type JsonForm, jsonForm } from './entry';
+
+export const PROGRAMS: readonly CommandEntry[] = [
+  {
+    name: 'lock',
+    usage: 'NAME [WHY]',
+    help: 'take a lock, such as staging, or wait in line for it',
+    action: (name, why, room) =>
+      ofRoom('locks', room, (place) =>
+        post({ type: 'lock', name, claim: '', room: place, text: why, leaseMs: 0, wait: true }),
+      ),
+  },
+  {
+    name: 'unlock',
+    usage: 'NAME',
+    help: 'give up a lock, or your place in its line; operators can end that of others',
+    action: (name) => post({ type: 'unlock', name, claim: '' }),
+  },
+  {
+    name: 'locks',
+    usage: '[NAME]',
+    help: 'list who holds which lock, and who waits',
+    action: (name) => ask({ type: 'query', what: 'locks', name }),
+    json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) => ask({ type: 'query', what: 'locks', name })),
+  },
+  entryOf('hook', 'list your webhooks; add gives an address that posts into this room'),
+  entryOf('bot', 'list your bots; add gives the token of a new one, which starts in this room'),
+];
+
+export const PROGRAMS_JSON: readonly JsonForm[] = (['add-bot', 'add-hook'] as const).map((type) =>
+  jsonForm(type, { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false) }, (fields) =>
+    invite({ type, ...fields }),
+  ),
+);
+
+function entryOf(name: 'bot' | 'hook', help: string): CommandEntry {
+  const action = (typed: string, _: string, room: string): Action => {
+    const [verb = '', who = '', more] = typed.split(/\s+/);
+    const [type, nick] = [`add-${name}`, bareNick(who)] as const;
+    if (verb === '') return ask({ type: 'query', what: `${name}s`, name: '' });
+    if (nick !== '' && !more) {
+      if (verb === 'add') return ofRoom(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
+      if (verb === 'renew') return invite({ type, nick, room: '', renew: true });
+      if (verb === 'remove') return post({ type: 'remove-bot', nick });
+    }
+    return problem(`/${name} takes add, renew or remove, and a NAME`);
+  };
+  return { name, usage: '[add|renew|remove NAME]', help, action };
+}
