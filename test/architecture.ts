@@ -110,8 +110,10 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'doors/web': {
     lib: 'all',
     doors: 'all',
-    client: ['session/balancers', 'session/transfers'],
-    chat: ['attachments'],
+    client: ['session/', 'commands/'],
+    chat: ['attachments', 'commands', 'limits', 'people', 'queries'],
+    keys: ['token'],
+    webhooks: 'all',
     wire: ['client', 'frames'],
     transport: 'types',
   },

@@ -2,7 +2,7 @@
  * Two commands that carry others, for programs that keep nothing themselves (ADR 44). A session already makes each command count once.
  * These do the same across sessions: `once` by a key, and `advance` by the position of a consumer.
  */
-import { count, countTo, listOf, type Of, record, type Schema, textLike, typed } from '../lib/schema';
+import { count, countTo, listOf, type Of, optional, record, type Schema, textLike, typed } from '../lib/schema';
 import type { Request } from './apply';
 import type { CommandOf, PlainCommand } from './commands';
 import type { Refusal } from './events';
@@ -16,10 +16,11 @@ const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
 
 /**
  * Carries out `command`, unless the person has used `key` before: then the outcome is that of the first time. `request` stands for what
- * was asked, and has to be the same. The key is remembered for `keepMs`, unless the command is refused.
+ * was asked, and has to be the same. The key is remembered for `keepMs`, unless the command is refused. `alias` is another key
+ * that counts as well if it was used, but is not remembered.
  */
 export function describeOnce<Inner>(command: Schema<Inner>) {
-  const fields = { key: Hash, request: Hash, keepMs: countTo(MAX_KEEP_MS), command };
+  const fields = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countTo(MAX_KEEP_MS), command };
   return { ...typed('once', fields), type: 'once', isPublic: false } as const;
 }
 
@@ -35,10 +36,10 @@ export function describeAdvance<Inner>(answer: Schema<Inner>) {
 /** @returns why it was refused; or the position that it had the first time; undefined: it was carried out now */
 export function applyOnce(
   { application, state, person }: Request,
-  { key, request, keepMs, command }: CommandOf<'once'>,
+  { key, alias = key, request, keepMs, command }: CommandOf<'once'>,
   run: (command: PlainCommand) => Result,
 ): Result | number {
-  const used = state.usedKeys.get(person.key, key, application.steady);
+  const used = state.usedKeys.get(person.key, key, application.steady) ?? state.usedKeys.get(person.key, alias, application.steady);
   if (used) {
     // Its text may be erased already, and the log has it again.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;

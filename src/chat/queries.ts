@@ -21,7 +21,7 @@ export type Answer = { [What in QueryKind]: { readonly what: What; readonly rows
 const BY_NUMBER = numbered(
   FEATURES.map(({ queries }) => queries as readonly unknown[] as QueryDescription<QueryKind, Fields>[]),
 );
-const QUERIES = new Map([...BY_NUMBER.values()].map((one) => [one.what, one]));
+export const QUERIES = new Map([...BY_NUMBER.values()].map((one) => [one.what, one]));
 
 export const QueryKind = textLike(
   new RegExp(`^(${[...QUERIES.keys()].join('|')})$`),

@@ -16,6 +16,7 @@ import { PERSONAL_DOOR, sharedDoor } from '../doors/doorkeeper';
 import type { FrontEvent } from '../doors/front';
 import { ircService } from '../doors/irc/service';
 import { DoorLink } from '../doors/link';
+import { ApiService } from '../doors/web/api/service';
 import type { FileDoor } from '../doors/web/files';
 import { pageService } from '../doors/web/page-link';
 import { Worker } from '../doors/worker';
@@ -69,10 +70,11 @@ export async function work(flags: DoorFlags): Promise<number> {
     log: logOf('door'),
   });
   const page = pageService(link, limits.clientIntake.frameBytes);
-  const worker = new Worker({ irc, page }, thisMachine.timers, (steps, onSent) => process.send?.(steps, onSent));
+  const http = new ApiService(link, logOf('door'));
+  const worker = new Worker({ irc, page, http }, thisMachine.timers, (steps, onSent) => process.send?.(steps, onSent));
   process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
   const ready: Ready = {
-    filePort: flags.webPort === undefined ? undefined : await serveFiles(link, url, irc.sessionOf),
+    filePort: flags.webPort === undefined ? undefined : await serveFiles(link, url, irc.sessionOf, http),
   };
   process.send?.(ready, () => {});
   if (isWatched(flags)) sendPulses(link);
@@ -95,7 +97,7 @@ function withOwnUrl(target: Target, { webPort, tlsCert }: DoorFlags): Target {
 }
 
 /** The client for files connects with the first request. @returns the port */
-async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['sessionOf']): Promise<number> {
+async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['sessionOf'], api: ApiService): Promise<number> {
   let client: Client | undefined;
   const signer = signerOfKey(newKey());
   const transfers = () => {
@@ -111,8 +113,13 @@ async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['s
     return client.transfers;
   };
   const log = logOf('door');
-  const server = await import('../doors/web/file-server');
-  return server.serveFiles({ transfers, sessionOf, url, timers: thisMachine.timers }, (text) => log.warn(text));
+  const [server, { fileRoutes }, { uploadRoute }] = await Promise.all([
+    import('../doors/web/file-server'),
+    import('../doors/web/files'),
+    import('../doors/web/api/upload'),
+  ]);
+  const routes = fileRoutes({ transfers, sessionOf, url, timers: thisMachine.timers }).route('/', uploadRoute(api, url));
+  return server.serveFiles(routes, (text) => log.warn(text));
 }
 
 /**

@@ -11,8 +11,8 @@
  */
 import type { Timers } from '../lib/machine';
 
-/** What the lines of a client are: IRC, or those of our own page. */
-export type Protocol = 'irc' | 'page';
+/** What the lines of a client are: IRC, those of our own page, or one HTTP request. */
+export type Protocol = 'irc' | 'page' | 'http';
 
 /** The connection to a client, whatever carries its lines: TCP, TLS or a WebSocket. */
 export interface ClientSocket {
@@ -30,6 +30,8 @@ export interface ClientSocket {
   setAdmitted(isAdmitted: boolean): void;
   /** Closes after everything is sent. */
   close(): void;
+  /** The front holds nothing of this client any more. That may be long after it has closed. */
+  onDone?(): void;
 }
 
 /** What a client's socket reports. */
@@ -44,7 +46,8 @@ export interface SocketHandlers {
 
 /** What the front tells the worker about the connection with this id. */
 export type FrontEvent = { readonly id: number } & (
-  | ({ readonly type: 'open'; readonly address: string; readonly protocol: Protocol } & Saved)
+  /** `isHandedOver`: an earlier worker has had it. */
+  | ({ readonly type: 'open'; readonly address: string; readonly protocol: Protocol; readonly isHandedOver?: boolean } & Saved)
   /** A character for each byte; '': the line was too long. */
   | { readonly type: 'line'; readonly line: string }
   /** The system has taken the lines of one more step. */
@@ -92,6 +95,7 @@ interface Held {
   progress: Progress | undefined;
   isPaused: boolean;
   isDeaf: boolean;
+  isHandedOver: boolean;
   lostWorkers: number;
   closed: FrontEvent | undefined;
 }
@@ -120,6 +124,7 @@ export class Front {
       progress: undefined,
       isPaused: false,
       isDeaf: false,
+      isHandedOver: false,
       lostWorkers: 0,
       closed: undefined,
     };
@@ -148,8 +153,8 @@ export class Front {
   /** A worker is ready. The one before it must be gone. */
   onWorker(worker: ToWorker): void {
     this.worker = worker;
-    for (const [id, { socket, state, progress, lines, isDeaf, closed }] of this.held) {
-      this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state, progress });
+    for (const [id, { socket, state, progress, lines, isDeaf, isHandedOver, closed }] of this.held) {
+      this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state, progress, isHandedOver });
       if (isDeaf) this.tell({ type: 'deaf', id });
       for (const line of lines) this.tell({ type: 'line', id, line });
       if (closed) this.tell(closed);
@@ -160,9 +165,9 @@ export class Front {
   onWorkerGone(how: 'replaced' | 'failed'): void {
     this.worker = undefined;
     this.events = [];
-    if (how === 'replaced') return;
     for (const [id, held] of this.held) {
-      if (held.lines.length > 0) held.lostWorkers += 1;
+      held.isHandedOver = true;
+      if (how === 'failed' && held.lines.length > 0) held.lostWorkers += 1;
       if (held.lostWorkers < MOST_WORKERS) continue;
       this.held.delete(id);
       dismiss(held.socket, 'this door has a fault, and your last lines were not carried out');
@@ -197,6 +202,7 @@ export class Front {
     if (stage === 'gone') {
       this.held.delete(id);
       if (!held.closed) socket.close();
+      socket.onDone?.();
     } else if (held.isPaused && held.lines.length <= MANY_LINES / 2) {
       held.isPaused = false;
       this.timers.after(FLOOD_PAUSE_MS, () => socket.resume());
@@ -216,4 +222,5 @@ export class Front {
 function dismiss(socket: ClientSocket, reason: string): void {
   if (socket.farewell) socket.send([socket.farewell(reason)]);
   socket.close();
+  socket.onDone?.();
 }

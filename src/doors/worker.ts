@@ -23,7 +23,8 @@ export interface Handler {
 
 /** Serves all clients of one protocol. */
 export interface Service {
-  open(address: string, output: Output): Handler;
+  /** @param isHandedOver whether an earlier worker has had this client */
+  open(address: string, output: Output, isHandedOver: boolean): Handler;
   /** Resolves when the log has the last lines of each client, and how far it got. */
   onFrontGone?(): Promise<unknown>;
 }
@@ -72,14 +73,14 @@ export class Worker {
     await Promise.all(Object.values(this.services).map((service) => service.onFrontGone?.()));
   }
 
-  private open({ id, address, protocol, state, progress }: Extract<FrontEvent, { type: 'open' }>): void {
+  private open({ id, address, protocol, state, progress, isHandedOver = false }: Extract<FrontEvent, { type: 'open' }>): void {
     const output = new Output((canWait) => {
       this.wake(id);
       if (canWait) return;
       if (this.changed.size === 0) this.timers.soon(() => this.sendSteps());
       this.changed.set(id, connection);
     });
-    const connection = this.services[protocol].open(address, output);
+    const connection = this.services[protocol].open(address, output, isHandedOver);
     this.connections.set(id, connection);
     this.giveTurn(id, connection);
     if (state !== '') connection.resume(state, progress);

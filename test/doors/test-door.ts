@@ -9,6 +9,7 @@ import { Front } from '../../src/doors/front';
 import { type IrcOptions, ircService } from '../../src/doors/irc/service';
 import { ircOverWebSocket } from '../../src/doors/irc/sockets';
 import { DoorLink } from '../../src/doors/link';
+import { ApiService } from '../../src/doors/web/api/service';
 import { pageService } from '../../src/doors/web/page-link';
 import { Worker } from '../../src/doors/worker';
 import { type Machine, thisMachine } from '../../src/lib/machine';
@@ -43,6 +44,7 @@ export class TestDoor {
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
   worker: Worker | undefined;
+  api: ApiService | undefined;
   /** Of the next worker. */
   password = '';
   /** Whether whoever does not log in is a guest. This cluster takes none. */
@@ -142,7 +144,8 @@ export class TestDoor {
       machine,
       log: cluster.log,
     };
-    const services = { irc: ircService(options), page: pageService(fixed, 0) };
+    this.api = new ApiService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => 'http://door/#' }, cluster.log);
+    const services = { irc: ircService(options), page: pageService(fixed, 0), http: this.api };
     const worker = new Worker(services, machine.timers, (steps, onSent) => {
       messages += 1;
       const dies = messages === death?.message;

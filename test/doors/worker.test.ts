@@ -13,7 +13,7 @@ function withSleeper() {
     outputs.push(output);
     return { output, tick, restMs: 60_000, onLine: () => {} } as unknown as Handler;
   };
-  const worker = new Worker({ irc: { open }, page: { open } }, systemTimers, () => {});
+  const worker = new Worker({ irc: { open }, page: { open }, http: { open } }, systemTimers, () => {});
   worker.onEvents([{ type: 'open', id: 1, address: '', protocol: 'irc', state: '' }]);
   const ticksIn = (ms: number) => {
     tick.mockClear();

@@ -70,7 +70,7 @@ export interface JsonRequest {
 export const MAX_ID_UNITS = 256;
 const MAX_QUOTED_UNITS = 32;
 
-const JSON_FORMS: readonly JsonForm[] = [
+export const JSON_FORMS: readonly JsonForm[] = [
   jsonForm(
     'post',
     { text, room: optional(text), action: optional(flag), notice: optional(flag), target: optional(countFrom(1)) },

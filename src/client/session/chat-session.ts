@@ -18,7 +18,7 @@ import type { Question } from './questions';
 import type { SavedSession } from './saved-session';
 import type { FileToSend } from './transfers';
 
-export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code'>;
+export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code' | 'after'>;
 
 type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ? 'answer' : Type;
 export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;
@@ -52,7 +52,7 @@ export class ChatSession {
   private onOpened: (how: WelcomeEvent | ErrorEvent) => void = () => {};
   private onEnded: (why: ErrorEvent) => void = () => {};
   /** The last error that no command or question caused. */
-  private problem: ErrorEvent = ENDED;
+  problem: ErrorEvent = ENDED;
 
   /** @param hooks `onEvent` gets everything that is not an outcome, and no own lines that `say` posted */
   constructor(

@@ -1,28 +1,31 @@
 /**
  * Only the worker of a door reaches the cluster. So it serves the files, at a port of this machine, and the front passes requests for
- * them on. That port needs no guard: each address of a file or an upload has its own secret.
+ * them on. That port needs no guard: each request has a secret of its own.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
-import { type FileDoor, fileRoutes } from './files';
+import { addressOf } from '../addresses';
+import type { Hono } from 'hono';
 import { createRoutes, listenerFor } from './routes';
 
+/** Tells the worker where a request comes from. */
+export const SENDER_HEADER = 'synod-sender';
 const HOST = '127.0.0.1';
 /** A transfer that stands still for this long is ended, milliseconds. */
 const IDLE_MS = 120_000;
 
 /** In the worker. @returns the port */
-export async function serveFiles(door: FileDoor, warn: (text: string) => void): Promise<number> {
-  const listener = listenerFor(createRoutes(fileRoutes(door), warn));
+export async function serveFiles(routes: Hono, warn: (text: string) => void): Promise<number> {
+  const listener = listenerFor(createRoutes(routes, warn));
   const server = createServer({ requestTimeout: 0 }, listener).on('checkContinue', listener).setTimeout(IDLE_MS);
   await once(server.listen(0, HOST), 'listening');
   return (server.address() as AddressInfo).port;
 }
 
 export function isForWorker({ url = '' }: IncomingMessage): boolean {
-  return /^\/(files|upload)\/[!-~]*$/.test(url);
+  return /^\/(?:(?:files|upload)\/[!-~]*|api\/upload(?:\?[!-~]*)?)$/.test(url);
 }
 
 /**
@@ -40,6 +43,7 @@ export function passToWorker(port: number | undefined, incoming: IncomingMessage
   const { method, url: path } = incoming;
   const { expect, ...all } = incoming.headers;
   const { connection, upgrade, 'transfer-encoding': chunked, ...headers }: OutgoingHttpHeaders = all;
+  headers[SENDER_HEADER] = addressOf(incoming.socket);
   if (method === 'POST') headers.expect = '100-continue';
   else delete headers['content-length'];
   const passed = request({ host: HOST, port, method, path, headers, agent: false }, (answer) => {

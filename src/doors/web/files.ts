@@ -6,7 +6,7 @@ import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
 import { DOWNLOAD, safeName, urlOfFile } from '../../chat/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
-import { type Content, TransferError, type Transfers } from '../../client/session/transfers';
+import { type Content, type FileToSend, TransferError, type Transfers } from '../../client/session/transfers';
 import type { Timers } from '../../lib/machine';
 
 export interface FileDoor {
@@ -105,27 +105,35 @@ export function rangeOf(header: string | undefined, size: number): readonly [num
 
 /** The file waits an hour for its link to be posted. */
 async function receive(context: Context, { sessionOf, url }: FileDoor): Promise<Response> {
-  const { headers, body, signal } = context.req.raw;
+  const { headers, signal } = context.req.raw;
   const session = sessionOf(context.req.param('token') ?? '');
   if (!session) throw new TransferError('ended', 'this address has ended with its IRC connection; connect again');
-  const length = headers.get('content-length') ?? '';
-  if (!/^\d{1,15}$/.test(length))
-    return context.text('say how long the file is, with Content-Length\n', 411, FOR_ANY_SITE);
+  const body = bodyOf(context);
+  if (!body) return context.text(`${NEEDS_LENGTH}\n`, 411, FOR_ANY_SITE);
   const name = nameIn(headers.get('content-disposition') ?? '');
-  const next = inParts(body);
-  const read = (offset: number, length: number) => {
-    // The servers have room for the file, so its sender may begin.
-    if (offset === 0) (context.env as HttpBindings).outgoing.writeContinue();
-    return next(length);
-  };
   let id = '';
-  const file = { room: '', name, bytes: Number(length), read };
+  const file = { room: '', name, ...body };
   const onStep = (step: { readonly file: string }) => {
     id = step.file;
   };
   const outcome = await session.upload(file, onStep, signal);
   if (outcome.type === 'error') throw new TransferError(outcome.code, outcome.message);
   return context.body(null, 201, { ...FOR_ANY_SITE, location: urlOfFile(url, { id, name }) });
+}
+
+export const NEEDS_LENGTH = 'say how long the file is, with Content-Length';
+
+/** The body of a request as the content of a file; undefined: its length is not known. */
+export function bodyOf(context: Context): Pick<FileToSend, 'bytes' | 'read'> | undefined {
+  const length = context.req.header('content-length') ?? '';
+  if (!/^\d{1,15}$/.test(length)) return undefined;
+  const next = inParts(context.req.raw.body);
+  const read = (offset: number, bytes: number) => {
+    // The servers have room for the file, so its sender may begin.
+    if (offset === 0) (context.env as HttpBindings).outgoing.writeContinue();
+    return next(bytes);
+  };
+  return { bytes: Number(length), read };
 }
 
 /** The name in a Content-Disposition (RFC 6266). Some clients write UTF-8 into it as it is. */

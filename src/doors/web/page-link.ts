@@ -13,7 +13,7 @@ import { createClientCodec } from '../../wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../wire/frames';
 import type { ClusterLink } from '../cluster-link';
 import type { Output } from '../output';
-import { remember } from '../remember';
+import { LoginThrottle } from '../login-throttle';
 import type { Handler, Service } from '../worker';
 
 /** What a page needs to know to be a client. */
@@ -43,30 +43,6 @@ const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
 const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Pages get the same payload, one after the other. */
 const payloadText = rememberingLast(toBase64);
-
-/** How often keys that the door does not know may try in vain from one address. Each try is a guess of a code, and an entry in the log. */
-const TRIES_PER_SECOND = 5;
-const TRIES_AT_ONCE = 200;
-
-/** Slows down devices that have not been in before. */
-export class LoginThrottle {
-  private readonly isKnown = new Map<string, boolean>();
-  private readonly tries = new Map<string, TokenBucket>();
-
-  mayTry(key: string, address: string, nowMs: number): boolean {
-    if (this.isKnown.get(key)) return true;
-    const tries = this.tries.get(address) ?? new TokenBucket(TRIES_PER_SECOND, TRIES_AT_ONCE, nowMs);
-    remember(this.tries, address, tries);
-    return tries.take(1, nowMs);
-  }
-
-  onOutcome(key: string, address: string, isIn: boolean): void {
-    // A whole team may have one address, and a new worker knows nobody.
-    if (isIn && !this.isKnown.has(key)) this.tries.get(address)?.giveBack(1);
-    if (isIn) remember(this.isKnown, key, true);
-    else this.isKnown.delete(key);
-  }
-}
 
 export function pageService(link: ClusterLink, frameBytes: number): Service {
   const door = { ...link, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };

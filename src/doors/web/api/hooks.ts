@@ -1,0 +1,90 @@
+/**
+ * Incoming webhooks (ADR 43). Most senders never try again, so a request is posted even if its sender has left. Those that do try
+ * again send the same body, and no key. So while a body has no answer, and for a minute after its line, it is that line.
+ */
+import type { AckEvent, ErrorEvent } from '../../../client/session/events';
+import type { Machine } from '../../../lib/machine';
+import { readWebhook } from '../../../webhooks/read';
+import { type Answer, badRequest, type Problem, problem } from './answers';
+import { BAD_TOKEN, Caller, type Callers } from './callers';
+import { type Exchange, HOLD_MS, type Request } from './exchange';
+import { keyOf } from './operations';
+
+const SAME_LINE_MS = 60_000;
+/** After waiting so long, a sender may have tried another door. */
+const IMPATIENT_MS = 3000;
+
+const NO_HOOK: Problem = { code: 'not-found', message: 'there is no such hook; it may have been removed' };
+const HELD: Problem = {
+  code: 'unavailable',
+  message: `too few servers have answered within ${HOLD_MS / 1000} s; this door posts the line as soon as it can`,
+};
+
+type Outcome = Promise<AckEvent | ErrorEvent | Problem>;
+
+export class Hooks {
+  /** The posts whose senders have left without an answer, by the hash of their body. */
+  private readonly unanswered = new Map<string, Outcome>();
+
+  constructor(
+    private readonly callers: Callers,
+    private readonly machine: Machine,
+    private readonly textBytes: number,
+  ) {}
+
+  async serve(token: string, request: Request, exchange: Exchange): Promise<Answer | undefined> {
+    const { body } = request;
+    const caller = this.callers.admit(token, exchange.address, body.length);
+    if (!(caller instanceof Caller)) return refusal(caller);
+    exchange.lateProblem = HELD;
+    const hash = caller.hashOf('body', body);
+    // A key says better which requests are the same.
+    const hasKey = request.idempotencyKey !== undefined;
+    const earlier = hasKey ? undefined : this.unanswered.get(hash);
+    if (earlier) {
+      const left = new Promise<undefined>((resolve) => exchange.whenLeft(() => resolve(undefined)));
+      return caller.during(body.length, () => Promise.race([earlier.then(answerTo), left]));
+    }
+    const outcome = caller.during(body.length, () => this.post(caller, request, hash));
+    if (!hasKey) exchange.whenLeft(() => this.remember(hash, outcome));
+    return answerTo(await outcome);
+  }
+
+  private async post(caller: Caller, request: Request, hash: string): Outcome {
+    const { clock } = this.machine;
+    const sinceMs = clock.monotonicMs();
+    // Strangers must not make the door read their bodies.
+    const ended = await caller.served();
+    if (ended) return ended;
+    const read = readWebhook(request.body, request.contentType, this.textBytes);
+    if ('problem' in read) return badRequest(read.problem);
+    // The key of the request makes it count once if a worker dies. That of the body does so at another door.
+    const own = caller.hashOf('request', request.id);
+    const mayComeAgain = clock.monotonicMs() - sinceMs >= IMPATIENT_MS;
+    const keys = keyOf(request, caller) ?? {
+      key: mayComeAgain ? hash : own,
+      alias: mayComeAgain ? own : hash,
+      keepMs: SAME_LINE_MS,
+    };
+    if ('code' in keys) return keys;
+    const command = { type: 'say', room: '', text: read.text, kind: 'message' } as const;
+    return caller.session.post({ type: 'once', ...keys, request: hash, command });
+  }
+
+  private remember(hash: string, outcome: Outcome): void {
+    const forget = () => this.unanswered.get(hash) === outcome && this.unanswered.delete(hash);
+    this.unanswered.set(hash, outcome);
+    outcome.then((how) => ('code' in how ? forget() : this.machine.timers.after(SAME_LINE_MS, forget)), forget);
+  }
+}
+
+/** Alertmanager wants exactly these two letters. */
+function answerTo(outcome: Awaited<Outcome>): Answer {
+  if ('code' in outcome) return refusal(outcome);
+  return { status: 200, headers: { 'content-type': 'text/plain', 'synod-position': String(outcome.position) }, body: 'ok' };
+}
+
+function refusal(why: Problem): Answer {
+  if (why.code === 'not-in-room') return problem({ ...why, message: 'this hook is no longer in a room; add a new one' });
+  return problem(why === BAD_TOKEN ? NO_HOOK : why);
+}

@@ -1,0 +1,277 @@
+/**
+ * All that the API can do. Each command and query of a feature is an operation without any code here, and so is each question of `--json`.
+ * The OpenAPI document is made from this table.
+ */
+import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
+import { MAX_ANSWERS, MAX_KEEP_MS } from '../../../chat/limits';
+import { ConsumerName } from '../../../chat/people';
+import { QUERIES } from '../../../chat/queries';
+import { type Action, invite, post } from '../../../client/commands/actions';
+import type { JsonForm } from '../../../client/commands/entry';
+import { JSON_FORMS } from '../../../client/commands/input';
+import { findCommand } from '../../../client/commands/table';
+import type { AckEvent, ErrorEvent } from '../../../client/session/events';
+import { count, type Fields, flag, fromJson, listOf, optional, record, SchemaError, text, type ValuesOf, withDefault } from '../../../lib/schema';
+import { badRequest, detailsOf, type Problem } from './answers';
+import type { Caller } from './callers';
+import type { Request } from './exchange';
+import { type JsonSchema, objectOf } from './json-schema';
+
+type Values = Readonly<Record<string, unknown>>;
+type Outcome = AckEvent | ErrorEvent;
+
+export interface Call {
+  readonly caller: Caller;
+  /** Posts a command, with the Idempotency-Key of the request. */
+  post(command: PlainCommand): Promise<Outcome>;
+}
+
+export interface Operation {
+  readonly method: 'GET' | 'POST';
+  /** It is at `/api/NAME`. */
+  readonly name: string;
+  readonly summary: string;
+  /** In the query of a GET, in the JSON of a POST. */
+  readonly fields: Fields;
+  /** Fields that `run` checks itself. */
+  readonly more?: Readonly<Record<string, JsonSchema>>;
+  readonly takesKey?: true;
+  readonly result: JsonSchema;
+  /** @throws SchemaError */
+  run(call: Call, values: Values): Promise<{ readonly result: object } | Problem>;
+}
+
+/** The checked fields of a JSON object. @throws SchemaError also for a field that is not described */
+export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Values {
+  if (typeof given !== 'object' || given === null || Array.isArray(given)) throw new SchemaError('a JSON object is needed');
+  const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
+  if (other === undefined) return { ...given, ...fromJson(fields, given) };
+  const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
+  throw new SchemaError(`unknown field ${other.slice(0, 32).toWellFormed()}; allowed: ${allowed}`);
+}
+
+export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
+
+/** The key of a `once` for this request; undefined: it has no Idempotency-Key. */
+export function keyOf({ idempotencyKey }: Request, caller: Caller): { key: string; keepMs: number } | Problem | undefined {
+  if (idempotencyKey === undefined) return undefined;
+  if (!KEY_PATTERN.test(idempotencyKey)) return badRequest('Idempotency-Key has to be 1 to 255 characters of ASCII');
+  return { key: caller.hashOf('key', idempotencyKey), keepMs: MAX_KEEP_MS };
+}
+
+function formOf(type: string): JsonForm {
+  return JSON_FORMS.find((form) => form.type === type) as JsonForm;
+}
+
+function actionOf(form: Pick<JsonForm, 'action'>, values: Values): Action {
+  return form.action(values, typeof values.room === 'string' ? values.room : '');
+}
+
+function commandOf(form: Pick<JsonForm, 'action'>, values: Values): PlainCommand {
+  const action = actionOf(form, values);
+  if (action.type !== 'command') throw new SchemaError('room has to name a room');
+  return action.command as PlainCommand;
+}
+
+// ---- Commands -----------------------------------------------------------------------------------------------------
+
+const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, room: text } };
+
+/** @param then adds to the result, which has the `position` of the command in the log */
+function command(
+  form: JsonForm,
+  summary = findCommand(form.type)?.help ?? `the command ${form.type} of the chat`,
+  added: Fields = {},
+  then?: (caller: Caller, values: Values, position: number) => Promise<object | Problem>,
+): Operation {
+  const run: Operation['run'] = async (call, values) => {
+    const outcome = await call.post(commandOf(form, values));
+    if (outcome.type === 'error') return outcome;
+    const { position } = outcome;
+    const more = (await then?.(call.caller, values, position)) ?? {};
+    return 'code' in more ? more : { result: { position, ...more } };
+  };
+  const { type: name, fields } = form;
+  return { method: 'POST', name, summary, fields, takesKey: true, result: objectOf({ position: count, ...added }), run };
+}
+
+/** A line that was posted earlier under the same key has to be looked up. */
+async function indexOf({ indexes, session }: Caller, { room }: Values, position: number): Promise<object> {
+  const index = indexes.get(position);
+  if (index !== undefined) return { index };
+  const place = await session.ask({ type: 'place', room: room as string, time: 0, position });
+  return place.type === 'place' ? { index: place.index } : {};
+}
+
+async function claimOf({ session }: Caller, values: Values): Promise<object | Problem> {
+  const rows = await session.query('locks', values.name as string);
+  if (!rows) return { code: 'unconfirmed', message: 'the claim is made, but its state is not known; ask again' };
+  const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
+  return { holds: own?.holds ?? false, fence: own?.fence ?? 0 };
+}
+
+const CLAIM = { holds: flag, fence: count };
+const WITH_CLAIM: Readonly<Record<string, string>> = {
+  lock: 'take a lock, or wait in line for it; with leaseMs the claim ends unless it is renewed',
+  renew: 'begin the time of a lease anew',
+};
+
+const READ: JsonForm = {
+  type: 'read',
+  fields: { room: text, index: count },
+  action: (values) => post({ type: 'read', ...values } as PlainCommand),
+};
+
+const COMMANDS = [
+  command(POST, 'post a line in a room, or to @nick; target is the index of a line that it answers', { index: optional(count) }, indexOf),
+  command(READ, 'say that you have read a room up to a line'),
+  ...PUBLIC_COMMANDS.map(({ type }) =>
+    type in WITH_CLAIM ? command(formOf(type), WITH_CLAIM[type], CLAIM, claimOf) : command(formOf(type)),
+  ),
+];
+
+// ---- Consumers ----------------------------------------------------------------------------------------------------
+
+const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
+const STEP = { consumer: ConsumerName, from: count, to: count };
+/** With these, the consumer has not moved, or nobody knows. */
+const NOT_MOVED = ['consumer-moved', 'no-such-consumer', 'bad-position', 'unconfirmed', 'ended', 'session-gone', 'not-posted'];
+
+function answerOf(given: unknown): AnswerCommand {
+  const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
+  if (!form) throw new SchemaError(`the type of an answer has to be one of ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`);
+  return commandOf(form, valuesOf(form.fields, given, { type: true })) as AnswerCommand;
+}
+
+const ADVANCE: Operation = {
+  method: 'POST',
+  name: 'advance',
+  summary: 'move a consumer past the events that it has handled, and give its answers to them, in one step',
+  fields: STEP,
+  more: {
+    answers: {
+      type: 'array',
+      maxItems: MAX_ANSWERS,
+      items: {
+        oneOf: ANSWER_FORMS.map(({ type, fields }) => ({
+          ...objectOf(fields, { type: { const: type } }),
+          additionalProperties: false,
+        })),
+      },
+    },
+  },
+  result: objectOf({ refused: optional(record({ title: text, status: count, detail: text, code: text })) }),
+  async run({ caller }, { answers, ...step }) {
+    if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
+      throw new SchemaError(`answers has to be a list of at most ${MAX_ANSWERS}`);
+    const advance = { type: 'advance', ...(step as ValuesOf<typeof STEP>), answers: answers.map(answerOf) } as const;
+    const unsendable = caller.refusalOf(advance);
+    if (unsendable) return unsendable;
+    const outcome = await caller.session.post(advance);
+    if (outcome.type === 'ack') return { result: {} };
+    return NOT_MOVED.includes(outcome.code) ? outcome : { result: { refused: detailsOf(outcome) } };
+  },
+};
+
+// ---- Links, passwords and tokens ----------------------------------------------------------------------------------
+
+/** Each makes a new secret, so none takes an Idempotency-Key. */
+function invitation(form: JsonForm, summary: string): Operation {
+  const run: Operation['run'] = async ({ caller }, values) => {
+    const action = actionOf(form, values) as Extract<Action, { readonly type: 'invite' }>;
+    const outcome = await caller.session.invite(action.invitation);
+    if (outcome.type === 'error') return outcome;
+    const { nick, code, link, token } = outcome;
+    return { result: { nick, code, link, token } };
+  };
+  const result = objectOf({ nick: text, code: text, link: optional(text), token: optional(text) });
+  return { method: 'POST', name: form.type, summary, fields: form.fields, result, run };
+}
+
+function ownSecret(type: 'add-password' | 'add-token'): JsonForm {
+  return { type, fields: { name: withDefault(text, '') }, action: ({ name }) => invite({ type, name: name as string }) };
+}
+
+const INVITATIONS = [
+  invitation(formOf('invite-person'), 'make a link for somebody new'),
+  invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
+  invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
+  invitation(formOf('add-hook'), 'make a webhook and its address; with renew, a new address for one that exists'),
+  invitation({ type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) }, 'make a link for a new device of yours'),
+  invitation(ownSecret('add-password'), 'make a password for IRC'),
+  invitation(ownSecret('add-token'), 'make one more token of your own'),
+];
+
+// ---- Questions ----------------------------------------------------------------------------------------------------
+
+/** A line or another event, as in `--json`. It has more fields than these. */
+export const EVENT = { type: text, position: count, room: text, index: count, nick: text, text, time: count };
+const LINES = listOf(record(EVENT));
+
+function question(type: string, summary: string, result: Fields, needed: Fields = {}): Operation {
+  const form = formOf(type);
+  const run: Operation['run'] = async ({ caller }, values) => {
+    const action = actionOf(form, values);
+    if (action.type !== 'ask') throw new SchemaError('room has to name a room');
+    const answer = await caller.session.ask(action.question);
+    if (answer.type === 'error') return answer;
+    const { type: _, id, ...rest } = answer;
+    return { result: rest };
+  };
+  return { method: 'GET', name: type, summary, fields: { ...form.fields, ...needed }, result: objectOf(result), run };
+}
+
+const ROOM = { room: text };
+const QUESTIONS = [
+  question('history', 'lines before an index, or the latest ones', { lines: LINES, more: flag }, ROOM),
+  question('thread', 'a line with all that it answers, and all answers to it', { lines: LINES, more: flag }, ROOM),
+  question('search', 'lines with these words, in one room or in all', { lines: LINES, before: count }),
+  question('inbox', 'mentions of you, and unread conversations', { lines: LINES }),
+  question('place', 'the first line at or after a time', { index: count }, ROOM),
+  question('why', 'how the servers agreed on a line', { position: count, round: count }, ROOM),
+  question('cluster', 'how the servers are', { server: count, leader: count }),
+];
+
+const QUERY_OPERATIONS = Array.from(
+  QUERIES.values(),
+  ({ what, row }): Operation => ({
+    method: 'GET',
+    name: what,
+    summary: `the query ${what} of the chat; name is the room, person or thing that is asked about`,
+    fields: { name: withDefault(text, '') },
+    result: objectOf({ rows: listOf(record(row)) }),
+    async run({ caller }, { name }) {
+      const answer = await caller.session.ask({ type: 'query', what, name: name as string });
+      if (answer.type === 'error') return answer;
+      // The session has an event of its own for read markers.
+      return { result: { rows: answer.rows ?? (answer as { markers?: unknown }).markers } };
+    },
+  }),
+);
+
+const ME: Operation = {
+  method: 'GET',
+  name: 'me',
+  summary: 'whose token this is; person is the author of what you do',
+  fields: {},
+  result: objectOf({ nick: text, person: count }),
+  run: async ({ caller: { session } }) => ({ result: { nick: session.nick, person: session.person } }),
+};
+
+const TYPING: Operation = {
+  method: 'POST',
+  name: 'typing',
+  summary: 'show the others for some seconds that you are writing',
+  fields: { room: text, on: withDefault(flag, true) },
+  result: objectOf({}),
+  async run({ caller }, { room, on }) {
+    caller.session.typing(room as string, on as boolean);
+    return { result: {} };
+  },
+};
+
+export const OPERATIONS: readonly Operation[] = [...COMMANDS, ADVANCE, ...INVITATIONS, TYPING, ME, ...QUESTIONS, ...QUERY_OPERATIONS];
+
+/** The queries of the two routes that are no operations, as one has a stream for its answer and the other for its body. */
+export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };
+export const UPLOAD_FIELDS = { room: text, name: text, text: optional(text), target: optional(count) };
