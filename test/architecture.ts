@@ -148,8 +148,10 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'data-folder': 'all',
     server: ['reports/backup-questions', 'perform', 'round-error'],
   },
+  webhooks: { chat: ['text'], client: ['text/emoji', 'text/inert'] },
   transfer: {
     lib: 'all',
+    webhooks: ['slack-message'],
     chat: 'all',
     history: 'all',
     backup: 'all',

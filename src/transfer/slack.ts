@@ -7,11 +7,11 @@ import type { LineKind } from '../chat/features/lines';
 import { MAX_EMOJI_UNITS } from '../chat/features/reactions';
 import { MAX_IN_CONVERSATION } from '../chat/limits';
 import { emojiOf } from '../client/text/emoji';
+import { plainMessage, type Workspace } from '../webhooks/slack-message';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
 import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';
 import { Authors, isAboutBot, maybeText, Signed, User } from './slack-authors';
-import { plainMessage, type Workspace } from './slack-message';
 
 /** Each file is read as a whole. */
 const MAX_FILE_BYTES = 256 * 1024 * 1024;

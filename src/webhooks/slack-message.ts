@@ -5,6 +5,8 @@
  * What a reader at Slack would see is kept, or reported to `leaveOut`.
  */
 import { emojiOf } from '../client/text/emoji';
+import { type Fields, fieldsOf, listOf, stringOf } from './json';
+import { labelled, lines, link, named } from './writing';
 
 /** What is known beyond the message. */
 export interface Workspace {
@@ -16,10 +18,12 @@ export interface Workspace {
   leaveOut(what: string): void;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** Slack's own blocks are about eight deep. */
 const MAX_DEPTH = 32;
+/** Slack's longest name. Each mention repeats it. */
+const MAX_NAME_UNITS = 80;
+/** Each attachment is compared with so much of the text beside it. */
+const COMPARED_UNITS = 2000;
 /** What Slack puts in the text of a message that has only blocks. */
 const NO_TEXT: readonly unknown[] = ["This content can't be displayed.", 'This message contains interactive elements.'];
 const ENTITIES: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
@@ -92,7 +96,7 @@ class MessageReader {
     if (sign === '') return link(label, to);
     const [kind = '', id = kind, , address] = to.split('^');
     if (kind === 'date') return link(label || id, address);
-    if (label !== '') this.labels.set(id, label.replace(/^[@#]/, ''));
+    if (label !== '') this.labels.set(id, label.replace(/^[@#]/, '').slice(0, MAX_NAME_UNITS));
     return this.mention(sign === '#' ? '#' : '@', id);
   }
 
@@ -204,13 +208,14 @@ class MessageReader {
     );
     // The fallback sums up the rest for notifications.
     const fallback = body === '' ? this.marked(one.fallback) : '';
-    return lines(head, body, covers(lines(beside, head, foot), fallback) ? '' : fallback, foot);
+    const isSaid = covers(lines(beside.slice(0, COMPARED_UNITS), head, foot), fallback);
+    return lines(head, body, isSaid ? '' : fallback, foot);
   }
 
   private bodyOf(attachment: Fields, blocks: unknown): string {
     const fields = listOf(attachment.fields)
       .map(fieldsOf)
-      .map(({ title, value }) => [this.marked(title), this.marked(value)].filter(Boolean).join(': '));
+      .map(({ title, value }) => named(this.marked(title), this.marked(value)));
     const files = listOf(attachment.files).map((file) => this.file(fieldsOf(file), ''));
     return lines(this.textAndBlocks(attachment.text, blocks), fields, files);
   }
@@ -223,7 +228,7 @@ class MessageReader {
     const blocks = listOf(one.message_blocks).flatMap((part) => listOf(fieldsOf(fieldsOf(part).message).blocks));
     const body = this.bodyOf(one, one.blocks ?? blocks);
     const author = this.marked(one.author_name ?? one.author_subname);
-    return quoted(body === '' ? this.marked(one.fallback) : [author, body].filter(Boolean).join(': '));
+    return quoted(body === '' ? this.marked(one.fallback) : named(author, body));
   }
 
   /** @param beside what is said already */
@@ -251,25 +256,8 @@ class MessageReader {
 
 // ---- Plain text ---------------------------------------------------------------------------------------------------
 
-function lines(...parts: readonly (string | readonly string[])[]): string {
-  return parts
-    .flat()
-    .filter((part) => part.trim() !== '')
-    .join('\n');
-}
-
 function unescaped(text: string): string {
   return text.replace(/&(?:amp|lt|gt);/g, (entity) => ENTITIES[entity] as string);
-}
-
-function link(label: string, to: unknown): string {
-  const address = stringOf(to);
-  if (address === '' || address === `mailto:${label}` || address === `tel:${label}`) return label;
-  return label === '' || address === label || address.endsWith(`//${label}`) ? address : `${label} (${address})`;
-}
-
-function labelled(kind: 'file' | 'image', label: string, address: unknown): string {
-  return `[${kind}${label && `: ${label}`}] ${stringOf(address)}`.trimEnd();
 }
 
 function quoted(text: string): string {
@@ -303,20 +291,6 @@ function covers(text: string, other: string, known = wordsOf(text)): boolean {
 function wordsOf(text: string): readonly string[] {
   const bare = text.replace(/^[ >]*(?:\d+|[a-z]|[ivx]+)\. |[`*_~]/gm, '');
   return bare.match(/[\p{L}\p{N}]+|\p{Extended_Pictographic}|\p{RI}/gu) ?? [];
-}
-
-// ---- Any JSON -----------------------------------------------------------------------------------------------------
-
-function fieldsOf(value: unknown): Fields {
-  return typeof value === 'object' && value !== null ? (value as Fields) : {};
-}
-
-function listOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : value ? [value] : [];
-}
-
-function stringOf(value: unknown): string {
-  return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : '';
 }
 
 function countOf(value: unknown): number {

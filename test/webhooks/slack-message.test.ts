@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { plainMessage } from '../../src/transfer/slack-message';
+import { plainMessage } from '../../src/webhooks/slack-message';
 
 function read(message: unknown) {
   const leftOut: string[] = [];

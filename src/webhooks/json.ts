@@ -1,0 +1,48 @@
+/** Looks at JSON of any shape. What is not of the expected type counts as empty. */
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export function fieldsOf(value: unknown): Fields {
+  return typeof value === 'object' && value !== null ? (value as Fields) : {};
+}
+
+export function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : value ? [value] : [];
+}
+
+export function stringOf(value: unknown): string {
+  return ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : '';
+}
+
+/** More than fits into a message, and little enough to be read in milliseconds. */
+const MAX_UNITS = 128 * 1024;
+const MAX_VALUES = 4096;
+const MAX_ITEMS = 256;
+/** A table of Slack's with lists in its cells is 14 deep. */
+const MAX_DEPTH = 16;
+
+/** The beginning of a value, so that no reader needs bounds of its own. `isCut`: there was more. */
+export function beginningOf(whole: unknown): { readonly value: unknown; readonly isCut: boolean } {
+  let [units, values, isCut] = [MAX_UNITS, MAX_VALUES, false];
+  const takeText = (text: string) => {
+    const start = text.slice(0, units);
+    units -= start.length;
+    isCut ||= start.length < text.length;
+    return start;
+  };
+  const take = (value: unknown, depth: number): unknown => {
+    values -= 1;
+    if (typeof value === 'string') return takeText(value);
+    if (typeof value !== 'object' || value === null) return value;
+    const taken: [string, unknown][] = [];
+    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+      if (depth === MAX_DEPTH || taken.length === MAX_ITEMS || values <= 0 || units === 0) {
+        isCut = true;
+        break;
+      }
+      taken.push([typeof key === 'string' ? takeText(key) : '', take(fieldsOf(value)[key], depth + 1)]);
+    }
+    return Array.isArray(value) ? taken.map(([, item]) => item) : Object.fromEntries(taken);
+  };
+  return { value: take(whole, 0), isCut };
+}

@@ -1,0 +1,25 @@
+/** Puts the parts of a message together. */
+import { stringOf } from './json';
+
+/** One below the other, without those that are blank. */
+export function lines(...parts: readonly (string | readonly string[])[]): string {
+  return parts
+    .flat()
+    .filter((part) => part.trim() !== '')
+    .join('\n');
+}
+
+export function link(label: string, to: unknown): string {
+  const address = stringOf(to);
+  if (address === '' || address === `mailto:${label}` || address === `tel:${label}`) return label;
+  return label === '' || address === label || address.endsWith(`//${label}`) ? address : `${label} (${address})`;
+}
+
+export function labelled(kind: 'file' | 'image', label: string, address: unknown): string {
+  return `[${kind}${label && `: ${label}`}] ${stringOf(address)}`.trimEnd();
+}
+
+/** `name: value`, or the one that there is. */
+export function named(name: string, value: string): string {
+  return [name, value].filter(Boolean).join(': ');
+}
