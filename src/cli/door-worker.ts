@@ -97,7 +97,12 @@ function withOwnUrl(target: Target, { webPort, tlsCert }: DoorFlags): Target {
 }
 
 /** The client for files connects with the first request. @returns the port */
-async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['sessionOf'], api: ApiService): Promise<number> {
+async function serveFiles(
+  link: ClusterLink,
+  url: string,
+  sessionOf: FileDoor['sessionOf'],
+  api: ApiService,
+): Promise<number> {
   let client: Client | undefined;
   const signer = signerOfKey(newKey());
   const transfers = () => {
@@ -118,8 +123,11 @@ async function serveFiles(link: ClusterLink, url: string, sessionOf: FileDoor['s
     import('../doors/web/files'),
     import('../doors/web/api/upload'),
   ]);
-  const routes = fileRoutes({ transfers, sessionOf, url, timers: thisMachine.timers }).route('/', uploadRoute(api, url));
-  return server.serveFiles(routes, (text) => log.warn(text));
+  const routes = fileRoutes({ transfers, sessionOf, url, timers: thisMachine.timers }).route(
+    '/',
+    uploadRoute(api, url),
+  );
+  return (await server.serveFiles(routes, (text) => log.warn(text))).port;
 }
 
 /**

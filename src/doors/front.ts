@@ -45,9 +45,14 @@ export interface SocketHandlers {
 }
 
 /** What the front tells the worker about the connection with this id. */
-export type FrontEvent = { readonly id: number } & (
-  /** `isHandedOver`: an earlier worker has had it. */
-  | ({ readonly type: 'open'; readonly address: string; readonly protocol: Protocol; readonly isHandedOver?: boolean } & Saved)
+export type FrontEvent = { readonly id: number } & /** `isHandedOver`: an earlier worker has had it. */
+(
+  | ({
+      readonly type: 'open';
+      readonly address: string;
+      readonly protocol: Protocol;
+      readonly isHandedOver?: boolean;
+    } & Saved)
   /** A character for each byte; '': the line was too long. */
   | { readonly type: 'line'; readonly line: string }
   /** The system has taken the lines of one more step. */
@@ -154,7 +159,15 @@ export class Front {
   onWorker(worker: ToWorker): void {
     this.worker = worker;
     for (const [id, { socket, state, progress, lines, isDeaf, isHandedOver, closed }] of this.held) {
-      this.tell({ type: 'open', id, address: socket.address, protocol: socket.protocol, state, progress, isHandedOver });
+      this.tell({
+        type: 'open',
+        id,
+        address: socket.address,
+        protocol: socket.protocol,
+        state,
+        progress,
+        isHandedOver,
+      });
       if (isDeaf) this.tell({ type: 'deaf', id });
       for (const line of lines) this.tell({ type: 'line', id, line });
       if (closed) this.tell(closed);

@@ -73,7 +73,14 @@ export class Worker {
     await Promise.all(Object.values(this.services).map((service) => service.onFrontGone?.()));
   }
 
-  private open({ id, address, protocol, state, progress, isHandedOver = false }: Extract<FrontEvent, { type: 'open' }>): void {
+  private open({
+    id,
+    address,
+    protocol,
+    state,
+    progress,
+    isHandedOver = false,
+  }: Extract<FrontEvent, { type: 'open' }>): void {
     const output = new Output((canWait) => {
       this.wake(id);
       if (canWait) return;

@@ -15,6 +15,7 @@ import { Worker } from '../../src/doors/worker';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { signerOfKey } from '../../src/lib/secret-keys';
+import type { ClientTransport, OnLink } from '../../src/transport/transport';
 import { person, personKey } from '../people';
 import { LocalCluster } from '../server/local-cluster';
 import { createTestTransport } from '../transport/limits';
@@ -44,13 +45,18 @@ export class TestDoor {
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
   worker: Worker | undefined;
-  api: ApiService | undefined;
+  api!: ApiService;
   /** Of the next worker. */
   password = '';
   /** Whether whoever does not log in is a guest. This cluster takes none. */
   asksForGuests = false;
   howWorkersEnd: 'failed' | 'replaced' = 'failed';
   private kill = () => {};
+  private isCut = false;
+  private tellLink: OnLink = () => {};
+  private losesSteps = false;
+  /** The timers of the worker that have neither rung nor were cancelled. */
+  private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
 
   constructor(private readonly deaths: Death[] = []) {
     this.start();
@@ -60,6 +66,24 @@ export class TestDoor {
     this.kill();
     meanwhile();
     this.start();
+  }
+
+  /** The worker dies with its next steps that have lines, which the front does not get. */
+  loseNextSteps(): void {
+    this.losesSteps = true;
+  }
+
+  /** While it is cut, the worker does not reach the cluster. */
+  setCut(isCut: boolean): void {
+    this.isCut = isCut;
+    this.tellLink(isCut ? 'down' : 'up');
+  }
+
+  /** Waits for a timer of the worker with this time, and does not wait for that time. */
+  async ring(ms: number): Promise<void> {
+    const find = () => [...this.timers].find((timer) => timer.ms === ms);
+    await until('the timer is set', () => find() !== undefined);
+    find()?.act();
   }
 
   /** @param isWritten whether the system takes what is sent to the client */
@@ -108,14 +132,44 @@ export class TestDoor {
     const machine: Machine = {
       ...thisMachine,
       timers: {
-        after: (ms, act) => ending(timers.after(ms, act)),
+        after: (ms, act) => {
+          if (isDead) return () => {};
+          const cancel = ending(() => {
+            this.timers.delete(timer);
+            stop();
+          });
+          const timer = {
+            ms,
+            act: () => {
+              cancel();
+              act();
+            },
+          };
+          const stop = timers.after(ms, timer.act);
+          this.timers.add(timer);
+          return cancel;
+        },
         every: (ms, act) => ending(timers.every(ms, act)),
         soon: (act) => timers.soon(() => isDead || act()),
       },
     };
     // The connection outlives the worker, so all that it has sent arrives.
+    const transport: ClientTransport = {
+      keyAt: (address) => this.transport.keyAt(address),
+      connectDealer: (address, onFrames, onLink = () => {}, liveness) => {
+        this.tellLink = onLink;
+        const isOpen = () => !this.isCut && !isDead;
+        const dealer = this.transport.connectDealer(
+          address,
+          (frames) => (isOpen() ? onFrames(frames) : undefined),
+          (state) => isOpen() && onLink(state),
+          liveness,
+        );
+        return { send: (frames) => !this.isCut && dealer.send(frames), close: () => dealer.close() };
+      },
+    };
     const where = {
-      transport: this.transport,
+      transport,
       machine,
       endpoints: balancers.map(({ clients }) => clients),
       cluster: 'test',
@@ -148,8 +202,10 @@ export class TestDoor {
     const services = { irc: ircService(options), page: pageService(fixed, 0), http: this.api };
     const worker = new Worker(services, machine.timers, (steps, onSent) => {
       messages += 1;
-      const dies = messages === death?.message;
-      if (!dies || death.arrives) this.front.onSteps(steps);
+      const isLost = this.losesSteps && steps.some(({ lines }) => lines.length > 0);
+      if (isLost) this.losesSteps = false;
+      const dies = isLost || messages === death?.message;
+      if (!dies || death?.arrives) this.front.onSteps(steps);
       if (dies) this.restart();
       else onSent();
     });
@@ -191,7 +247,9 @@ export async function register(
 }
 
 /** @param story gets a function that lets "op", the operator of the cluster, give a command */
-export async function withOperator(story: (does: (command: Command) => Promise<void>) => Promise<void>) {
+export async function withOperator(
+  story: (does: (command: Command) => Promise<void>, session: ChatSession) => Promise<void>,
+) {
   const { limits, balancers } = cluster.config;
   const transport = createTestTransport();
   const who = { nick: 'op', signer: person(0), device: 'desk', history: 0, limits: limits.client };
@@ -203,7 +261,7 @@ export async function withOperator(story: (does: (command: Command) => Promise<v
   };
   const session = new ChatSession((hooks) => new Client({ ...who, ...where, ...hooks }), { onEvent: () => {} });
   try {
-    await story(async (command) => expect(await session.post(command)).toMatchObject({ type: 'ack' }));
+    await story(async (command) => expect(await session.post(command)).toMatchObject({ type: 'ack' }), session);
   } finally {
     session.drop();
     await transport.close();

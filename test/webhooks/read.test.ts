@@ -126,7 +126,10 @@ const many = (count: number, item: unknown) => Array<unknown>(count).fill(item);
 test.each<[string, () => string]>([
   ['deep lists', () => `{"text":"a","b":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
   ['words behind much else', () => JSON.stringify({ b: many(100_000, [1]), text: 'a' })],
-  ['a long name in many mentions', () => JSON.stringify({ text: `a<@b|${'c'.repeat(60_000)}>${'<@b>'.repeat(99_999)}` })],
+  [
+    'a long name in many mentions',
+    () => JSON.stringify({ text: `a<@b|${'c'.repeat(60_000)}>${'<@b>'.repeat(99_999)}` }),
+  ],
   [
     'many attachments beside many words',
     () => JSON.stringify({ text: 'a '.repeat(50_000), attachments: many(40_000, { fallback: 'b' }) }),
@@ -140,7 +143,10 @@ test('any body gives a valid message, or a problem', () => {
     ...['title', 'message', 'text', 'blocks', 'attachments', 'content', 'embeds', 'alerts'],
     ...['labels', 'annotations', 'status', 'fields', 'elements', 'toString', '__proto__'],
   );
-  const words = fc.string({ unit: fc.constantFrom(...'a😀 \n\r\t\u0000\u001b\u009b[]{}"<>*`:', '\ud83d'), size: 'medium' });
+  const words = fc.string({
+    unit: fc.constantFrom(...'a😀 \n\r\t\u0000\u001b\u009b[]{}"<>*`:', '\ud83d'),
+    size: 'medium',
+  });
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 4 },

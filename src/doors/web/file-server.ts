@@ -6,8 +6,9 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
-import { addressOf } from '../addresses';
 import type { Hono } from 'hono';
+import { addressOf } from '../addresses';
+import type { Listener } from '../listen';
 import { createRoutes, listenerFor } from './routes';
 
 /** Tells the worker where a request comes from. */
@@ -16,12 +17,13 @@ const HOST = '127.0.0.1';
 /** A transfer that stands still for this long is ended, milliseconds. */
 const IDLE_MS = 120_000;
 
-/** In the worker. @returns the port */
-export async function serveFiles(routes: Hono, warn: (text: string) => void): Promise<number> {
+/** In the worker. */
+export async function serveFiles(routes: Hono, warn: (text: string) => void): Promise<Listener> {
   const listener = listenerFor(createRoutes(routes, warn));
   const server = createServer({ requestTimeout: 0 }, listener).on('checkContinue', listener).setTimeout(IDLE_MS);
   await once(server.listen(0, HOST), 'listening');
-  return (server.address() as AddressInfo).port;
+  const close = async () => void server.close().closeAllConnections();
+  return { port: (server.address() as AddressInfo).port, close };
 }
 
 export function isForWorker({ url = '' }: IncomingMessage): boolean {

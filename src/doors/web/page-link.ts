@@ -12,8 +12,8 @@ import type { Dealer, Frames } from '../../transport/transport';
 import { createClientCodec } from '../../wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../wire/frames';
 import type { ClusterLink } from '../cluster-link';
-import type { Output } from '../output';
 import { LoginThrottle } from '../login-throttle';
+import type { Output } from '../output';
 import type { Handler, Service } from '../worker';
 
 /** What a page needs to know to be a client. */

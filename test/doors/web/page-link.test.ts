@@ -1,8 +1,9 @@
 /** What the door passes on for a page. */
 
 import { defaultLimits } from '../../../src/config/limits';
+import { LoginThrottle } from '../../../src/doors/login-throttle';
 import { Output } from '../../../src/doors/output';
-import { LoginThrottle, PageLink } from '../../../src/doors/web/page-link';
+import { PageLink } from '../../../src/doors/web/page-link';
 import { thisMachine } from '../../../src/lib/machine';
 import type { OnFrames } from '../../../src/transport/sockets';
 import type { Frames, OnLink } from '../../../src/transport/transport';

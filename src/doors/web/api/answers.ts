@@ -43,7 +43,9 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
   503: ['unavailable', 'unconfirmed', 'ended', 'not-posted'],
   507: ['over-quota', 'disk-full'],
 };
-const STATUSES = new Map(Object.entries(CODES).flatMap(([status, codes]) => codes.map((code) => [code, Number(status)])));
+const STATUSES = new Map(
+  Object.entries(CODES).flatMap(([status, codes]) => codes.map((code) => [code, Number(status)])),
+);
 
 export function statusOf(code: string): number {
   return STATUSES.get(code) ?? (code.startsWith('no-such-') ? 404 : 422);

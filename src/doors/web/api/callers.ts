@@ -1,10 +1,10 @@
 /** The sessions behind tokens. The door stores no token: it opens a session with one, and the servers say whether it counts. */
 import { createHmac } from 'node:crypto';
+import type { Command } from '../../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
 import { Client } from '../../../client/session/client';
 import type { ClientEvent } from '../../../client/session/events';
 import { refusalOf } from '../../../client/session/posts';
-import type { Command } from '../../../chat/commands';
 import { keyOfToken, parseToken } from '../../../keys/token';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
@@ -27,7 +27,10 @@ const REFUSED_MS = 60_000;
 /** The refusals that are about the token itself. */
 const OF_TOKEN = ['bad-code', 'device-removed', 'removed', 'other-person'];
 
-export const BAD_TOKEN: Problem = { code: 'bad-token', message: 'the token is wrong, or was revoked; ask its owner for a new one' };
+export const BAD_TOKEN: Problem = {
+  code: 'bad-token',
+  message: 'the token is wrong, or was revoked; ask its owner for a new one',
+};
 
 export function tooMany(what: string): Problem {
   return { code: 'too-many-requests', message: `${what}; try again in a moment` };
@@ -158,7 +161,9 @@ export class Caller {
   /** The same, but `late` after so long. */
   servedWithin(ms: number, late: Problem): Promise<Problem | undefined> {
     return new Promise((resolve) => {
-      void this.served().then(resolve).finally(this.link.machine.timers.after(ms, () => resolve(late)));
+      void this.served()
+        .then(resolve)
+        .finally(this.link.machine.timers.after(ms, () => resolve(late)));
     });
   }
 

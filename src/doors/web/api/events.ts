@@ -29,9 +29,13 @@ export class Streams {
   /** Resolves when the stream has ended. @param consumer where to begin without `lastEventId`; undefined: now */
   async serve(caller: Caller, exchange: Exchange, lastEventId: string, consumer?: string): Promise<Answer | undefined> {
     const nowMs = this.machine.clock.monotonicMs();
-    const own = this.ofCaller.get(caller) ?? { open: 0, starts: new TokenBucket(STREAMS_PER_SECOND, MAX_STREAMS, nowMs) };
+    const own = this.ofCaller.get(caller) ?? {
+      open: 0,
+      starts: new TokenBucket(STREAMS_PER_SECOND, MAX_STREAMS, nowMs),
+    };
     this.ofCaller.set(caller, own);
-    if (own.open >= MAX_STREAMS || !own.starts.take(1, nowMs)) return problem(tooMany('this token opens too many streams'));
+    if (own.open >= MAX_STREAMS || !own.starts.take(1, nowMs))
+      return problem(tooMany('this token opens too many streams'));
     own.open += 1;
     try {
       const after = await beginning(caller, lastEventId, consumer);
@@ -60,7 +64,10 @@ export class Streams {
     const onEvent = (event: ClientEvent) => {
       if (event.type === 'welcome' && !stopComments) {
         if (event.position < (after ?? 0))
-          return finish({ code: 'other-log', message: `the log ends at position ${event.position}; it may have been restored` });
+          return finish({
+            code: 'other-log',
+            message: `the log ends at position ${event.position}; it may have been restored`,
+          });
         exchange.stream(HEADERS);
         output.send(`retry: 1000\nid: ${after ?? event.position}\n\n`);
         stopComments = this.machine.timers.every(COMMENT_MS, comment);
@@ -68,7 +75,11 @@ export class Streams {
         output.send(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
       } else if (event.type === 'error' && isOtherLog(event.code)) finish();
     };
-    const session: ChatSession = caller.openSession({ after, onEvent, ready: () => (output.isFull ? output.drained() : undefined) });
+    const session: ChatSession = caller.openSession({
+      after,
+      onEvent,
+      ready: () => (output.isFull ? output.drained() : undefined),
+    });
     void session.ended.then(finish);
     exchange.whenLeft(finish);
     const failure = await finished;
@@ -78,9 +89,15 @@ export class Streams {
   }
 }
 
-async function beginning(caller: Caller, lastEventId: string, consumer?: string): Promise<number | undefined | Problem> {
+async function beginning(
+  caller: Caller,
+  lastEventId: string,
+  consumer?: string,
+): Promise<number | undefined | Problem> {
   if (lastEventId !== '')
-    return /^\d{1,15}$/.test(lastEventId) ? Number(lastEventId) : badRequest('Last-Event-ID has to be the id of an event');
+    return /^\d{1,15}$/.test(lastEventId)
+      ? Number(lastEventId)
+      : badRequest('Last-Event-ID has to be the id of an event');
   if (consumer === undefined) return undefined;
   const [found] = (await caller.session.query('consumers', consumer)) ?? [];
   return found?.position ?? { code: 'no-such-consumer', message: `you have no consumer ${consumer}; add it first` };

@@ -43,7 +43,9 @@ export class Exchange implements Handler {
   onLine(line: string): void {
     const { serve, timers, log } = this.door;
     const end = line.indexOf('\n');
-    const request: Request = Object.assign(JSON.parse(line.slice(0, end)), { body: Buffer.from(line.slice(end + 1), 'latin1') });
+    const request: Request = Object.assign(JSON.parse(line.slice(0, end)), {
+      body: Buffer.from(line.slice(end + 1), 'latin1'),
+    });
     this.stopHolding = timers.after(HOLD_MS, () => this.answer(problem(this.lateProblem)));
     serve(request, this).then(
       (answer) => this.end(answer),

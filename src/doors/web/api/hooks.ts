@@ -81,10 +81,15 @@ export class Hooks {
 /** Alertmanager wants exactly these two letters. */
 function answerTo(outcome: Awaited<Outcome>): Answer {
   if ('code' in outcome) return refusal(outcome);
-  return { status: 200, headers: { 'content-type': 'text/plain', 'synod-position': String(outcome.position) }, body: 'ok' };
+  return {
+    status: 200,
+    headers: { 'content-type': 'text/plain', 'synod-position': String(outcome.position) },
+    body: 'ok',
+  };
 }
 
 function refusal(why: Problem): Answer {
-  if (why.code === 'not-in-room') return problem({ ...why, message: 'this hook is no longer in a room; add a new one' });
+  if (why.code === 'not-in-room')
+    return problem({ ...why, message: 'this hook is no longer in a room; add a new one' });
   return problem(why === BAD_TOKEN ? NO_HOOK : why);
 }

@@ -28,7 +28,11 @@ export function openApiDocument(): object {
       operationId: 'get-events',
       summary: 'all that happens in your rooms and conversations: from now on, or from where a consumer is',
       parameters: [...inQuery(EVENTS_FIELDS), LAST_EVENT_ID],
-      responses: responses('text/event-stream', { type: 'string' }, 'The id of each event is its position. Its data is an Event.'),
+      responses: responses(
+        'text/event-stream',
+        { type: 'string' },
+        'The id of each event is its position. Its data is an Event.',
+      ),
     },
   };
   paths['/api/upload'] = {
@@ -53,7 +57,8 @@ export function openApiDocument(): object {
       schemas: { Event: objectOf(EVENT) },
       responses: {
         Problem: {
-          description: 'RFC 9457. 429 and 503 have Retry-After. After 503 with the code unconfirmed, it may still be carried out.',
+          description:
+            'RFC 9457. 429 and 503 have Retry-After. After 503 with the code unconfirmed, it may still be carried out.',
           content: { 'application/problem+json': { schema: problem } },
         },
       },
@@ -73,7 +78,12 @@ function describe({ method, name, summary, fields, more, takesKey, result }: Ope
 }
 
 function inQuery(fields: Fields): readonly object[] {
-  return Object.entries(fields).map(([name, one]) => ({ name, in: 'query', required: isRequired(one), schema: jsonSchemaOf(one) }));
+  return Object.entries(fields).map(([name, one]) => ({
+    name,
+    in: 'query',
+    required: isRequired(one),
+    schema: jsonSchemaOf(one),
+  }));
 }
 
 function responses(media: string, schema: JsonSchema, description = 'Done.'): object {

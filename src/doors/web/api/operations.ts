@@ -11,7 +11,19 @@ import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
 import { findCommand } from '../../../client/commands/table';
 import type { AckEvent, ErrorEvent } from '../../../client/session/events';
-import { count, type Fields, flag, fromJson, listOf, optional, record, SchemaError, text, type ValuesOf, withDefault } from '../../../lib/schema';
+import {
+  count,
+  type Fields,
+  flag,
+  fromJson,
+  listOf,
+  optional,
+  record,
+  SchemaError,
+  text,
+  type ValuesOf,
+  withDefault,
+} from '../../../lib/schema';
 import { badRequest, detailsOf, type Problem } from './answers';
 import type { Caller } from './callers';
 import type { Request } from './exchange';
@@ -43,7 +55,8 @@ export interface Operation {
 
 /** The checked fields of a JSON object. @throws SchemaError also for a field that is not described */
 export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Values {
-  if (typeof given !== 'object' || given === null || Array.isArray(given)) throw new SchemaError('a JSON object is needed');
+  if (typeof given !== 'object' || given === null || Array.isArray(given))
+    throw new SchemaError('a JSON object is needed');
   const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
   if (other === undefined) return { ...given, ...fromJson(fields, given) };
   const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
@@ -53,7 +66,10 @@ export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Val
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
 
 /** The key of a `once` for this request; undefined: it has no Idempotency-Key. */
-export function keyOf({ idempotencyKey }: Request, caller: Caller): { key: string; keepMs: number } | Problem | undefined {
+export function keyOf(
+  { idempotencyKey }: Request,
+  caller: Caller,
+): { key: string; keepMs: number } | Problem | undefined {
   if (idempotencyKey === undefined) return undefined;
   if (!KEY_PATTERN.test(idempotencyKey)) return badRequest('Idempotency-Key has to be 1 to 255 characters of ASCII');
   return { key: caller.hashOf('key', idempotencyKey), keepMs: MAX_KEEP_MS };
@@ -89,10 +105,18 @@ function command(
     if (outcome.type === 'error') return outcome;
     const { position } = outcome;
     const more = (await then?.(call.caller, values, position)) ?? {};
-    return 'code' in more ? more : { result: { position, ...more } };
+    return 'code' in more ? (more as Problem) : { result: { position, ...more } };
   };
   const { type: name, fields } = form;
-  return { method: 'POST', name, summary, fields, takesKey: true, result: objectOf({ position: count, ...added }), run };
+  return {
+    method: 'POST',
+    name,
+    summary,
+    fields,
+    takesKey: true,
+    result: objectOf({ position: count, ...added }),
+    run,
+  };
 }
 
 /** A line that was posted earlier under the same key has to be looked up. */
@@ -123,7 +147,12 @@ const READ: JsonForm = {
 };
 
 const COMMANDS = [
-  command(POST, 'post a line in a room, or to @nick; target is the index of a line that it answers', { index: optional(count) }, indexOf),
+  command(
+    POST,
+    'post a line in a room, or to @nick; target is the index of a line that it answers',
+    { index: optional(count) },
+    indexOf,
+  ),
   command(READ, 'say that you have read a room up to a line'),
   ...PUBLIC_COMMANDS.map(({ type }) =>
     type in WITH_CLAIM ? command(formOf(type), WITH_CLAIM[type], CLAIM, claimOf) : command(formOf(type)),
@@ -135,11 +164,20 @@ const COMMANDS = [
 const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
 const STEP = { consumer: ConsumerName, from: count, to: count };
 /** With these, the consumer has not moved, or nobody knows. */
-const NOT_MOVED = ['consumer-moved', 'no-such-consumer', 'bad-position', 'unconfirmed', 'ended', 'session-gone', 'not-posted'];
+const NOT_MOVED = [
+  'consumer-moved',
+  'no-such-consumer',
+  'bad-position',
+  'unconfirmed',
+  'ended',
+  'session-gone',
+  'not-posted',
+];
 
 function answerOf(given: unknown): AnswerCommand {
   const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
-  if (!form) throw new SchemaError(`the type of an answer has to be one of ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`);
+  if (!form)
+    throw new SchemaError(`the type of an answer has to be one of ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`);
   return commandOf(form, valuesOf(form.fields, given, { type: true })) as AnswerCommand;
 }
 
@@ -189,7 +227,11 @@ function invitation(form: JsonForm, summary: string): Operation {
 }
 
 function ownSecret(type: 'add-password' | 'add-token'): JsonForm {
-  return { type, fields: { name: withDefault(text, '') }, action: ({ name }) => invite({ type, name: name as string }) };
+  return {
+    type,
+    fields: { name: withDefault(text, '') },
+    action: ({ name }) => invite({ type, name: name as string }),
+  };
 }
 
 const INVITATIONS = [
@@ -197,7 +239,10 @@ const INVITATIONS = [
   invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
   invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
   invitation(formOf('add-hook'), 'make a webhook and its address; with renew, a new address for one that exists'),
-  invitation({ type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) }, 'make a link for a new device of yours'),
+  invitation(
+    { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
+    'make a link for a new device of yours',
+  ),
   invitation(ownSecret('add-password'), 'make a password for IRC'),
   invitation(ownSecret('add-token'), 'make one more token of your own'),
 ];
@@ -270,7 +315,15 @@ const TYPING: Operation = {
   },
 };
 
-export const OPERATIONS: readonly Operation[] = [...COMMANDS, ADVANCE, ...INVITATIONS, TYPING, ME, ...QUESTIONS, ...QUERY_OPERATIONS];
+export const OPERATIONS: readonly Operation[] = [
+  ...COMMANDS,
+  ADVANCE,
+  ...INVITATIONS,
+  TYPING,
+  ME,
+  ...QUESTIONS,
+  ...QUERY_OPERATIONS,
+];
 
 /** The queries of the two routes that are no operations, as one has a stream for its answer and the other for its body. */
 export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };

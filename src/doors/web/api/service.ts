@@ -1,5 +1,5 @@
 /** In the worker: finds out what a request is for, and who sends it. */
-import { isUtf8 } from 'node:buffer';
+import { isUtf8 } from '#utf8';
 import type { Logger } from '../../../lib/log';
 import { pushTo } from '../../../lib/multimap';
 import { type Fields, SchemaError } from '../../../lib/schema';
@@ -40,7 +40,11 @@ export class ApiService implements Service {
   }
 
   open(address: string, output: Output, isHandedOver: boolean): Exchange {
-    return new Exchange(address, output, isHandedOver, { serve: this.serve, timers: this.link.machine.timers, log: this.log });
+    return new Exchange(address, output, isHandedOver, {
+      serve: this.serve,
+      timers: this.link.machine.timers,
+      log: this.log,
+    });
   }
 
   onFrontGone(): Promise<unknown> {
@@ -65,7 +69,8 @@ export class ApiService implements Service {
     const query = url.slice(path.length + 1);
     // Senders for Discord add a word after the token.
     const [, , token = ''] = path.split('/');
-    if (path.startsWith('/hooks/')) return method === 'POST' ? this.hooks.serve(token, request, exchange) : wrongMethod(['POST']);
+    if (path.startsWith('/hooks/'))
+      return method === 'POST' ? this.hooks.serve(token, request, exchange) : wrongMethod(['POST']);
     const isOwn = path === '/api/openapi.json' || path === '/api/events';
     const found = BY_PATH.get(path) ?? [];
     const methods = isOwn ? ['GET'] : found.map((one) => one.method);
@@ -92,7 +97,12 @@ export class ApiService implements Service {
   }
 }
 
-async function change(operation: Operation, caller: Caller, request: Request, exchange: Exchange): ReturnType<Operation['run']> {
+async function change(
+  operation: Operation,
+  caller: Caller,
+  request: Request,
+  exchange: Exchange,
+): ReturnType<Operation['run']> {
   const { name, fields, more, takesKey } = operation;
   const values = valuesOf(fields, jsonOf(request.body), more);
   const key = keyOf(request, caller);
@@ -102,7 +112,9 @@ async function change(operation: Operation, caller: Caller, request: Request, ex
   if (caller.isSlowed) return tooMany('this token posts too fast');
   exchange.lateProblem = NOT_IN_TIME;
   const post: Call['post'] = (command) =>
-    caller.session.post(key ? { type: 'once', ...key, request: caller.hashOf(JSON.stringify(command)), command } : command);
+    caller.session.post(
+      key ? { type: 'once', ...key, request: caller.hashOf(JSON.stringify(command)), command } : command,
+    );
   return operation.run({ caller, post }, values);
 }
 

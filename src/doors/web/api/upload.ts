@@ -40,6 +40,8 @@ async function upload(context: Context, api: Pick<ApiService, 'callerOf'>, url: 
       id = step.file;
     };
     const outcome = await caller.session.upload({ ...fields, name, ...body }, onStep, req.raw.signal);
-    return outcome.type === 'error' ? problem(outcome) : json({ position: outcome.position, url: urlOfFile(url, { id, name }) });
+    return outcome.type === 'error'
+      ? problem(outcome)
+      : json({ position: outcome.position, url: urlOfFile(url, { id, name }) });
   });
 }
