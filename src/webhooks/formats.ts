@@ -35,7 +35,7 @@ const SETTINGS =
 export function jsonText(json: unknown): string {
   const fields = fieldsOf(json);
   if (listOf(fields.alerts).some((one) => fieldsOf(one).labels)) return alertsText(fields);
-  if (!FORMATS.some(({ keys }) => keys.some((key) => key in fields))) return outline(json).join('\n');
+  if (!FORMATS.some(({ keys }) => keys.some((key) => key in fields))) return outline(json);
   const found = FORMATS.map(({ keys, read }) => ({ keys, text: read(fields) })).filter(({ text }) => text !== '');
   const shown = found.flatMap(({ keys }) => keys);
   // Apprise says of every ordinary message that its type is `info`.
@@ -85,13 +85,15 @@ function alertText({ status, labels, annotations, generatorURL }: Fields): strin
 }
 
 /** Any JSON, a line for each value, indented as in YAML. What is empty is left out. */
-function outline(value: unknown): readonly string[] {
-  if (typeof value !== 'object') return stringOf(value).trim() === '' ? [] : stringOf(value).trim().split('\n');
-  if (Array.isArray(value)) return value.flatMap((item) => outline(item).map((line, at) => (at ? '  ' : '- ') + line));
-  return Object.entries(fieldsOf(value)).flatMap(([key, inner]) => {
-    const below = outline(inner);
-    if (below.length === 0) return [];
-    const isShort = below.length === 1 && typeof inner !== 'object';
-    return isShort ? [`${key}: ${below[0]}`] : [`${key}:`, ...below.map((line) => `  ${line}`)];
-  });
+function outline(value: unknown): string {
+  if (typeof value !== 'object') return stringOf(value).trim();
+  const indented = (text: string) => text.replaceAll('\n', '\n  ');
+  return lines(
+    Object.entries(fieldsOf(value)).map(([key, inner]) => {
+      const text = outline(inner);
+      if (text === '') return '';
+      if (Array.isArray(value)) return `- ${indented(text)}`;
+      return typeof inner === 'object' || text.includes('\n') ? indented(`${key}:\n${text}`) : `${key}: ${text}`;
+    }),
+  );
 }

@@ -21,8 +21,14 @@ const MAX_ITEMS = 256;
 /** A table of Slack's with lists in its cells is 14 deep. */
 const MAX_DEPTH = 16;
 
-/** The beginning of a value, so that no reader needs bounds of its own. `isCut`: there was more. */
-export function beginningOf(whole: unknown): { readonly value: unknown; readonly isCut: boolean } {
+/**
+ * The beginning of a value, so that no reader needs bounds of its own. `isCut`: there was more.
+ * @param first the fields of the whole that matter most
+ */
+export function beginningOf(
+  whole: unknown,
+  first: readonly string[],
+): { readonly value: unknown; readonly isCut: boolean } {
   let [units, values, isCut] = [MAX_UNITS, MAX_VALUES, false];
   const takeText = (text: string) => {
     const start = text.slice(0, units);
@@ -35,7 +41,11 @@ export function beginningOf(whole: unknown): { readonly value: unknown; readonly
     if (typeof value === 'string') return takeText(value);
     if (typeof value !== 'object' || value === null) return value;
     const taken: [string, unknown][] = [];
-    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+    const early = depth === 0 ? first.filter((key) => key in value) : [];
+    const keys = Array.isArray(value)
+      ? value.keys()
+      : new Set([...early, ...Object.keys(value).slice(0, MAX_ITEMS + 1)]);
+    for (const key of keys) {
       if (depth === MAX_DEPTH || taken.length === MAX_ITEMS || values <= 0 || units === 0) {
         isCut = true;
         break;

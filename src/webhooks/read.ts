@@ -5,7 +5,7 @@
 import { isLongerThan, utf8Length } from '../chat/text';
 import { inertWithTabs } from '../client/text/inert';
 import { jsonText, WORD_KEYS } from './formats';
-import { beginningOf, fieldsOf } from './json';
+import { beginningOf } from './json';
 
 /** Stands for the end of a message that is too long. */
 const CUT = '\n[the rest was left out]';
@@ -35,7 +35,7 @@ export function readWebhook(
     return { problem: 'The body begins like JSON, but is none. Check its quotes and line breaks, or send bare text.' };
   }
   const isJson = typeof json === 'object' || (typeof json === 'string' && saysJson);
-  const { value, isCut } = beginningOf(isJson ? wordsFirst(json) : typed);
+  const { value, isCut } = beginningOf(isJson ? json : typed, WORD_KEYS);
   const text = tidy(isJson ? jsonText(value) : (value as string));
   if (text === '') return { problem: 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.' };
   return { text: isCut || isLongerThan(text, mostBytes) ? cut(text, mostBytes) : text };
@@ -58,13 +58,6 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-/** So that the words are kept of a body that is too big. */
-function wordsFirst(json: unknown): unknown {
-  const fields = fieldsOf(json);
-  const keys = WORD_KEYS.filter((key) => key in fields);
-  return keys.length === 0 ? json : { ...Object.fromEntries(keys.map((key) => [key, null])), ...fields };
 }
 
 /** Without colours, and without blank lines at its ends. The first line keeps its indent, as that of a table needs it. */
