@@ -49,6 +49,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             ...(target > deleted && { target: target - deleted }),
             kind,
             text,
+            ...('bot' in details && details.bot === true && { bot: true }),
             ...(file && { file: { id: file.id, name: attached.name, width: attached.width, height: attached.height } }),
           };
         else
@@ -89,7 +90,7 @@ function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
       nick,
       otherNicks: [...formerNicks],
       key,
-      ...(role === 'operator' && { role }),
+      ...(role !== 'member' && role !== 'guest' && { role }),
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
       devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),

@@ -15,7 +15,7 @@ import { NO_SESSION, type PersonKey } from '../chat/ids';
 import type { ChatLimits } from '../chat/limits';
 import { AUDIT_ROOM, fold, nickName } from '../chat/names';
 import { findPerson, Nicks } from '../chat/nicks';
-import { type EditablePerson, freeDeviceName, hasDevice, MAX_FORMER_NICKS, newPerson } from '../chat/people';
+import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../chat/people';
 import { KEEP_ALL } from '../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type RoomRule } from '../chat/rooms';
 import { ChatState } from '../chat/state';
@@ -91,7 +91,7 @@ export class NewChat {
    * @param target the index that the line has got which it answers
    */
   addLine(
-    { room, time, nick, kind, text, file: named }: RecordOf<'line'>,
+    { room, time, nick, kind, text, bot, file: named }: RecordOf<'line'>,
     origin: Origin,
     steady: number,
     target?: number,
@@ -112,7 +112,7 @@ export class NewChat {
         kind,
         text: part,
         target,
-        ...{ file: file && named && attachmentOf(file, named) },
+        ...{ bot: bot || undefined, file: file && named && attachmentOf(file, named) },
       });
       if (file) state.setFile({ ...file, room: place.key, line: place.lines });
       file = undefined;
@@ -192,7 +192,8 @@ export class NewChat {
     for (const { key: device, name, since, lastUse = since } of devices) {
       state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
     }
-    if (revoked.length > 0) state.setRights(person, role, 'active');
+    // A link hands over whoever is invited. A bot gets a new token instead.
+    if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.removed) this.remove(person);
     this.people.set(entry, key);
   }
@@ -202,7 +203,7 @@ export class NewChat {
       person,
       person.devices.map(({ key }) => key),
     );
-    this.state.setRights(person, 'member', 'removed');
+    this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   }
 
   /** Whoever was banned or expelled is removed. */
@@ -235,6 +236,7 @@ export class NewChat {
       if (known && known.key !== me)
         throw badInput(`--me ${nick}`, `your key is that of ${known.nick}; leave --me out`);
       const person = state.editPerson(me);
+      if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
       if (!hasDevice(person, key))
         state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
       state.setRights(person, 'operator');

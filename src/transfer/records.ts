@@ -56,7 +56,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     nick: name,
     otherNicks: z.array(name).optional(),
     key: key.optional(),
-    role: z.enum(['operator', 'member']).optional(),
+    role: z.enum(['operator', 'member', 'bot', 'hook']).optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z
@@ -96,6 +96,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     target: count.optional(),
     kind: z.enum(LINE_KINDS).default('message'),
     text: z.string(),
+    bot: z.boolean().optional(),
     file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
   }),
   z.strictObject({

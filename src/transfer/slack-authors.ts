@@ -39,12 +39,14 @@ export class Authors {
   /** The users that stand for apps, by the ids of their bots. */
   private readonly apps = new Map<string, string>();
   private readonly humans = new Set<string>();
+  private readonly bots = new Set(['USLACKBOT']);
 
   constructor(users: readonly User[]) {
     for (const { id, name, is_bot, profile } of users) {
       if (name) this.names.set(id, name);
       if (profile?.bot_id) this.apps.set(profile.bot_id, id);
-      if (!is_bot && id !== 'USLACKBOT') this.humans.add(id);
+      if (is_bot) this.bots.add(id);
+      if (!this.bots.has(id)) this.humans.add(id);
     }
   }
 
@@ -62,6 +64,11 @@ export class Authors {
     const id = (isBot ? (this.apps.get(bot_id) ?? bot_id) : sender) ?? 'bot';
     const name = username ?? (id === bot_id ? bot_profile?.name : undefined);
     return name === undefined || name.toLowerCase() === this.nameOf(id)?.toLowerCase() ? id : id + AS + name;
+  }
+
+  /** What an app posts for a user is that user's. */
+  isOfBot({ subtype, user = '', bot_id }: Signed): boolean {
+    return !this.humans.has(user) && (this.bots.has(user) || bot_id !== undefined || subtype === 'bot_message');
   }
 
   nameOf(author: string): string | undefined {

@@ -103,7 +103,7 @@ export class SlackExport {
   *records(): Iterable<ChatRecord> {
     const days = this.daysOfChannels();
     for (const file of [...days.values()].flat()) for (const one of listIn(file, Signed)) this.authors.learnFrom(one);
-    for (const { id } of this.users) yield { type: 'person', nick: id };
+    for (const { id, is_bot } of this.users) yield { type: 'person', nick: id, ...(is_bot && { role: 'bot' }) };
     for (const channel of this.channels.values()) {
       const members = channel.isDirect ? (channel.members ?? []) : [];
       const people = members.length === 1 ? [...members, ...members] : members;
@@ -186,6 +186,7 @@ export class SlackExport {
         id: this.lines,
         ...(target && { target }),
         kind: kindOf(subtype),
+        ...(this.authors.isOfBot(message) && { bot: true }),
         text,
       };
       for (const { nick, emoji } of this.reactionsTo(message, file)) {

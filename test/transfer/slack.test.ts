@@ -57,7 +57,7 @@ test('each integration is an author, and each name under which it writes', async
     user: 'U1',
     text: `added <https://x.example/services/${id}|git>`,
   });
-  const { lines } = await imported({
+  const { lines, chat, folder } = await imported({
     'users.json': [...users, { id: 'U2', name: 'app', is_bot: true, profile: { bot_id: 'B5' } }],
     'channels.json': [{ id: 'C1', name: 'a' }],
     'a/2024-05-17.json': day(
@@ -78,6 +78,9 @@ test('each integration is an author, and each name under which it writes', async
     'a/2024-05-18.json': day(added('B1'), added('B2')),
   });
   expect(lines.map(({ nick }) => nick).join(' ')).toBe('git git git-2 ci cron ann-2 B4 poll lunch app ann ann-3 ann-3');
+  const unmarked = (await exported(folder)).flatMap((one) => (one.type === 'line' && !one.bot ? [one.nick] : []));
+  expect(unmarked).toEqual(['ann', 'ann-3', 'ann-3']);
+  expect(chat.people.get(chat.nicks.holderOf('app') ?? '')?.role).toBe('bot');
 });
 
 test('people and channels of one name stay apart, but two exports of a workspace are one', async () => {

@@ -67,6 +67,34 @@ describe('JSON Lines', () => {
     expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
   });
 
+  test('bots and hooks come back as such, with their owner, their token and the mark on their lines', async () => {
+    const world = World.withTwo();
+    const add = (type: 'add-bot' | 'add-hook', nick: string) =>
+      world.does(BOB, { type, nick, room: 'lobby', renew: false, code: code(nick) });
+    for (const nick of ['ci', 'old']) add('add-bot', nick);
+    add('add-hook', 'alerts');
+    world.open(id(3), '', { code: code('ci') });
+    world.say(id(3), 'lobby', 'passed');
+    world.does(BOB, say('lobby', 'good'), { type: 'remove-bot', nick: 'old' });
+    const records = await exported(await backupOf(world));
+    const { folder, chat } = await imported({ all: jsonl(...records) });
+    expect(await exported(folder)).toEqual(records);
+    expect(records.filter((one) => 'bot' in one)).toMatchObject([{ text: 'passed', bot: true }]);
+    const bots = [...chat.people.values()].slice(2);
+    expect(bots.map(({ nick, role, state, inviter }) => [nick, role, state, chat.nickOf(inviter)])).toEqual([
+      ['ci', 'bot', 'active', 'bob'],
+      ['old', 'bot', 'removed', 'bob'],
+      ['alerts', 'hook', 'active', 'bob'],
+    ]);
+    expect(chat.invitedBy(code('alerts'), chat.steady)?.nick).toBe('alerts');
+  });
+
+  test('nobody becomes a bot by a link or by --me', async () => {
+    const all = jsonl({ type: 'person', nick: 'ci', role: 'bot' });
+    expect([...(await imported({ all })).chat.people.values()]).toMatchObject([{ role: 'bot', state: 'active' }]);
+    await expect(imported({ all }, 'ci')).rejects.toThrow('--me ci: that is a bot');
+  });
+
   test('a renamed room is exported with all its lines under its new name, and a deleted one not at all', async () => {
     const world = World.withTwo({ roomsPerPerson: 9 }).governedBy(ALICE);
     const lived = (room: string, text: string) => [{ type: 'join', room, create: true } as const, say(room, text)];
