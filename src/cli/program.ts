@@ -104,11 +104,39 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('-r, --room <room>', 'a room that they join at once')
     .option('--revoke', 'take the link back')
     .action(async (nick, flags) => onEnd(await (await import('./invite')).invite(nick, flags)));
+  botCommands(program);
   program
     .command('identity')
     .description('print your public key, which identifies you in every cluster')
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => say((await import('./identity')).identity(flags)));
+}
+
+function botCommands(program: Command): void {
+  const load = () => import('./bots');
+  const groups = {
+    hook: program.command('hook').description('make an address to which monitoring, CI or curl can post'),
+    bot: program.command('bot').description('make a bot, and print its token'),
+  };
+  ownOptions(groups.hook.command('add <room>').description('join the room, and print an address that posts into it'))
+    .option('--name <nick>', 'what its lines are signed with (default: the name of the room and -hook)')
+    .option('--url <address>', URL)
+    .action(async (room, flags) => (await load()).addHook(room, flags));
+  ownOptions(groups.bot.command('add <nick>').description('print the token of a new bot'))
+    .option('-r, --room <room>', 'a room that you and the bot join')
+    .action(async (nick, flags) => (await load()).addBot(nick, flags));
+  for (const kind of ['hook', 'bot'] as const) {
+    const add = (usage: string, description: string) =>
+      ownOptions(groups[kind].command(usage).description(description));
+    const secret = kind === 'bot' ? 'token' : 'address';
+    add('list', `list your ${kind}s; for operators, all`).action(async (flags) => (await load()).list(kind, flags));
+    const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
+    if (kind === 'hook') renew.option('--url <address>', URL);
+    renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
+    add('remove <nick>', `end its ${secret}; its lines stay`).action(async (nick, flags) =>
+      (await load()).remove(nick, flags),
+    );
+  }
 }
 
 function runCommands(program: Command, onEnd: OnEnd): void {

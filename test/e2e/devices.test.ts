@@ -107,3 +107,18 @@ test('who reads the history becomes nobody, and can still join a person with a c
   expect(everybody).toContain('"olga"');
   expect(everybody).not.toContain(`"${userInfo().username}`);
 });
+
+test('somebody who has never chatted makes hooks and bots, and gets only their secrets as output', async () => {
+  const run = async (...args: string[]) => {
+    const { stdout, stderr, status } = await synod([...args, '--config', cluster.config, ...device('maker')]);
+    expect([status, status === 0 ? '' : stderr]).toEqual([0, '']);
+    return stdout;
+  };
+  const address = await run('hook', 'add', '#alerts', '--url', 'https://chat.example.org');
+  expect(address).toMatch(/^https:\/\/chat\.example\.org\/hooks\/\w{24}\n$/);
+  expect(JSON.parse(await run('hook', 'add', 'alerts', '--json'))).toMatchObject({ nick: 'alerts-hook-2' });
+  expect(await run('bot', 'add', 'ci', '--room', 'builds')).toMatch(/^synod_\S+\n$/);
+  expect(await run('bot', 'renew', 'ci')).toMatch(/^synod_\S+\n$/);
+  await run('hook', 'remove', 'alerts-hook');
+  expect(JSON.parse(await run('hook', 'list', '--json'))).toMatchObject({ name: 'alerts-hook-2', rooms: ['alerts'] });
+});
