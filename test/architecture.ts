@@ -97,6 +97,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
+    keys: ['token'],
     wire: ['bundles', 'frames'],
     transport: 'types',
   },

@@ -152,6 +152,9 @@ export interface Asking {
   readonly limit: number;
 }
 
+/** Turns milliseconds since the epoch into the reader's date, and time of day if that is wanted. */
+export type DateOf = (time: number, withClock?: boolean) => string;
+
 export interface QueryDescription<What extends string, Row extends Fields> {
   readonly what: What;
   readonly row: Row;
@@ -159,8 +162,8 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   answer(asking: Asking): readonly ValuesOf<Row>[] | string;
   /** How many items `answer` looks at, if that grows with the cluster. Whoever asks pays for them. */
   scans?(asking: Asking): number;
-  /** The answer as lines for people. @param dateOf turns milliseconds since the epoch into the reader's date */
-  words(rows: readonly ValuesOf<Row>[], name: string, dateOf: (time: number) => string): readonly string[];
+  /** The answer as lines for people. */
+  words(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
 }
 
 export function query<const What extends string, const Row extends Fields>(

@@ -10,7 +10,7 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type Asking, numbered, type QueryDescription } from './feature';
+import { type Asking, type DateOf, numbered, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
@@ -49,6 +49,6 @@ export function answerQuery(
 }
 
 /** An answer as lines for people. @param name what was asked about */
-export function answerWords({ what, rows }: Answer, name: string, dateOf: (time: number) => string): readonly string[] {
+export function answerWords({ what, rows }: Answer, name: string, dateOf: DateOf): readonly string[] {
   return QUERIES.get(what)?.words(rows, name, dateOf) ?? [];
 }

@@ -2,6 +2,7 @@
 
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
+import { keyOfToken, parseToken } from '../keys/token';
 import type { Machine } from '../lib/machine';
 import { flag, type Of, optional, record, text } from '../lib/schema';
 import { newKey } from '../lib/secret-keys';
@@ -15,7 +16,7 @@ export const Credentials = record({
   /** The secret key (lib/secret-keys.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
   key: text,
   guest: flag,
-  /** A password that the chat made is a code as well. */
+  /** A password that the chat made is a code as well, and so is a token. */
   code: optional(text),
 });
 export type Credentials = Of<typeof Credentials>;
@@ -25,7 +26,7 @@ export interface Doorkeeper {
   credentialsFor(nick: string, address: string): Credentials;
   /** The link to a guest was lost. @returns whether they can return: under the same nick, from the same address */
   onLost(guest: Credentials, address: string): boolean;
-  /** For a client with a password; undefined: this door has no accounts. */
+  /** For a client with a password or a token; undefined: this door has no accounts. */
   readonly login?: (name: string, password: string) => Promise<Credentials>;
 }
 
@@ -57,6 +58,9 @@ export function sharedDoor(secret: Uint8Array, machine: Machine): Doorkeeper {
       return true;
     },
     login: async (name, password) => {
+      // Without its prefix, a token cannot be told from a password that somebody chose.
+      const token = password.startsWith('synod_') ? parseToken(password) : undefined;
+      if (token) return { nick: '', key: keyOfToken(token.secret), guest: false, code: token.secret };
       const code = isMadePassword(password) ? password : undefined;
       return { nick: '', key: await keyOfPassword(secret, name, password), guest: false, code };
     },

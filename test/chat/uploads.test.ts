@@ -6,7 +6,7 @@ import { UPLOAD_MS } from '../../src/chat/features/uploads';
 import { LEAST_BYTES } from '../../src/chat/files';
 import type { SessionId } from '../../src/chat/ids';
 import { utf8Length } from '../../src/chat/text';
-import { ALICE, BOB, id, restored, verdicts, World } from './world';
+import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
 const PNG = Buffer.concat([Buffer.from('\x89PNG\r\n', 'latin1'), Buffer.alloc(94, 0xff)]);
 const secretOf = (number: number) => number.toString(16).padStart(32, '0');
@@ -182,3 +182,10 @@ test.each(['<!doctype html>', '<svg xmlns="http://www.w3.org/2000/svg">', '%PDF-
     expect(typeOf(Buffer.from(start))).toBe(DOWNLOAD);
   },
 );
+
+test("the line of a bot's file is marked like its other lines", () => {
+  const world = World.withTwo();
+  world.does(ALICE, { type: 'add-bot', nick: 'ci', room: 'lobby', renew: false, code: code('x') });
+  world.open(id(3), '', { code: code('x') });
+  expect(JSON.parse(send(world, id(3), 1).events[0]?.details ?? '{}')).toMatchObject({ bot: true });
+});

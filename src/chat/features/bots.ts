@@ -87,7 +87,7 @@ function notYours(what: string, nick: string): Refusal {
   return { code: 'no-such-person', message: `you have no ${what} ${excerpt(nick)}; /bot and /hook list yours` };
 }
 
-/** `hasToken` is false after its owner was removed or recovered. `lastUse`: when it last came or went; 0: never. */
+/** `hasToken` is false after its owner was removed or recovered. One from another chat has no `owner`. `lastUse`: when it last came or went; 0: never. */
 const BOT_ROW = { name: text, owner: text, rooms: listOf(text), hasToken: flag, online: flag, lastUse: count };
 
 /** One's own; for operators, all. */
@@ -101,7 +101,7 @@ function list<const What extends string>(what: What, role: 'bot' | 'hook') {
         .slice(0, limit)
         .map(({ key, nick: name, inviter, rooms, devices: [token] }) => ({
           name,
-          owner: state.nickOf(inviter),
+          owner: inviter && state.nickOf(inviter),
           rooms: Array.from(rooms.keys(), (room) => state.nameOf(room)),
           hasToken: token !== undefined,
           online: state.isOnline(key),
@@ -114,7 +114,7 @@ function list<const What extends string>(what: What, role: 'bot' | 'hook') {
         rows.map(({ name, owner, rooms, hasToken, online, lastUse }) => {
           const use = online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`;
           const where = rooms.map((room) => `#${room}`).join(' ') || 'no room';
-          return `${name}: in ${where}, owned by ${owner}, ${hasToken ? use : 'needs a new token'}`;
+          return `${name}: in ${where}, owned by ${owner || 'nobody'}, ${hasToken ? use : 'needs a new token'}`;
         }),
       ),
   });

@@ -223,10 +223,8 @@ const list = query('locks', CLAIM_ROW, {
       'locks',
       rows.map(({ name, nick, holds, since, leaseMs, text }) => {
         const who = `${nick}${leaseMs > 0 ? ' (a program)' : ''}`;
-        return withReason(
-          holds ? `${name}: ${who} holds it since ${dateOf(since)}` : `  ${who} waits since ${dateOf(since)}`,
-          text,
-        );
+        const what = holds ? `${name}: ${who} holds it` : `  ${who} waits`;
+        return withReason(`${what} since ${dateOf(since, true)}`, text);
       }),
     ),
 });

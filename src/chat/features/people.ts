@@ -269,7 +269,7 @@ function accountWords(row: AccountRow, dateOf: (time: number) => string): string
     muted && 'muted',
     online ? 'here' : lastUse > 0 ? `last here ${dateOf(lastUse)}` : state === 'invited' && 'has not joined',
     linkUntil > 0 && `link open until ${dateOf(linkUntil)}`,
-    inviter !== '' && `invited by ${inviter}`,
+    inviter !== '' && `${isBot(row) ? 'owned' : 'invited'} by ${inviter}`,
   ];
   return `${name}: ${parts.filter(Boolean).join(', ')}`;
 }

@@ -14,7 +14,7 @@ import { command, feature, internal, line, type Result } from '../feature';
 import { chargeOf, isWhole, lengthOfPiece, type StoredFile } from '../files';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
-import type { Person } from '../people';
+import { isBot, type Person } from '../people';
 import type { ChatState } from '../state';
 import { refuseText } from '../text';
 import { conversationFor, refuseTarget } from './lines';
@@ -79,7 +79,8 @@ const share = command(
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).lines += 1;
-    request.emit(room, { kind: 'message', text, target: sent.target, file: file && attachmentOf(file, sent) });
+    const bot = isBot(person) || undefined;
+    request.emit(room, { kind: 'message', text, target: sent.target, bot, file: file && attachmentOf(file, sent) });
     if (file) state.setFile({ ...file, room: key, line: room.lines });
   },
 );

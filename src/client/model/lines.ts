@@ -33,7 +33,7 @@ export interface OutageLine {
 /** What somebody said, and how. */
 export type Said = Pick<
   MessageEvent,
-  'nick' | 'nickNow' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted' | 'file'
+  'nick' | 'nickNow' | 'bot' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted' | 'file'
 >;
 
 /** An old line has the present nick of its author, as somebody else may have the old one now. */

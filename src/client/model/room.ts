@@ -92,6 +92,8 @@ export interface Person {
   readonly offline: boolean;
   /** Whether they are an operator of this room. */
   readonly operator: boolean;
+  /** A bot or a hook. */
+  readonly bot: boolean;
 }
 
 /** What a room has to know about the person who uses the chat. */
@@ -195,8 +197,8 @@ export function afterAnswer(room: RoomModel, event: AnswerEvent): RoomModel {
   if (event.what === 'rooms')
     return { ...room, topic: event.rows[0]?.topic ?? '', isPrivate: event.rows[0]?.private ?? false };
   if (event.what !== 'names') return room;
-  const people = event.rows.map(({ name: nick, online, away, operator }) => {
-    return { nick, away: online && away !== '', offline: !online, operator };
+  const people = event.rows.map(({ name: nick, online, away, operator, bot }) => {
+    return { nick, away: online && away !== '', offline: !online, operator, bot };
   });
   return { ...room, people, namesAsked: false };
 }
@@ -253,7 +255,14 @@ function asPast(line: Line): Line {
   const { time } = line;
   switch (line.type) {
     case 'message':
-      return { type: 'past', nick: line.nick, text: shownText(line), ...marksOf(kindOf(line)), time };
+      return {
+        type: 'past',
+        nick: line.nick,
+        ...(line.bot && { bot: true }),
+        text: shownText(line),
+        ...marksOf(kindOf(line)),
+        time,
+      };
     case 'presence':
       return { type: 'notice', text: eventText(line), time };
     default:
@@ -267,13 +276,14 @@ export function afterPresence(room: RoomModel, event: RoomEvent): RoomModel {
   return isHere ? { ...room, people: peopleAfter(room.people, event) } : room;
 }
 
-function peopleAfter(people: readonly Person[], { event, nick, text }: RoomEvent): readonly Person[] {
+function peopleAfter(people: readonly Person[], happened: RoomEvent): readonly Person[] {
+  const { event, nick, text } = happened;
   const others = () => people.filter((person) => person.nick !== nick);
   const changed = (change: Partial<Person>) =>
     people.map((person) => (person.nick === nick ? { ...person, ...change } : person));
   switch (event) {
     case 'join':
-      return [...others(), { nick, away: false, offline: false, operator: false }];
+      return [...others(), { nick, away: false, offline: false, operator: false, bot: happened.bot === true }];
     case 'leave':
     case 'quit':
     case 'kick':

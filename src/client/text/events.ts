@@ -78,10 +78,15 @@ function messageLine(
   const { time, nick, nickNow = nick, action, notice, target } = line;
   const text =
     target === undefined ? shownText(line) : `[re ${quotation(target, answered, ignored)}] ${shownText(line)}`;
-  const who = inertLine(nickNow);
+  const who = inertLine(nickNow) + botMark(line);
   const badges = badgesFor(line, ignored).map(({ label }) => ` [${inertLine(label)}]`);
   const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${shown(text)}`;
   return `${clockOf(time)} ${whereOf(line)} ${said}${badges.join('')}`;
+}
+
+/** Stands behind the nick of a bot or a hook. */
+export function botMark({ bot }: Pick<MessageEvent, 'bot'>): string {
+  return bot ? ' (bot)' : '';
 }
 
 /** The text of a line, whether it was edited or deleted, and its file. */
@@ -130,7 +135,7 @@ export function threadLines({ room, lines, more }: ThreadEvent, ignored: readonl
   const rows = withoutIgnored(ignored, lines).map((line) => {
     const { index, time, nick, nickNow = nick, target } = line;
     const isOfFirst = target === undefined || target === lines[0]?.index;
-    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(line))}`)}`;
+    return `  #${index} ${dateOf(time)} ${clockOf(time)} ${inertLine(`<${nickNow}${botMark(line)}> ${isOfFirst ? '' : `[re #${target}] `}${shownText(shortened(line))}`)}`;
   });
   return [inertLine(head), ...rows];
 }
@@ -204,7 +209,7 @@ export function foundParts({ text, matches, file }: FoundLine, unitsBefore = EXC
 /** A found line with its date. @param mark what becomes of a match */
 export function foundLine(line: FoundLine, mark = (match: string) => `«${match}»`): string {
   const text = foundParts(line).map((part, at) => (at % 2 === 1 ? mark(part) : part));
-  return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${inertLine(line.nickNow ?? line.nick)}> ${text.join('')}`;
+  return `${dateOf(line.time)} ${clockOf(line.time)} ${whereOf(line)} <${inertLine(line.nickNow ?? line.nick)}${botMark(line)}> ${text.join('')}`;
 }
 
 /** What a search has found. Lines of ignored people are only counted. */
@@ -234,7 +239,8 @@ export function datedLine(line: MessageEvent): string {
 
 /** The answer to a query, such as `/names`. */
 export function answerLines(answer: AnswerEvent): readonly string[] {
-  return answerWords(answer, answer.name, dateOf).map(inertLine);
+  const inWords = (time: number, withClock = false) => (withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time));
+  return answerWords(answer, answer.name, inWords).map(inertLine);
 }
 
 /** What waits for the person. */

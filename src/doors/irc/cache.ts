@@ -21,6 +21,8 @@ export const Profile = record({
   isInvisible: flag,
   /** Whether their client has the powers of an operator (OPER). */
   isOperator: flag,
+  /** Whether their client says that it is a bot (user mode `B`). The chat's own bots need not. */
+  isBot: flag,
 });
 export type Profile = Of<typeof Profile>;
 
@@ -82,7 +84,7 @@ export class DoorCache {
     const known = this.profiles.get(author);
     if (known) return known;
     const account = this.isGuest.get(author) === false ? nick : '';
-    return { user: userName(nick), realName: nick, account, isInvisible: false, isOperator: false };
+    return { user: userName(nick), realName: nick, account, isInvisible: false, isOperator: false, isBot: false };
   }
 
   setGuest({ author }: Who, isGuest: boolean): void {

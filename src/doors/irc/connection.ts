@@ -590,6 +590,7 @@ export class Connection implements Handler, Recipient {
       account: account || (this.session.credentials.guest ? '' : nick),
       isInvisible: false,
       isOperator: false,
+      isBot: false,
     });
   }
 

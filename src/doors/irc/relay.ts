@@ -77,8 +77,10 @@ export function linesOfMessage(
   const source = cache.sourceOf(line);
   const isOwn = line.author === recipient.me.author;
   const target = addresseeOf(line, recipient);
-  const { account } = cache.profileOf(line);
-  const shared: Tags = new Map([['time', timeText(time)], ...(account === '' ? [] : [['account', account] as const])]);
+  const { account, isBot } = cache.profileOf(line);
+  const shared = new Map([['time', timeText(time)]]);
+  if (account !== '') shared.set('account', account);
+  if (line.bot || isBot) shared.set('bot', '');
   const first: Tags = new Map([['msgid', idOfLine(line, line.index)], ...shared, ...tags]);
   if (invitation !== undefined) {
     // Whoever invites somebody has got a reply to that.

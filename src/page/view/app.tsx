@@ -294,10 +294,13 @@ class People extends Component<{ model: ChatModel; open: (room: string) => void 
         <>
           <h2>People</h2>
           <ul>
-            {people.map(({ nick, away, offline, operator }) => (
+            {people.map(({ nick, away, offline, operator, bot }) => (
               <li key={nick}>
                 <button type="button" onClick={() => open(`@${nick}`)}>
-                  <Nick nick={nick} /> <small>{offline ? 'offline' : away ? 'away' : operator && 'operator'}</small>
+                  <span>
+                    <Nick nick={nick} bot={bot} />
+                  </span>{' '}
+                  <small>{offline ? !bot && 'offline' : away ? 'away' : operator && 'operator'}</small>
                 </button>
               </li>
             ))}
@@ -324,7 +327,7 @@ function Found({ chat, onDone }: { chat: Chat; onDone: () => void }) {
           <small>
             <RoomName name={line.room} /> {dateOf(line.time)}
           </small>{' '}
-          <Nick nick={shownNick(line)} />{' '}
+          <Nick nick={shownNick(line)} bot={line.bot} />{' '}
           <bdi>{foundParts(line).map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
         </a>
       ))}

@@ -113,6 +113,7 @@ export function EchoView({ echo }: { echo: Echo }) {
 function Post({
   nick,
   nickNow = nick,
+  bot,
   text,
   action,
   notice,
@@ -126,7 +127,7 @@ function Post({
     <>
       {action && '* '}
       {notice && '– '}
-      <Nick nick={nickNow} /> <Blocks blocks={blocksOf(shown)} inline />
+      <Nick nick={nickNow} bot={bot} /> <Blocks blocks={blocksOf(shown)} inline />
       {(deleted || edited) && <small class="changed">{deleted ? '(deleted)' : ' (edited)'}</small>}
       {file && <FileView file={file} />}
     </>
@@ -141,11 +142,19 @@ function Mark({ state }: { state: keyof typeof MARKS }) {
   );
 }
 
-export function Nick({ nick }: { nick: string }) {
+export function Nick({ nick, bot }: { nick: string; bot?: boolean | undefined }) {
   return (
     <Nicks.Consumer>
       {(nicks) => (
-        <bdi class={`nick colour-${colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS)}`}>{inert(nick)}</bdi>
+        <>
+          <bdi class={`nick colour-${colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS)}`}>{inert(nick)}</bdi>
+          {bot && (
+            <>
+              {' '}
+              <small class="bot">bot</small>
+            </>
+          )}
+        </>
       )}
     </Nicks.Consumer>
   );

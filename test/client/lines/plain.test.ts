@@ -13,6 +13,19 @@ function shown(event: ClientEvent): string {
 test.each<[string, ClientEvent, string]>([
   ['a line', message({ text: 'hi' }), '09:10 #lobby <bob> hi\n'],
   ['an action', message({ text: 'waves', action: true }), '09:10 #lobby * bob waves\n'],
+  ['a line of a bot', message({ text: 'hi', bot: true }), '09:10 #lobby <bob (bot)> hi\n'],
+  [
+    'a lock, with the time of day',
+    {
+      type: 'answer',
+      what: 'locks',
+      name: '',
+      rows: [
+        { name: 'db', nick: 'bob', holds: true, fence: 1, since: TIME, leaseMs: 0, claim: '', room: '', text: '' },
+      ],
+    },
+    '-- locks\n--   db: bob holds it since 2026-11-23 09:10\n',
+  ],
   ['a direct message', message({ room: '@bob', text: 'psst' }), '09:10 (@bob) <bob> psst\n'],
   ['two lines are one', message({ text: 'a\nb' }), '09:10 #lobby <bob> a ⏎ b\n'],
   ['a link', { type: 'status', state: 'waiting', server: 0, reason: '2 of 3' }, '-- waiting: 2 of 3\n'],

@@ -557,3 +557,11 @@ describe('no text can produce a row that looks like a message of somebody else',
     }
   });
 });
+
+test('a bot is marked on its lines and in the list of people', () => {
+  const story = Story.online({ columns: 120, rows: 24 });
+  story.hear(presence({ nick: 'ci', bot: true }), message({ nick: 'ci', text: 'passed', bot: true, position: 9 }));
+  const { conversation, people } = shownOf(story.state);
+  expect(bare(conversation.join('\n'))).toContain('ci (bot): passed');
+  expect(bare(people.join('\n'))).toContain('ci (bot)');
+});

@@ -1,5 +1,6 @@
 /** What bots, senders and bouncers need of a door. */
-import { register, runs, type TestDoor, withDoor } from '../test-door';
+import { hashOfCode } from '../../../src/wire/proof';
+import { register, runs, type TestDoor, withDoor, withOperator } from '../test-door';
 
 const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];
 /** The command or number of each line. */
@@ -264,3 +265,39 @@ describe('a login', () => {
       expect(answers.filter((lines) => withText(lines, 'Too many tries'))).toHaveLength(2);
     }));
 });
+
+test('a bot logs in with its token, and is marked; any client may mark itself', () =>
+  withDoor([], async (door, enter, room) => {
+    const [nick, secret] = [`ci${runs}`, 'abcdefghjkmnpqrstuvwxyz2'];
+    await withOperator(async (does) => {
+      await does({ type: 'join', room: room.slice(1) });
+      await does({ type: 'add-bot', nick, room: room.slice(1), renew: false, code: hashOfCode(secret) });
+    });
+    const [ann, bot] = [door.client(), door.client()];
+    expect(withText(await ann.does(...caps('message-tags echo-message'), ...enter('ann')), 'BOT=B')).toBeDefined();
+    expect(commandsIn(await door.client().does(`PASS ${secret}`, ...enter('ci')))).toContain('464');
+    await bot.does(`PASS synod_${secret}.way`, ...enter('ci'), `PRIVMSG ${room} :passed`);
+    await ann.gets(':passed');
+    expect(withText(ann.lines, ':passed')).toMatch(/^@\S*;bot[; ]/);
+    expect(withText(await ann.does(`WHO ${room}`), ` ${nick} HB `)).toBeDefined();
+    expect(commandsIn(await ann.does(`WHOIS ${nick}`))).toContain('335');
+    expect(await bot.does(`MODE ${nick} -B`, `MODE ${nick}`)).toMatchObject([
+      expect.stringContaining(' 501 '),
+      expect.stringMatching(/ 221 .*\+B$/),
+    ]);
+
+    const said = await ann.does(`PRIVMSG ${room} :human`, `MODE ann${runs} +B`, `PRIVMSG ${room} :robot`);
+    expect([':human', ':robot'].map((text) => withText(said, text)?.includes(';bot'))).toEqual([false, true]);
+  }));
+
+test('clients take a lock in turn, and the room is told', () =>
+  withDoor([], async (door, enter, room) => {
+    const [ann, bob] = [door.client(), door.client()];
+    await ann.does(...enter('ann'), `LOCK ${room} staging new release`);
+    await bob.does(...enter('bob'), 'LOCK staging');
+    await ann.gets(`NOTICE ${room} :bob${runs} waits for the lock staging, which ann${runs} holds`);
+    expect(withText(await bob.does('LOCKS'), 'staging:')).toMatch(/holds it since [\d-]+ \d\d:\d\d: new release$/);
+    expect(withText(await bob.does('UNLOCK other'), 'you neither hold other')).toBeDefined();
+    await ann.does('UNLOCK staging');
+    await bob.gets(`NOTICE ${room} :bob${runs} holds the lock staging`);
+  }));

@@ -12,7 +12,7 @@ import { foundItems, openFound, searchOn } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, dateOf, isSameDay } from '../../text/dates';
-import { foundParts, foundWords, quotation } from '../../text/events';
+import { botMark, foundParts, foundWords, quotation } from '../../text/events';
 import { KEYS, type Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
@@ -205,7 +205,9 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
   const items = foundItems(chat);
   const rows = items.map((line, at) => {
     const when = isSameDay(line.time, time) ? clockOf(line.time) : dateOf(line.time);
-    const head = printableLine(`${at === chosen ? '>' : ' '} ${when} ${roomLabel(line.room)} ${shownNick(line)}: `);
+    const head = printableLine(
+      `${at === chosen ? '>' : ' '} ${when} ${roomLabel(line.room)} ${shownNick(line)}${botMark(line)}: `,
+    );
     let left = width;
     const parts = [head, ...foundParts(line, Math.max(0, Math.floor((width - cellsOf(head)) / 3)))].map(
       (part, place) => {

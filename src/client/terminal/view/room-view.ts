@@ -24,7 +24,7 @@ import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
-import { eventText, outageText, quotation, shownText } from '../../text/events';
+import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
 import { inert, inertLine, inertWithTabs } from '../../text/inert';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
@@ -119,7 +119,7 @@ function bareLine(line: Line, pane: Pane): readonly string[] {
   const before = timestampOf(line, pane);
   if (line.type === 'presence') return [`${SGR.dim}${before}${eventText(line)}${SGR.reset}`];
   const [start, end] = aroundNick(line);
-  const who = `${start}${inertLine(shownNick(line))}${end}`;
+  const who = `${start}${inertLine(shownNick(line))}${botMark(line)}${end}`;
   return `${SGR.bold}${before}${who}${SGR.reset} ${inertWithTabs(line.deleted || line.file ? shownText(line) : line.text)}`.split(
     '\n',
   );
@@ -403,7 +403,7 @@ function postRows(
   const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
   const head = `${before}${mark} ${start}${who}`;
   const [top = '', ...others] = messageRows(said, {
-    head: head + end,
+    head: head + botMark(said) + end,
     margin,
     width,
     glyphs: appearance.glyphs,

@@ -6,6 +6,7 @@ import { countsOf } from '../../model/attention';
 import type { ChatModel } from '../../model/model';
 import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
+import { botMark } from '../../text/events';
 import type { Place } from '../input/draft';
 import type { WindowState } from '../state';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
@@ -154,9 +155,10 @@ function peopleRows(room: RoomModel, { people: width, height }: Layout, theme: T
 
 function personRow(person: Person, width: number, colour: string): string {
   const nick = (person.operator ? '@' : '') + printableLine(person.nick);
-  if (!isAbsent(person)) return colour + padTo(nick, width) + SGR.reset;
-  const why = ` ${absence(person)}`;
-  return SGR.dim + padTo(truncate(nick, Math.max(1, width - why.length)) + why, width) + SGR.reset;
+  if (!isAbsent(person) && !person.bot) return colour + padTo(nick, width) + SGR.reset;
+  const why = botMark(person) || ` ${absence(person)}`;
+  const style = isAbsent(person) ? SGR.dim : colour;
+  return style + padTo(truncate(nick, Math.max(1, width - why.length)) + why, width) + SGR.reset;
 }
 
 function absence({ offline }: Person): string {

@@ -64,7 +64,7 @@ export function showWelcome(connection: Connection): void {
   say(RPL.WELCOME, `Welcome to ${door.network}, ${source}`);
   say(RPL.YOURHOST, `Your host is ${server}, a door to the Synod cluster ${door.network}`);
   say(RPL.CREATED, `This door was opened ${toDate(door.since).toUTCString()}`);
-  say(RPL.MYINFO, server, 'synod', 'i', 'imnotv', 'ov');
+  say(RPL.MYINFO, server, 'synod', 'Bi', 'imnotv', 'ov');
   if (door.uploadUrl) connection.uploadToken ||= hexOf(door.machine.randomBytes(16));
   const tokens = supportOf(connection);
   for (let at = 0; at < tokens.length; at += TOKENS) {
@@ -77,6 +77,7 @@ function supportOf({ door, uploadToken }: Connection): readonly string[] {
   const { nameChars, topicBytes } = door.names;
   return [
     `NETWORK=${door.network}`,
+    'BOT=B',
     'CASEMAPPING=ascii',
     'CHANTYPES=#',
     'PREFIX=(ov)@+',

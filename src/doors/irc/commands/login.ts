@@ -34,7 +34,7 @@ export const LOGIN_COMMANDS: Commands = {
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
   OPER: { help: 'OPER name password: use the powers of an operator of the cluster', least: 2, run: operator },
   DEVICES: {
-    help: 'DEVICES [add|password|remove name]: your devices and passwords; add gives a link for a new device',
+    help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
     run: devices,
   },
   QUIT: {

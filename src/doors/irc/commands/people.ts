@@ -59,10 +59,10 @@ type Described = Readonly<
 function describe(connection: Connection, row: PersonRow, room: string | undefined): Described {
   const { name, online, away, operator } = row;
   const { cache, server, capabilities } = connection;
-  const { user, account, realName, isOperator } = cache.profileOf(whoOf(row));
+  const { user, account, realName, isOperator, isBot } = cache.profileOf(whoOf(row));
   const isOfCluster = isOperator || (room === undefined && operator);
   const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
-  const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${prefix}`;
+  const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`;
   const shown = room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room);
   return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
 }
@@ -110,7 +110,7 @@ function describeFully(connection: Connection, row: RowOf<'whois'>): readonly An
   const who = whoOf(row);
   const { nick } = who;
   connection.cache.setGuest(who, row.guest);
-  const { user, account, realName, isInvisible, isOperator } = connection.cache.profileOf(who);
+  const { user, account, realName, isInvisible, isOperator, isBot } = connection.cache.profileOf(who);
   const rooms = row.rooms
     .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
     .map((room) => `${row.operatorOf.includes(room) ? '@' : ''}#${room}`);
@@ -118,6 +118,7 @@ function describeFully(connection: Connection, row: RowOf<'whois'>): readonly An
   answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
   answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
   if (isOperator || row.operator) answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
+  if (row.bot || isBot) answers.push(connection.numeric(RPL.WHOISBOT, nick, 'is a bot'));
   if (!row.online) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
   else if (row.away !== '') answers.push(connection.numeric(RPL.AWAY, nick, row.away));
   if (!row.guest && account !== '')

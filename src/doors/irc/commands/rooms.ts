@@ -12,7 +12,7 @@ import {
   nicksIn,
   roomName,
 } from '../../../chat/names';
-import { whoOf } from '../cache';
+import { type Profile, whoOf } from '../cache';
 import type { Connection } from '../connection';
 import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
@@ -25,6 +25,14 @@ import { tellReadMarker } from './history';
 export const MAX_ROOMS = 16;
 /** `NAMES` without a room lists those of so many rooms. */
 const MAX_LISTED = 100;
+
+const USER_MODES: Readonly<Record<string, Partial<Profile>>> = {
+  '+i': { isInvisible: true },
+  '-i': { isInvisible: false },
+  '+B': { isBot: true },
+  '-B': { isBot: false },
+  '-o': { isOperator: false },
+};
 
 export const ROOM_COMMANDS: Commands = {
   JOIN: { help: 'JOIN #room[,#room]: join rooms', run: join },
@@ -318,27 +326,33 @@ async function showInvited(connection: Connection, target: string, reply: Call['
   reply.send(connection.numeric(RPL.ENDOFINVEXLIST, target, 'End of invitations; KICK withdraws one'));
 }
 
-/** `i`: WHOIS does not tell strangers in which rooms they are. `-o`: lay down the powers that OPER gave. */
-function userMode(connection: Connection, target: string, changes: string | undefined, reply: Call['reply']): void {
+/** `i`: WHOIS does not tell strangers in which rooms they are. `B`: a bot, which one of the chat always is. `-o`: lay down the powers that OPER gave. */
+async function userMode(
+  connection: Connection,
+  target: string,
+  changes: string | undefined,
+  reply: Call['reply'],
+): Promise<void> {
   const { cache, nick, me, source } = connection;
   if (fold(target) !== fold(nick)) {
     return reply.send(connection.numeric(ERR.USERSDONTMATCH, 'You can only see and change your own modes'));
   }
+  const [self] = ((changes ?? 'B').includes('B') && (await connection.session.query('whois', nick))) || [];
   if (changes === undefined) {
-    const { isInvisible, isOperator } = cache.profileOf(me);
-    return reply.send(connection.numeric(RPL.UMODEIS, `+${isInvisible ? 'i' : ''}${isOperator ? 'o' : ''}`));
+    const { isInvisible, isOperator, isBot } = cache.profileOf(me);
+    const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}${isOperator ? 'o' : ''}`;
+    return reply.send(connection.numeric(RPL.UMODEIS, modes));
   }
   const asked = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
     [...letters].map((letter) => (sign || '+') + letter),
   );
-  const known = asked.filter((change) => ['+i', '-i', '-o'].includes(change));
-  for (const change of known)
-    cache.setProfile(me, change === '-o' ? { isOperator: false } : { isInvisible: change === '+i' });
+  const known = asked.filter((change) => change in USER_MODES && !(self?.bot && change === '-B'));
+  for (const change of known) cache.setProfile(me, USER_MODES[change] ?? {});
   if (known.includes('-o')) {
     void connection.powers?.close();
     connection.powers = undefined;
   }
   if (known.length > 0) reply.send({ source, command: 'MODE', params: [nick, known.join('')] });
   if (known.length < asked.length)
-    reply.send(connection.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i and -i, and lay down powers with -o'));
+    reply.send(connection.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i, -i and +B, and lay down powers with -o'));
 }

@@ -6,6 +6,7 @@ import { ATTENTION_COMMANDS } from './attention';
 import { DOOR_COMMANDS } from './door';
 import type { Call, CommandEntry, Commands } from './entry';
 import { HISTORY_COMMANDS } from './history';
+import { LOCK_COMMANDS } from './locks';
 import { LOGIN_COMMANDS } from './login';
 import { PEOPLE_COMMANDS } from './people';
 import { ROOM_COMMANDS } from './rooms';
@@ -18,6 +19,7 @@ const COMMANDS: Commands = {
   ...PEOPLE_COMMANDS,
   ...HISTORY_COMMANDS,
   ...ATTENTION_COMMANDS,
+  ...LOCK_COMMANDS,
   ...DOOR_COMMANDS,
   HELP: { help: 'HELP [command]: the commands, or one of them', run: help },
   HELPOP: { help: 'HELPOP [command]: the same as HELP', run: help },
