@@ -2,7 +2,17 @@
 import type { RowOf } from '../../src/chat/queries';
 
 export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): RowOf<'names'> {
-  return { name, person: 0, online: true, away: '', guest: false, operator: false, speaker: false, ...more };
+  return {
+    name,
+    person: 0,
+    online: true,
+    away: '',
+    guest: false,
+    bot: false,
+    operator: false,
+    speaker: false,
+    ...more,
+  };
 }
 
 export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowOf<'whois'> {

@@ -257,19 +257,19 @@ describe('people', () => {
       expect(room(story, 'dev').people).toEqual([room(story).people[1]]);
       return room(story).people[1];
     };
-    expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, operator: false });
+    expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, operator: false, bot: false });
     expect(bob('offline')).toMatchObject({ offline: true });
     expect(bob('online', 'zoe')).toMatchObject({ offline: true });
-    expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, operator: false });
+    expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, operator: false, bot: false });
     expect(room(story).lines).toBe(lines);
     const rows = ['', 'tea', 'offline'].map((text) =>
       personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
     );
     story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
     expect(room(story).people).toEqual([
-      { nick: 'n', away: false, offline: false, operator: false },
-      { nick: 'ntea', away: true, offline: false, operator: false },
-      { nick: 'noffline', away: false, offline: true, operator: false },
+      { nick: 'n', away: false, offline: false, operator: false, bot: false },
+      { nick: 'ntea', away: true, offline: false, operator: false, bot: false },
+      { nick: 'noffline', away: false, offline: true, operator: false, bot: false },
     ]);
   });
 
