@@ -240,9 +240,10 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   }
 }
 
-/** Drops memberships that ended before anything that a client of the person still has to read. */
+/** Drops memberships that ended before anything that a client or a consumer of the person still has to read. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
-  const read = state.sessionsOf(person.key).reduce((least, session) => Math.min(least, session.read), state.position);
+  const handled = Math.min(state.position, ...person.consumers.map(({ position }) => position));
+  const read = state.sessionsOf(person.key).reduce((least, session) => Math.min(least, session.read), handled);
   if (person.past.some(({ to }) => to <= read)) person.past = person.past.filter(({ to }) => to > read);
 }
 

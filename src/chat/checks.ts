@@ -148,6 +148,9 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
     return { code: 'archived', message: `#${name} is archived; its operators can /unarchive it` };
   if (state.isOperator(key)) return undefined;
   if (quiet.includes(key)) return { code: 'muted', message: `an operator of #${name} has muted you there` };
+  const owner = ownerOf(state, key);
+  if (owner && quiet.includes(owner.key) && !state.isOperator(owner.key))
+    return { code: 'muted', message: `an operator of #${name} has muted your owner, ${owner.nick}, there` };
   if (!rules.includes('moderated') || operators.includes(key) || speakers.includes(key)) return undefined;
   return { code: 'muted', message: `#${name} is moderated: only its operators and those whom they let speak may post` };
 }
@@ -209,8 +212,16 @@ export function refuseCode(state: ChatState, code: string): Refusal | undefined 
     : { code: 'bad-code', message: 'this code cannot be used' };
 }
 
-/** Says why a person cannot post at all; undefined: the person is not muted. */
-export function refuseMuted({ people }: ChatState, key: PersonKey): Refusal | undefined {
-  const muted = people.get(key)?.muted;
-  return muted ? { code: 'muted', message: `you are muted by ${muted}` } : undefined;
+/** Says why a person cannot post at all; undefined: neither the person nor their owner is muted. */
+export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefined {
+  const muted = state.people.get(key)?.muted;
+  if (muted) return { code: 'muted', message: `you are muted by ${muted}` };
+  const owner = ownerOf(state, key);
+  return owner?.muted ? { code: 'muted', message: `your owner, ${owner.nick}, is muted` } : undefined;
+}
+
+/** undefined: this is no bot or hook. */
+function ownerOf({ people }: ChatState, key: PersonKey): Person | undefined {
+  const person = people.get(key);
+  return person && isBot(person) ? people.get(person.inviter) : undefined;
 }

@@ -6,7 +6,7 @@
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { changeLines, type EventRun, sliceRun } from './events';
-import { isPostedLine, LINES, outlivesTarget } from './kinds';
+import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
 import { Texts } from './text';
 
 /** How many deleted lines may wait for the next erasure: of those that one person deleted, and in all. */
@@ -159,7 +159,9 @@ export class Erasure {
       // Events from an index have the index 0.
       const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
       const losesTarget = target > 0 && (isOfErased || target <= floor.index || this.hasLine(room, target));
-      return isBelow || (losesTarget && !outlivesTarget(run.kind)) ? [] : [run];
+      if (isBelow || (losesTarget && !outlivesTarget(run.kind))) return [];
+      const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
+      return [losesText ? { ...run, texts: BLANK.texts } : run];
     }
     const below = Math.max(0, floor.index + 1 - index);
     if (below >= texts.count) return [];

@@ -39,9 +39,8 @@ export function applyOnce(
   { key, alias = key, request, keepMs, command }: CommandOf<'once'>,
   run: (command: PlainCommand) => Result,
 ): Result | number {
-  const used =
-    state.usedKeys.get(person.key, key, application.steady) ??
-    state.usedKeys.get(person.key, alias, application.steady);
+  if (person.role === 'guest') return NO_KEYS;
+  const used = state.usedKeys.get(person.key, key, application.steady) ?? state.usedKeys.get(person.key, alias, application.steady);
   if (used) {
     // Its text may be erased already, and the log has it again.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
@@ -54,6 +53,8 @@ export function applyOnce(
   state.useKey({ person: person.key, key, request, position, until: application.steady + keepMs });
 }
 
+/** Anybody can be many guests, and their keys would stay long after they are forgotten. */
+const NO_KEYS: Refusal = { code: 'not-allowed', message: 'a guest cannot use idempotency keys' };
 const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used for another request; choose a new one' };
 
 export function applyAdvance(

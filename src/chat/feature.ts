@@ -99,6 +99,8 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
   onTarget?(line: Happened & Partial<Marks>, event: Happened & ValuesOf<Details>): Marks;
   /** Whether it stays when its target is erased. Then it must have nothing that somebody wrote. */
   readonly outlivesTarget?: true;
+  /** Whether its text goes when its author is erased. The event itself stays. */
+  readonly isTextErased?: true;
   /** What windows show below a line that such events have changed. */
   badges?(line: Partial<Marks>, reader: BadgeReader): readonly Badge[];
 }

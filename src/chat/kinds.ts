@@ -35,13 +35,14 @@ export const KINDS: ReadonlyMap<EventKind, Description> = new Map(
 /** The kinds that count as lines of a room: they have an index and can be paged through. */
 export const LINES = kindsThat(({ line }) => line !== undefined);
 export const BINARY = kindsThat(({ isBinary }) => isBinary === true);
+export const WITH_ERASED_TEXT = kindsThat(({ isTextErased }) => isTextErased === true);
 const POSTED = kindsThat(({ line }) => line === 'posted');
 
 function kindsThat(is: (one: Description) => boolean): ReadonlySet<EventKind> {
   return new Set([...KINDS.values()].filter(is).map(({ kind }) => kind));
 }
 
-/** Whether these are lines that a person posted. Each is the only event of its command, and its author gets it too. */
+/** Whether these are lines that a person posted. Its author gets each of them too, which acknowledges its command. */
 export function isPostedLine({ kind }: { readonly kind: EventKind }): boolean {
   return POSTED.has(kind);
 }

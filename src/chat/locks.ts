@@ -1,4 +1,5 @@
 /** What the state has of locks. `features/locks.ts` says what happens to them. */
+import { addTo, removeFrom } from '../lib/multimap';
 import { count, flag, listOf, type Of, record, text, textLike } from '../lib/schema';
 import { PersonKey } from './ids';
 
@@ -15,7 +16,7 @@ export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ an
 export const Claim = record({
   person: PersonKey,
   id: ClaimId,
-  /** The key of the room in which it was asked for. */
+  /** The key of the room in which it was asked for; '' after that room has ended. */
   room: text,
   why: text,
   /** The log's time when it began to wait, or to hold. */
@@ -34,3 +35,45 @@ export type Claim = Of<typeof Claim>;
 /** The first claim holds it. A lock and its claims are replaced, never changed in place. */
 export const Lock = record({ name: LockName, claims: listOf(Claim, MAX_QUEUE) });
 export type Lock = Of<typeof Lock>;
+
+/** All locks, by name, in the order in which they were taken. */
+export class Locks {
+  private readonly table = new Map<string, Lock>();
+  readonly byName: ReadonlyMap<string, Lock> = this.table;
+  /** The names of the locks in which a person, or a room, has a claim. */
+  private readonly byPerson = new Map<PersonKey, Set<string>>();
+  private readonly byRoom = new Map<string, Set<string>>();
+
+  constructor(locks: readonly Lock[] = []) {
+    for (const lock of locks) this.set(lock);
+  }
+
+  /** Adds or replaces a lock. One without claims ends. */
+  set(lock: Lock): void {
+    const { name, claims } = lock;
+    this.index(name, this.table.get(name)?.claims ?? [], removeFrom);
+    this.index(name, claims, addTo);
+    if (claims.length > 0) this.table.set(name, lock);
+    else this.table.delete(name);
+  }
+
+  ofPerson(key: PersonKey): readonly Lock[] {
+    return this.named(this.byPerson.get(key));
+  }
+
+  ofRoom(key: string): readonly Lock[] {
+    return this.named(this.byRoom.get(key));
+  }
+
+  private index(name: string, claims: readonly Claim[], change: typeof addTo): void {
+    for (const { person, room } of claims) {
+      change(this.byPerson, person, name);
+      change(this.byRoom, room, name);
+    }
+  }
+
+  /** Sorted, so that a restored state has the same order. */
+  private named(names: Iterable<string> = []): readonly Lock[] {
+    return [...names].sort().map((name) => this.table.get(name) as Lock);
+  }
+}

@@ -20,7 +20,7 @@ import { isOverdue } from './forgetting';
 import type { PersonKey, SessionId } from './ids';
 import { LINES } from './kinds';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
-import { Claim, type Lock } from './locks';
+import { Claim, type Lock, Locks } from './locks';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, roomName } from './names';
 import { Nicks } from './nicks';
 import {
@@ -90,7 +90,7 @@ export class ChatState {
   /** What was deleted since the last erasure. */
   unerased: Erasure;
   lastErasure = NEVER_ERASED;
-  // Change the next six only through the methods of this class, which note each change for the digest.
+  // Change the next seven only through the methods of this class, which note each change for the digest.
   /** Who may come in. */
   access = OPEN_TO_ALL;
   /** Who has which nick. An index of the people. */
@@ -99,6 +99,7 @@ export class ChatState {
   readonly markers: ReadMarkers;
   readonly files: Files;
   readonly usedKeys: UsedKeys;
+  readonly locks: Locks;
   /** When server processes started, to recognize a log that was put back. */
   readonly epochs: Epochs;
   /** A hash chain over the results of all batches, without the texts of events. */
@@ -133,10 +134,6 @@ export class ChatState {
   /** How many of the rooms and conversations each person has founded. */
   private readonly foundedTable = new Map<PersonKey, number>();
 
-  private readonly lockTable = new Map<string, Lock>();
-
-  /** By name, in the order in which they were taken. */
-  readonly locks: ReadonlyMap<string, Lock> = this.lockTable;
   /** In the order of their first session. */
   readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
   /** In the order of opening. */
@@ -156,6 +153,7 @@ export class ChatState {
     this.markers = new ReadMarkers(image?.markers.map(({ key, markers }) => [key, markers]));
     this.files = new Files(image?.files);
     this.usedKeys = new UsedKeys(image?.usedKeys);
+    this.locks = new Locks(image?.locks);
     this.epochs = new Epochs(image?.epochs);
     this.unerased = new Erasure(image?.unerased);
     if (!image) return;
@@ -171,7 +169,6 @@ export class ChatState {
     this.access = image.access;
     for (const person of image.people) this.addPerson(person);
     for (const session of image.sessions) this.addSession(session);
-    for (const lock of image.locks) this.lockTable.set(lock.name, lock);
     for (const id of image.ended) this.endedTable.add(id);
     const members = membersOf(image.people);
     for (const room of image.rooms) this.addRoom({ ...room, members: members.get(room.key) ?? [] });
@@ -205,7 +202,7 @@ export class ChatState {
       markers: Array.from(this.markers, ([key, markers]) => ({ key, markers })),
       files: this.files.all,
       usedKeys: this.usedKeys.all,
-      locks: [...this.lockTable.values()],
+      locks: [...this.locks.byName.values()],
     };
   }
 
@@ -421,9 +418,19 @@ export class ChatState {
   /** Adds or replaces a lock. One without claims ends. */
   setLock(lock: Lock): void {
     const { name, claims } = lock;
-    if (claims.length > 0) this.lockTable.set(name, lock);
-    else this.lockTable.delete(name);
-    this.edited.notes.push(`lock ${name}`, ...claims.map((claim) => toRow(Claim, { ...claim, why: '' }).join(' ')));
+    const before = this.locks.byName.get(name)?.claims ?? [];
+    const changed = claims.filter((claim) => !before.includes(claim));
+    this.locks.set(lock);
+    this.edited.notes.push(
+      `lock ${name} ${claims.length}`,
+      ...changed.map((claim) => toRow(Claim, { ...claim, why: '' }).join(' ')),
+    );
+  }
+
+  /** Claims outlive their room. What was said there does not, and another room may get its key. */
+  private detachClaims(room: string): void {
+    for (const { name, claims } of this.locks.ofRoom(room))
+      this.setLock({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
   }
 
   setAccess(rules: AccessRules): void {
@@ -453,6 +460,7 @@ export class ChatState {
     this.roomTable.delete(key);
     this.edited.notes.push(`no room ${key}`);
     this.dropFiles(this.files.inRoom(key));
+    this.detachClaims(key);
     this.countFounded(room.founder, -1);
     this.unindexRoom(room);
     for (const person of isConversation(key) ? conversationOf(key) : []) {
@@ -532,6 +540,7 @@ export class ChatState {
     );
     room.formerNames = room.rules.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
     room.isDeleted = true;
+    this.detachClaims(room.key);
     this.indexRoom(room);
   }
 

@@ -238,9 +238,10 @@ function linesBySession(runs: readonly EventRun[]): ReadonlyMap<SessionId, reado
   return lines;
 }
 
-/** How many of these commands are among the session's lines. */
+/** How many of these commands are among the session's lines. The answers of a consumer are one command. */
 function countPosted(lines: readonly EventRun[], { firstSeq, count }: Outcome): number {
-  return lines.reduce((sum, { seq, texts }) => {
+  return lines.reduce((sum, { seq, texts }, at) => {
+    if (at > 0 && lines[at - 1]?.seq === seq) return sum;
     const [from, to] = [Math.max(seq, firstSeq), Math.min(seq + texts.count, firstSeq + count)];
     return sum + Math.max(0, to - from);
   }, 0);

@@ -7,9 +7,11 @@ import { encodeEntry } from '../wire/batch';
 import type { ServerParts } from './parts';
 
 const LOOK_MS = 100;
+/** The most ends that are proposed at a time. The others wait for the next look. */
+const MOST_AT_ONCE = 256;
 
 export class Leases {
-  /** When the end of each is proposed. A renewal makes a new claim object. */
+  /** When the end of each is proposed. A renewal makes a new claim object. So does any other change, which only makes a lease longer. */
   private readonly dueMs = new WeakMap<Claim, number>();
   private lookDueMs = 0;
 
@@ -17,13 +19,14 @@ export class Leases {
 
   tick(nowMs: number): void {
     const { chat, view, propose, options } = this.parts;
-    if (chat.locks.size === 0 || nowMs < this.lookDueMs || view().role !== 'leader') return;
+    const locks = chat.locks.byName;
+    if (locks.size === 0 || nowMs < this.lookDueMs || view().role !== 'leader') return;
     this.lookDueMs = nowMs + LOOK_MS;
     const entries: Uint8Array[] = [];
-    for (const { name: lock, claims } of chat.locks.values()) {
+    for (const { name: lock, claims } of locks.values()) {
       for (const claim of claims.filter(({ leaseMs }) => leaseMs > 0)) {
         const dueMs = this.dueMs.get(claim) ?? nowMs + claim.leaseMs;
-        const isOver = nowMs >= dueMs;
+        const isOver = nowMs >= dueMs && entries.length < MOST_AT_ONCE;
         this.dueMs.set(claim, isOver ? nowMs + options.limits.server.retryMs : dueMs);
         if (isOver)
           entries.push(

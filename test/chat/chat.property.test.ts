@@ -4,17 +4,29 @@ import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
-import { LINES } from '../../src/chat/kinds';
+import { decodeDetails, LINES } from '../../src/chat/kinds';
+import type { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
-import { CODES, deviceCommands, opens, personCommands, SPARE, serverEntries, timed } from './person-commands';
+import {
+  CODES,
+  deviceCommands,
+  fitted,
+  opens,
+  personCommands,
+  programCommands,
+  SPARE,
+  serverEntries,
+  timed,
+} from './person-commands';
 import { brokenPromises } from './promises';
-import { groupOf, id, LIMITS, World } from './world';
+import { groupOf, code as hashOf, id, LIMITS, World } from './world';
 
 const SESSIONS = [1, 2, 3].map(id);
 const ROOMS = ['lobby', 'Lobby', 'garden', '#x', 'no name'];
 const NICKS = ['alice', 'Alice', 'bob', 'b0b', 'n1', 'a b'];
 
-const session = fc.constantFrom(...SESSIONS);
+const BOT = id(0xb07);
+const session = fc.constantFrom(...SESSIONS, ...SESSIONS, BOT);
 const room = fc.constantFrom(...ROOMS);
 const nick = fc.constantFrom(...NICKS);
 const text = fc.oneof(fc.string({ maxLength: 10 }), fc.string({ unit: 'binary', maxLength: 60 }));
@@ -25,6 +37,7 @@ const who = fc.oneof(nick, key);
 const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deviceCommands(key) },
   { weight: 8, arbitrary: personCommands(nick, who, room, text) },
+  { weight: 8, arbitrary: programCommands(nick, room, text) },
   {
     weight: 6,
     arbitrary: fc.record({
@@ -100,11 +113,11 @@ const steps = fc.array(step, { minLength: 5, maxLength: 80, size: 'max' });
 class Clients {
   private readonly sent = new Map<SessionId, Command[]>();
 
-  take({ session: who, back, unknown, commands }: NonNullable<Step['group']>): Entry {
+  take(state: ChatState, { session: who, back, unknown, commands }: NonNullable<Step['group']>): Entry {
     const sent = this.sent.get(who) ?? [];
     this.sent.set(who, sent);
     const firstSeq = Math.max(1, sent.length + 1 - back);
-    const whole = commands.map((made, offset) => sent[firstSeq - 1 + offset] ?? made);
+    const whole = commands.map((made, offset) => sent[firstSeq - 1 + offset] ?? fitted(state, who, made));
     // A group that overtakes others is not remembered: the missing commands come later.
     if (firstSeq <= sent.length + 1) sent.push(...whole.slice(Math.max(0, sent.length + 1 - firstSeq)));
     return groupOf(who, firstSeq, unknown, whole);
@@ -122,14 +135,16 @@ function play(
   const world = new World().governedBy(id(1));
   const clients = new Clients();
   for (const who of SESSIONS) world.open(who, `n${SESSIONS.indexOf(who)}`);
-  // The second person has two devices.
+  // The second person has two devices, a consumer and a bot.
   const [other, code] = [id(0xee), CODES[0] as string];
   world.open(other, '', { key: keyFor(id(2)) });
-  world.does(other, { type: 'invite', code }, { type: 'close' });
+  const bot = { type: 'add-bot', nick: 'robot', room: '', renew: false, code: hashOf('token') } as const;
+  world.does(other, { type: 'invite', code }, { type: 'add-consumer', name: 'main' }, bot, { type: 'close' });
+  world.open(BOT, '', { code: bot.code });
   world.open(SPARE[0] as SessionId, '', { code });
   for (const { ms, entry, group: made } of all) {
     world.timeMs = Math.max(0, world.timeMs + ms);
-    const next = made ? clients.take(made) : timed(world.state, entry);
+    const next = made ? clients.take(world.state, made) : timed(world.state, entry);
     const applied = world.apply(next);
     for (const { session: closed } of applied.closed) clients.forget(closed);
     look(world, applied, next);
@@ -231,6 +246,37 @@ test('there is always an operator, no name belongs to two, and only devices of a
       play(all, ({ state }) => expect(brokenPromises(state)).toEqual([]));
     }),
     { numRuns: 25 },
+  );
+});
+
+test('a consumer only moves forward, to where an `advance` says, and fences never fall', () => {
+  fc.assert(
+    fc.property(steps, (all) => {
+      let before = new Map<string, number>();
+      let fence = 0;
+      play(all, ({ state }, { events }, entry) => {
+        const now = new Map(
+          [...state.people.values()].flatMap(({ key, consumers }) =>
+            consumers.map(({ name, position }) => [`${key} ${name}`, position] as const),
+          ),
+        );
+        const sent = entry.type === 'group' ? entry.commands : [];
+        const isAnew = sent.some(({ type }) => type === 'remove-consumer');
+        for (const [consumer, position] of isAnew ? [] : now) {
+          if (position === (before.get(consumer) ?? position)) continue;
+          expect(position).toBeGreaterThan(before.get(consumer) as number);
+          expect(sent).toContainEqual(expect.objectContaining({ type: 'advance', to: position }));
+        }
+        before = now;
+        for (const { kind, details = '' } of events.filter(({ kind }) => kind === 'locked')) {
+          const next = (decodeDetails(kind, details) as { readonly fence: number }).fence;
+          // Each room with a claim gets the event.
+          expect(next).toBeGreaterThanOrEqual(fence);
+          fence = next;
+        }
+      });
+    }),
+    { numRuns: 15 },
   );
 });
 

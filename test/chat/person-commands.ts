@@ -1,12 +1,13 @@
-/** Random commands about nicks and devices, commands of operators, and ways to open a session. */
+/** Random commands about nicks and devices, commands of operators and of programs, and ways to open a session. */
 
 import fc from 'fast-check';
 import { ACCESS_MODES } from '../../src/chat/access';
 import { idOfSecret } from '../../src/chat/attachments';
-import type { Command, Entry, Open } from '../../src/chat/commands';
+import type { AnswerCommand, Command, Entry, Open } from '../../src/chat/commands';
 import { auditedLines } from '../../src/chat/features/people';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { LEVELS } from '../../src/chat/levels';
+import { MIN_LEASE_MS } from '../../src/chat/limits';
 import { ROOM_RULES } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';
 import { keyFor } from '../people';
@@ -62,7 +63,11 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
     },
     {
       weight: 1,
-      arbitrary: fc.record({ type: fc.constant('add-password' as const), name: fc.constantFrom(...NAMES), code: hash }),
+      arbitrary: fc.record({
+        type: fc.constantFrom('add-password' as const, 'add-token' as const),
+        name: fc.constantFrom(...NAMES),
+        code: hash,
+      }),
     },
     { weight: 1, arbitrary: fc.record({ type: fc.constant('uninvite' as const), nick }) },
   );
@@ -121,7 +126,89 @@ export function personCommands(
   );
 }
 
-/** What whoever runs the servers does. Here `audited` says by how many lines a rescue is late: see `timed`. */
+const lockName = fc.constantFrom('staging', 'Staging', 'prod');
+const claim = fc.constantFrom('', 'job');
+
+/** Bots, hooks, consumers, keys and locks. Here `from` and `to` of an `advance` count from where its consumer is: see `fitted`. */
+export function programCommands(
+  nick: fc.Arbitrary<string>,
+  room: fc.Arbitrary<string>,
+  text: fc.Arbitrary<string>,
+): fc.Arbitrary<Command> {
+  const bot = fc.oneof(nick, fc.constantFrom('robot', 'robot', 'alerts'));
+  const consumer = fc.constantFrom('main', 'main', 'other');
+  const digits = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
+  const kind = fc.constant('message' as const);
+  const answer: fc.Arbitrary<AnswerCommand> = fc.oneof(
+    fc.record({ type: fc.constant('say' as const), room, text, kind }),
+    fc.record({ type: fc.constant('direct' as const), nick, text, kind }),
+    fc.record({ type: fc.constant('delete' as const), room, index: fc.nat(3) }),
+  );
+  const lock = fc
+    .record({
+      type: fc.constant('lock' as const),
+      name: lockName,
+      claim,
+      room: fc.oneof(room, fc.constant('')),
+      text,
+      wait: fc.constantFrom(true, true, false),
+    })
+    .map((one) => ({ ...one, leaseMs: one.claim === '' ? 0 : MIN_LEASE_MS }));
+  const add = fc.record({
+    type: fc.constantFrom('add-bot' as const, 'add-hook' as const),
+    nick: bot,
+    room,
+    renew: fc.boolean(),
+    code: hash,
+  });
+  return fc.oneof(
+    add,
+    fc.record({ type: fc.constant('remove-bot' as const), nick: bot }),
+    fc.record({ type: fc.constant('ask-in' as const), room, nick: bot }),
+    {
+      weight: 2,
+      arbitrary: fc.record({
+        type: fc.constantFrom('add-consumer' as const, 'add-consumer' as const, 'remove-consumer' as const),
+        name: consumer,
+      }),
+    },
+    {
+      weight: 2,
+      arbitrary: fc.record({
+        type: fc.constant('advance' as const),
+        consumer,
+        from: fc.constantFrom(0, 0, 0, 1),
+        to: fc.constantFrom(1, 1, 2),
+        answers: fc.array(answer, { maxLength: 3 }),
+      }),
+    },
+    {
+      weight: 2,
+      arbitrary: fc.record({
+        type: fc.constant('once' as const),
+        key: digits,
+        request: digits,
+        keepMs: fc.constantFrom(0, 1000, 500_000),
+        command: fc.oneof(answer, lock, add),
+      }),
+    },
+    { weight: 4, arbitrary: lock },
+    {
+      weight: 2,
+      arbitrary: fc.record({ type: fc.constantFrom('renew' as const, 'unlock' as const), name: lockName, claim }),
+    },
+  );
+}
+
+/** Makes a random command of a session fit the state to which it will be applied. */
+export function fitted(state: ChatState, session: SessionId, command: Command): Command {
+  if (command.type !== 'advance') return command;
+  const { consumers = [] } = state.people.get(state.sessions.get(session)?.person ?? '') ?? {};
+  const { position = 0 } = consumers.find(({ name }) => name === command.consumer) ?? {};
+  return { ...command, from: position + command.from, to: position + command.to };
+}
+
+/** What whoever runs the servers does. Here `audited` says by how many lines a rescue is late, and `round` the same of an `expire`: see `timed`. */
 export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Entry> {
   const rescue = fc.record({ nick, code: hash });
   const rules = fc.record({
@@ -133,10 +220,23 @@ export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<Pers
   return fc.oneof(
     fc.record({ type: fc.constant('rescue' as const), rescue, audited: fc.constantFrom(0, 0, 1) }),
     fc.record({ type: fc.constant('access' as const), rules }),
+    fc.record({
+      type: fc.constant('expire' as const),
+      lock: fc.constantFrom('staging', 'prod'),
+      person: key,
+      claim,
+      round: fc.constantFrom(0, 0, 1),
+    }),
   );
 }
 
 /** Makes a random entry fit the state to which it will be applied. */
 export function timed(state: ChatState, entry: Entry): Entry {
+  if (entry.type === 'expire') {
+    const lease = state.locks.byName.get(entry.lock)?.claims.find(({ leaseMs }) => leaseMs > 0);
+    return lease
+      ? { ...entry, person: lease.person, claim: lease.id, round: Math.max(0, lease.round - entry.round) }
+      : entry;
+  }
   return entry.type === 'rescue' ? { ...entry, audited: Math.max(0, auditedLines(state) - entry.audited) } : entry;
 }

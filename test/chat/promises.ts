@@ -1,6 +1,7 @@
 /** What holds after each round of any log that began with an operator. Found from people and rooms, not from the tables of the state. */
 import { isReader } from '../../src/chat/ids';
 import { AUDIT_ROOM, fold, isConversation, skeletonsOf } from '../../src/chat/names';
+import { isBot } from '../../src/chat/people';
 import type { ChatState } from '../../src/chat/state';
 
 /** What does not hold, a line each. */
@@ -26,6 +27,26 @@ export function brokenPromises(state: ChatState): readonly string[] {
     promise(now === 'active' || devices.length === 0, `${nick}, who is ${now}, has no device`);
     promise(now !== 'active' || devices.length + revoked.length > 0, `${nick} has had a device`);
     if (now === 'removed') promise(!code && rooms.size + state.linksOf(key).length === 0, `${nick} has nothing left`);
+  }
+  for (const { nick, role, devices, rooms, inviter, code } of people.filter(isBot)) {
+    const owner = state.people.get(inviter);
+    promise(owner && !isBot(owner) && owner.role !== 'guest', `${nick} belongs to a member`);
+    promise(devices.length <= 1 && code === '', `${nick} has only its token`);
+    promise(devices.length === 0 || owner?.state === 'active', `the token of ${nick} has ended with its owner`);
+    promise(role === 'bot' || rooms.size <= 1, `the hook ${nick} has one room`);
+  }
+  for (const { name, claims } of state.locks.byName.values()) {
+    for (const [at, { person, id, room, why, fence, leaseMs, isRevoked }] of claims.entries()) {
+      once(`the claim ${id} of ${person} to ${name}`);
+      promise(fence > 0 === (at === 0), `only the first in line holds ${name}`);
+      promise(!isRevoked || (at === 0 && leaseMs > 0 && why === ''), `only a lease on ${name} waits for its end`);
+      promise(isRevoked || state.people.get(person)?.state === 'active', `whoever claims ${name} is in the chat`);
+      promise(
+        room === '' ? why === '' : state.roomsByKey.get(room)?.isDeleted === false,
+        `${name} knows no room that has ended`,
+      );
+      if (fence > 0) once(`the fence ${fence}`);
+    }
   }
   for (const { id, person, device } of state.sessions.values()) {
     const isOwn = state.people.get(person)?.devices.some(({ key }) => key === device);

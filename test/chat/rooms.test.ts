@@ -202,8 +202,8 @@ describe('people can look up', () => {
     const world = World.withTwo();
     world.detach(ALICE);
     expect(listMembers(world.state, 'lobby')).toEqual([
-      { name: 'alice', online: false, away: '', operator: true, guest: false, speaker: false, person: 1 },
-      { name: 'bob', online: true, away: '', operator: false, guest: false, speaker: false, person: 2 },
+      { name: 'alice', online: false, away: '', operator: true, guest: false, bot: false, speaker: false, person: 1 },
+      { name: 'bob', online: true, away: '', operator: false, guest: false, bot: false, speaker: false, person: 2 },
     ]);
     expect(listMembers(world.state, 'nowhere')).toEqual([]);
   });

@@ -10,10 +10,20 @@ import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatState } from '../../src/chat/state';
 import { keyFor, NOTHING_SEEN } from '../people';
-import { CODES, deviceCommands, opens, personCommands, SPARE_KEYS, serverEntries, timed } from './person-commands';
+import {
+  CODES,
+  deviceCommands,
+  fitted,
+  opens,
+  personCommands,
+  programCommands,
+  SPARE_KEYS,
+  serverEntries,
+  timed,
+} from './person-commands';
 import { code, groupOf, id, LIMITS } from './world';
 
-const SESSIONS = [1, 2, 3, 4].map(id);
+const SESSIONS = [1, 2, 3, 4, 5].map(id);
 const session = fc.constantFrom(...SESSIONS);
 const ROOMS = ['lobby', 'Lobby', 'garden', 'attic', 'cellar'];
 const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
@@ -28,6 +38,7 @@ const who = fc.oneof(nick, key, fc.constant('bob'));
 export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 3, arbitrary: deviceCommands(key) },
   { weight: 16, arbitrary: personCommands(nick, who, room, text) },
+  { weight: 14, arbitrary: programCommands(nick, room, text) },
   {
     weight: 6,
     arbitrary: fc.record({
@@ -148,19 +159,22 @@ function open(number: number, called: string, hash = ''): Entry {
   };
 }
 
-/** The first batch of each log: a birth, limits, Ann and Bob in the lobby, and a second device of Bob's. */
+/** The first batch of each log: a birth, limits, Ann and Bob in the lobby, a second device of Bob's, and a bot of his. */
 export function beginning(): readonly Batch[] {
   const join: Command = { type: 'join', room: 'lobby' };
   const invite: Command = { type: 'invite', code: code('one') };
+  const consume: Command = { type: 'add-consumer', name: 'main' };
+  const bot: Command = { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('token') };
   const entries: readonly Entry[] = [
     { type: 'birth', id: id(0xfff) },
     { type: 'limits', limits: LIMITS },
     { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)) } },
     open(1, 'ann'),
     open(2, 'bob'),
-    { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join]) },
-    { type: 'group', session: id(2), firstSeq: 1, settled: 0, commands: toGroupCommands([join, invite]) },
+    { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join, consume]) },
+    { type: 'group', session: id(2), firstSeq: 1, settled: 0, commands: toGroupCommands([join, invite, consume, bot]) },
     open(0xd1, '', code('one')),
+    open(5, '', code('token')),
   ];
   return [{ time: 0, steady: 0, entries }];
 }
@@ -199,7 +213,12 @@ function nextOf(state: ChatState, { session: first, back, unknown, commands }: E
   const who = standIn(state, first);
   const next = (state.sessions.get(who)?.lastSeq ?? 0) + 1;
   const firstSeq = Math.max(1, next - back);
-  const group = groupOf(who, firstSeq, unknown, commands);
+  const group = groupOf(
+    who,
+    firstSeq,
+    unknown,
+    commands.map((one) => fitted(state, who, one)),
+  );
   // As if the person had written each line that a command is about.
   const person = state.people.get(state.sessions.get(who)?.person ?? '');
   const lines = linesAskedBy(group).map(({ room, index }) => {
@@ -260,6 +279,8 @@ export function everything(state: ChatState) {
     })),
     rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0 })),
     markers: [...markers],
+    locks: [...state.locks.byName.values()],
+    usedKeys: state.usedKeys.all,
     ...lookedUp(state),
   };
 }
@@ -275,6 +296,7 @@ export function lookedUp(state: ChatState) {
       founded: state.foundedBy(key),
       rights: [state.isOperator(key), state.isFirstOperator(key), state.isUnlimited(key)],
       links: state.linksOf(key),
+      locks: state.locks.ofPerson(key),
       invitees: [...state.inviteesOf(key)].sort(),
     })),
     codes: CODES.map((hash) => [state.hasCode(hash), state.invitedBy(hash, 0)?.key]),
@@ -282,7 +304,8 @@ export function lookedUp(state: ChatState) {
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),
-    counts: [state.nicks.size, state.operators.size],
+    locksOfRooms: [...state.roomsByKey.keys()].map((key) => state.locks.ofRoom(key)),
+    counts: [state.nicks.size, state.operators.size, state.usedKeys.size],
     autoJoinRooms: state.autoJoinRooms,
   };
 }

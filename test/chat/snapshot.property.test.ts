@@ -137,7 +137,10 @@ test('the readable ranges after a position are those where the person was a memb
         // A room without people and lines has ended with all its events.
         const missed = events.filter(
           ({ room, position }) =>
-            position > after && state.roomsByKey.has(room) && state.wasMember(who, room, position),
+            position > after &&
+            state.roomsByKey.has(room) &&
+            !state.isHook(who) &&
+            state.wasMember(who, room, position),
         );
         expect(read).toEqual(missed);
         for (const place of places) {

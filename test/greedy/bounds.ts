@@ -4,6 +4,7 @@
  */
 
 import { MAX_UNERASED } from '../../src/chat/erasure';
+import { MAX_CLAIMS } from '../../src/chat/features/locks';
 import { LEAST_BYTES } from '../../src/chat/files';
 import { type ChatLimits, MAX_KEYS } from '../../src/chat/limits';
 import { ChatFacts, LISTS } from '../../src/chat/snapshot';
@@ -128,6 +129,8 @@ export function beyondBounds(state: ChatState): readonly string[] {
     // Each session may keep its own share whatever the others keep.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
     check('rooms that a person has founded', state.foundedBy(key), limits.foundedPerPerson);
+    const claims = state.locks.ofPerson(key).flatMap((lock) => lock.claims.filter(({ person }) => person === key));
+    check('claims of a person', claims.length, MAX_CLAIMS);
   }
   return [...found];
 }

@@ -3,9 +3,11 @@
  * chat/features, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
  */
 import { idOfSecret } from '../../src/chat/attachments';
-import { type Command, GroupCommand } from '../../src/chat/commands';
+import { type Command, type CommandOf, GroupCommand } from '../../src/chat/commands';
 import type { PersonKey } from '../../src/chat/ids';
-import type { ChatLimits } from '../../src/chat/limits';
+import { type ChatLimits, MIN_LEASE_MS } from '../../src/chat/limits';
+import { LOCK_NAME } from '../../src/chat/locks';
+import type { Person } from '../../src/chat/people';
 import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
@@ -31,16 +33,17 @@ const WIDE = '語';
 /** A burst ends after so many characters. Otherwise the longest commands would use up all of its rate. */
 const BURST_UNITS = 200_000;
 
-/** The rooms that it is in, and its own nick and those of the people whom it has invited. */
+/** The rooms that it is in, its own nick and those of the people whom it has invited, and its consumers. */
 export interface Holdings {
   readonly rooms: readonly string[];
   readonly nicks: readonly string[];
+  readonly consumers: Person['consumers'];
 }
 
 export class Greed {
   private made = 0;
   private firstRooms: readonly string[] = [];
-  private holdings: Holdings = { rooms: [], nicks: [] };
+  private holdings: Holdings = { rooms: [], nicks: [], consumers: [] };
 
   /** @param name makes its names and texts differ from those of everybody else */
   constructor(
@@ -69,10 +72,19 @@ export class Greed {
     const commands: Command[] = [];
     for (let [at, units] = [0, 0]; at < count && units < BURST_UNITS; at += 1) {
       const command = singleOf((makers[at % makers.length] as Maker)(Math.floor(at / makers.length)) as GroupCommand);
-      commands.push(command);
+      commands.push(command.type === 'advance' && random.next() < 0.7 ? this.moving(command) : command);
       units += JSON.stringify(command).length;
     }
     return commands;
+  }
+
+  /** Only a consumer that is where the command says posts its answers. */
+  private moving(command: CommandOf<'advance'>): Command {
+    const { name, position } = this.pick(this.holdings.consumers) ?? {};
+    if (name === undefined || position === undefined) return { type: 'add-consumer', name: command.consumer };
+    const moved = { name, position: position + 1 };
+    this.holdings = { ...this.holdings, consumers: [moved] };
+    return { ...command, consumer: name, from: position, to: moved.position };
   }
 
   /** New rooms, or its first ones again: those it may join when its share of new ones is used up. */
@@ -96,9 +108,10 @@ export class Greed {
       case 'text':
         if (field === 'secret') return (nth) => idOfSecret(fresh[nth] ?? '');
         if (field === 'file') return (nth) => idOfSecret(idOfSecret(fresh[nth] ?? ''));
-        if (holds.pattern) break;
+        if (holds.pattern) return this.patternMaker(field, holds.pattern);
         return this.textMaker(field, Math.min(holds.most ?? Number.POSITIVE_INFINITY, this.options.mostBytes), fresh);
       case 'count':
+        if (field === 'leaseMs') return this.inTurns([0, MIN_LEASE_MS, holds.most]);
         return this.inTurns([holds.least, holds.least + 1, holds.most]);
       case 'flag':
         return this.inTurns([true, false]);
@@ -117,11 +130,25 @@ export class Greed {
       }
       case 'list': {
         const make = this.makerOf(holds.item, field, fresh);
-        return () => Array.from({ length: holds.most }, (_, nth) => make(nth));
+        return () => Array.from({ length: holds.most }, (_, nth) => make(nth % fresh.length));
       }
+      case 'union':
+        return this.makerOf(this.pick(holds.members), field, fresh);
       default:
     }
     throw new Error(`the greedy member cannot make the field ${field} yet`);
+  }
+
+  /** The longest plain texts that fit: the same few in every burst, or new ones. */
+  private patternMaker(field: string, pattern: RegExp): Maker {
+    const length = [64, 32].find((one) => pattern.test('0'.repeat(one)));
+    if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
+    const padded = (number: number) => number.toString(16).padStart(length, '0');
+    if (this.options.random.next() < 0.6) return this.inTurns([0, 1].map(padded));
+    return () => {
+      this.made += 1;
+      return padded(this.made);
+    };
   }
 
   private textMaker(field: string, most: number, fresh: readonly string[]): Maker {
@@ -140,7 +167,8 @@ export class Greed {
     const ownNick = () => this.inTurns(nicks);
     const hash = () => (nth: number) => hashOfCode(fresh[nth] ?? '');
     if (field === 'code') return this.pick([hash, hash, hash, hash, long])();
-    if (field === 'name') return this.pick([isNew, isNew, isNew, ownRoom, long])();
+    const lock = () => this.patternMaker(field, LOCK_NAME);
+    if (field === 'name') return this.pick([isNew, isNew, isNew, ownRoom, lock, lock, lock, long])();
     if (ROOM_FIELD.test(field)) return this.pick([isNew, ownRoom, ownRoom, ownRoom, ownRoom, conversation, long])();
     if (PERSON_FIELD.test(field)) return this.pick([isNew, isNew, somebody, somebody, group, ownNick, ownNick, long])();
     return this.pick([long, long, long, long, isNew])();
@@ -174,5 +202,6 @@ function singleOf(command: GroupCommand): Command {
 /** What a person holds, by the state. */
 export function holdingsOf(state: ChatState, key: PersonKey): Holdings {
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], (room) => state.nameOf(room));
-  return { rooms, nicks: [key, ...state.inviteesOf(key)].map((one) => state.nickOf(one)) };
+  const nicks = [key, ...state.inviteesOf(key)].map((one) => state.nickOf(one));
+  return { rooms, nicks, consumers: state.people.get(key)?.consumers ?? [] };
 }

@@ -70,6 +70,11 @@ class Crowd {
     const { state } = this.world;
     const dice = this.random.next();
     if (dice < 0.1) return { type: 'sweep' };
+    const lock = this.pick([...state.locks.byName.values()]);
+    if (lock && dice < 0.13) {
+      const { person, id: claim, round } = this.pick(lock.claims);
+      return { type: 'expire', lock: lock.name, person, claim, round };
+    }
     const { session, key = '' } = this.pick(this.sessions.slice(-6)) ?? {};
     if (dice < 0.35 || session === undefined) return this.open();
     if (dice < 0.4) return { type: 'detach', session, attachment: 'attached' };
@@ -118,7 +123,9 @@ test('every text and list of the state has a bound', () => {
 test('the greedy member sends every kind of command', () => {
   const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, mostBytes: 100, others: () => [] });
   const sent = new Set(
-    Array.from({ length: 300 }, () => greed.burst(3, { rooms: [], nicks: [] }).map(({ type }) => type)).flat(),
+    Array.from({ length: 600 }, () =>
+      greed.burst(3, { rooms: [], nicks: [], consumers: [] }).map(({ type }) => type),
+    ).flat(),
   );
   expect(sent.size).toBe(GroupCommand.members.length);
 });

@@ -8,7 +8,7 @@ import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/transport/transport';
 import { hashOfCode } from '../../src/wire/proof';
-import { Greed } from './greed';
+import { Greed, type Holdings } from './greed';
 
 const KEPT_NICKS = 100;
 
@@ -43,6 +43,7 @@ export class GreedyMember {
   private rooms = new Set<string>();
   /** The latest nicks that it has taken, or has tried to invite. */
   private nicks: readonly string[] = [];
+  private consumers: Holdings['consumers'] = [];
 
   constructor(
     private readonly seat: Seat,
@@ -58,10 +59,11 @@ export class GreedyMember {
     const { random, burst } = this.appetite;
     for (const client of this.clients) {
       if (client.unconfirmed > 0) continue;
-      const holdings = { rooms: [...this.rooms], nicks: this.nicks };
+      const holdings = { rooms: [...this.rooms], nicks: this.nicks, consumers: this.consumers };
       if (client.unanswered === 0) {
         client.ask({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.ask({ type: 'query', what: 'rooms', name: '' });
+        client.ask({ type: 'query', what: 'consumers', name: '' });
         client.ask({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
       }
       if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {
@@ -70,7 +72,11 @@ export class GreedyMember {
         client.transfers.upload({ room: holdings.rooms[0] ?? '', name: 'file', bytes, read }, 'upload');
       }
       const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
-      this.remember(commands.flatMap((one) => (one.type === 'invite-person' ? [one.nick] : [])));
+      this.remember(
+        commands.flatMap((one) =>
+          one.type === 'invite-person' || one.type === 'add-bot' || one.type === 'add-hook' ? [one.nick] : [],
+        ),
+      );
       // A client that posted these like other commands would repeat them in each new session, and do nothing else.
       const end = commands.findIndex(({ type }) => type === 'close' || type === 'depart');
       for (const command of end < 0 ? commands : commands.slice(0, end)) client.post(command, 'greedy');
@@ -99,6 +105,7 @@ export class GreedyMember {
       if (event.type === 'ack') this.outcomes.applied += 1;
       else if (event.type === 'error') this.outcomes.refused += 1;
       else if (event.type === 'welcome') this.rooms = new Set(event.rooms);
+      else if (event.type === 'answer' && event.what === 'consumers') this.consumers = event.rows;
       else if (event.type === 'presence') this.onPresence(event);
       else if (event.type === 'ended') {
         client.dispose();

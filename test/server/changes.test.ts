@@ -1,7 +1,7 @@
 /** Replies, edits and deletions at a server, and what is left of a deleted text in its answers and files. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import type { Command } from '../../src/chat/commands';
+import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
 import { MAX_UNERASED_OF_ONE } from '../../src/chat/erasure';
 import { eventsOf } from '../../src/chat/events';
 import { KINDS } from '../../src/storage/files';
@@ -238,4 +238,49 @@ test('a late copy of a post that was erased causes another erasure', async () =>
   scene.pass(LIMITS.server.erasePauseMs, 1000);
   await scene.settle();
   expect(scene.effects.filter((one) => one.type === 'files' && one.task.call === 'erase')).toHaveLength(2);
+});
+
+describe('a deleted text that a program sends again is erased again', () => {
+  const once: Command = {
+    type: 'once',
+    key: 'a'.repeat(32),
+    request: 'b'.repeat(32),
+    keepMs: 60_000,
+    command: say(SECRET) as PlainCommand,
+  };
+  const advance = (from: number): Command => ({
+    type: 'advance',
+    consumer: 'main',
+    from,
+    to: from + 1,
+    answers: [say(SECRET) as AnswerCommand],
+  });
+
+  test.each([
+    ['once', () => once],
+    ['advance', advance],
+  ])('in `%s`', async (_, carrier) => {
+    const scene = new Scene({ erasePauseMs: 0 }).does(BOB, { type: 'add-consumer', name: 'main' });
+    const command = carrier(scene.core.status().position);
+    scene.does(ANN, say('before')).does(BOB, command);
+    expect(scene.answers()).toContain(SECRET);
+    await scene.does(BOB, remove(2)).settle();
+    expect(await scene.inFiles()).not.toContain(SECRET);
+    scene.pass(LIMITS.server.retryMs, 100);
+    const erasures = () => scene.effects.filter((one) => one.type === 'files' && one.task.call === 'erase').length;
+    expect(erasures()).toBe(1);
+    await scene.does(BOB, command).settle();
+    expect([await scene.page(), erasures()]).toEqual([['before', '-'], 2]);
+  });
+});
+
+test('why somebody wanted a lock is erased with them', async () => {
+  const lock = { type: 'lock', name: 'staging', room: 'lobby', text: SECRET, leaseMs: 60_000, wait: true } as const;
+  const scene = new Scene().does(BOB, { ...lock, claim: 'holds' }, { ...lock, claim: 'waits' }).does(ANN, say('after'));
+  expect(scene.answers()).toContain(SECRET);
+  scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: true });
+  expect(scene.answers()).not.toContain(SECRET);
+  await scene.settle();
+  expect(await scene.inFiles()).toContain('staging');
+  expect(await scene.inFiles()).not.toContain(SECRET);
 });

@@ -68,3 +68,21 @@ test('an answer that is held back does not count among the f+1', () => {
   bench.replica.parts.memory.become('voter', 2);
   expect(check).toThrow('told by 2 voters');
 });
+
+test('an answer does not count among the f+1 after its sender has lost its memory', () => {
+  const { bench, check } = recovering();
+  for (const peer of [5, 2]) bench.step(peer, answer(EARLIER));
+  bench.step(1, { ...answer(EARLIER), vector: [1, 1, 2, 1, 2] });
+  expect(bench.replica.parts.memory.standing).toBe('recovering');
+  bench.replica.parts.memory.become('voter', 2);
+  expect(check).toThrow('told by 2 voters');
+});
+
+test('a server that is watched gets all that comes with a message', () => {
+  const onPeer = jest.fn();
+  const core = { replica: new Bench({ servers: 3, me: 1 }).replica, restoring: {}, onPeer } as unknown as ServerCore;
+  new RarePaths().watch(core);
+  const given = [2, 'birth', answer(EARLIER), 7, { position: 3, epoch: { id: 'one', from: 1 } }] as const;
+  core.onPeer(...given);
+  expect(onPeer).toHaveBeenCalledWith(...given);
+});

@@ -94,9 +94,9 @@ export class RarePaths {
     const hearing = new Hearing(this, replica, restoring);
     this.hearings.set(core, hearing);
     const { onPeer } = core;
-    core.onPeer = (from, birth, message, question) => {
+    core.onPeer = (from, birth, message, ...more) => {
       hearing.onArrived(from, message);
-      return onPeer.call(core, from, birth, message, question);
+      return onPeer.call(core, from, birth, message, ...more);
     };
     // Paxos has heard a message only when it gets it. A server that has not chosen a log holds messages back, and passes them
     // on later, in another order, or never. To Paxos that is the same as a network that delays and loses them.
@@ -191,13 +191,15 @@ interface Told {
   /** Who told all, and its standing; and where the logs of those begin who had cut off some of it. */
   readonly all: Map<number, string>;
   readonly first: Map<number, number>;
+  /** The incarnation in which each peer has told that. */
+  readonly lives: Map<number, number>;
   promised: Ballot;
   /** The highest ballot of each round. */
   readonly accepted: Map<number, Ballot>;
 }
 
 function nothingTold(incarnation: number): Told {
-  return { incarnation, all: new Map(), first: new Map(), promised: NO_BALLOT, accepted: new Map() };
+  return { incarnation, all: new Map(), first: new Map(), lives: new Map(), promised: NO_BALLOT, accepted: new Map() };
 }
 
 /** What one server, in one of its lives, makes of what it hears. */
@@ -286,10 +288,14 @@ class Hearing {
   private onTold(from: number, reply: RecoverReply): void {
     if (reply.incarnation === 0 || (reply.standing !== 'voter' && reply.standing !== 'outdated')) return;
     if (this.told.incarnation !== reply.incarnation) this.told = nothingTold(reply.incarnation);
-    const { first, all } = this.told;
+    const { first, all, lives } = this.told;
+    const life = reply.vector[this.replica.parts.membership.position(from)] ?? 0;
+    if (life > (lives.get(from) ?? 0)) {
+      lives.set(from, life);
+      all.delete(from);
+      first.delete(from);
+    }
     if (reply.first > reply.from) first.set(from, Math.max(reply.first, first.get(from) ?? 0));
-    // The peer has lost its disk since, and now has rounds that it had cut off.
-    else if (reply.from < (first.get(from) ?? 0)) first.set(from, reply.from);
     if (reply.next < 0) all.set(from, reply.standing);
     if (compareBallots(reply.promised, this.told.promised) > 0) this.told.promised = reply.promised;
     for (const value of reply.accepted) {
@@ -301,8 +307,10 @@ class Hearing {
   /** It votes again: enough others have told it all, and it took all of that over. */
   checkRecovered(wasOutdated: boolean): void {
     const { memory, membership } = this.replica.parts;
-    const { first, all, promised, accepted } = this.told;
-    const whole = [...all].filter(([peer]) => (first.get(peer) ?? 0) <= memory.committed);
+    const { first, all, lives, promised, accepted } = this.told;
+    // What a peer told before it lost its own memory no longer counts.
+    const isCurrent = (peer: number) => (lives.get(peer) ?? 0) >= this.replica.parts.incarnationOf(peer);
+    const whole = [...all].filter(([peer]) => isCurrent(peer) && (first.get(peer) ?? 0) <= memory.committed);
     const voters = whole.filter(([, standing]) => standing === 'voter').length;
     if (voters < membership.majority && !(wasOutdated && whole.length === membership.peers.length)) {
       throw new Violation('crash vectors', `server ${this.me} votes again, told by ${voters} voters what it forgot`);

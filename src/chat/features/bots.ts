@@ -2,6 +2,7 @@
  * Bots and webhooks (ADR 43). Both are people with a token, which is their only device. Their owner is their `inviter`. A bot reads
  * only the rooms that it was let into. A hook only posts into its one room, and reads nothing.
  */
+import { counted } from '../../lib/format';
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
 import { mayRun, notInRoom, refuseCode, refuseMuted, requireOperator, roomOf } from '../checks';
@@ -19,6 +20,8 @@ import { lockOut, remove } from './people';
 
 /** How many earlier tokens of a bot the state remembers. */
 const KEPT_TOKENS = 16;
+/** How many rooms of a bot its row names. With all of them, a list could be too long for a message. */
+const NAMED_ROOMS = 8;
 
 /**
  * `code`: the hash of its token. `room`: where it starts; a bot needs none. With `renew`, one that exists gets this token in place of its own.
@@ -55,6 +58,8 @@ function giveToken({ application, state, person: owner }: Request, bot: Editable
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
+  // An owner who was removed and recovered may not be back in all rooms.
+  for (const room of [...bot.rooms.keys()]) application.removeBotsOf(owner, state.editRoom(room));
 }
 
 /** Its token stops working, and it leaves its rooms. Its lines stay. */
@@ -87,8 +92,19 @@ function notYours(what: string, nick: string): Refusal {
   return { code: 'no-such-person', message: `you have no ${what} ${excerpt(nick)}; /bot and /hook list yours` };
 }
 
-/** `hasToken` is false after its owner was removed or recovered. One from another chat has no `owner`. `lastUse`: when it last came or went; 0: never. */
-const BOT_ROW = { name: text, owner: text, rooms: listOf(text), hasToken: flag, online: flag, lastUse: count };
+/**
+ * `rooms`: its first ones that the asker may read; `moreRooms`: how many others it is in. `hasToken` is false after its owner was removed
+ * or recovered. One from another chat has no `owner`. `lastUse`: when it last came or went; 0: never.
+ */
+const BOT_ROW = {
+  name: text,
+  owner: text,
+  rooms: listOf(text),
+  moreRooms: count,
+  hasToken: flag,
+  online: flag,
+  lastUse: count,
+};
 
 /** One's own; for operators, all. */
 function list<const What extends string>(what: What, role: 'bot' | 'hook') {
@@ -99,22 +115,29 @@ function list<const What extends string>(what: What, role: 'bot' | 'hook') {
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort((a, b) => a.number - b.number)
         .slice(0, limit)
-        .map(({ key, nick: name, inviter, rooms, devices: [token] }) => ({
-          name,
-          owner: inviter && state.nickOf(inviter),
-          rooms: Array.from(rooms.keys(), (room) => state.nameOf(room)),
-          hasToken: token !== undefined,
-          online: state.isOnline(key),
-          lastUse: token?.lastUse ?? 0,
-        })),
+        .map(({ key, nick: name, inviter, rooms, devices: [token] }) => {
+          const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => state.canRead(person, room));
+          return {
+            name,
+            owner: inviter && state.nickOf(inviter),
+            rooms: named.map((room) => state.nameOf(room)),
+            moreRooms: rooms.size - named.length,
+            hasToken: token !== undefined,
+            online: state.isOnline(key),
+            lastUse: token?.lastUse ?? 0,
+          };
+        }),
     scans: ({ state, person }) => (state.isOperator(person) ? state.people.size : 0),
     words: (rows, _, dateOf) =>
       listed(
         what,
-        rows.map(({ name, owner, rooms, hasToken, online, lastUse }) => {
+        rows.map(({ name, owner, rooms, moreRooms, hasToken, online, lastUse }) => {
           const use = online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`;
-          const where = rooms.map((room) => `#${room}`).join(' ') || 'no room';
-          return `${name}: in ${where}, owned by ${owner || 'nobody'}, ${hasToken ? use : 'needs a new token'}`;
+          const where = [
+            ...rooms.map((room) => `#${room}`),
+            ...(moreRooms > 0 ? [counted(moreRooms, 'other room')] : []),
+          ];
+          return `${name}: in ${where.join(' ') || 'no room'}, owned by ${owner || 'nobody'}, ${hasToken ? use : 'needs a new token'}`;
         }),
       ),
   });

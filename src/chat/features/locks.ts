@@ -17,14 +17,14 @@ import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
 
 /** How many claims one person may have, and how many locks there may be. Operators can always take one more. */
-const MAX_CLAIMS = 32;
+export const MAX_CLAIMS = 32;
 export const MAX_LOCKS = 1000;
 
 const WHICH = { name: text, claim: withDefault(ClaimId, '') };
 
 /**
  * Takes a lock, or waits in line for it; with `wait: false` it is refused instead. `text`: why. Without `room`, it is shown where the
- * lock is already, or else in the person's first room. Asking again with the same `claim` changes nothing.
+ * lock is already, or else in the person's first room. A lease needs a `claim` of its own. Asking again with the same one renews it.
  */
 const lock = command(
   'lock',
@@ -40,13 +40,13 @@ const lock = command(
     const { name, claims } = lockNamed(state, asked);
     const [holder] = claims;
     const own = claimOf(claims, person, id);
-    if (own && own === holder && !own.isRevoked) return undefined;
-    if (holder && (!wait || own?.isRevoked)) return held(state, name, holder);
-    if (own) return undefined;
+    if (holder && (own?.isRevoked || (!wait && own !== holder))) return held(state, name, holder);
+    if (own) return own.leaseMs === leaseMs ? renewClaim(application, { name, claims }, own) : otherLease(name, own);
     const room = where === '' ? usualRoom(state, person, holder) : roomOf(state, person, where);
     if (!room) return notInRoom(where);
     const refusal =
-      refuseClaim(state, person, { name, claims }, leaseMs) ??
+      refuseLease(id, leaseMs) ??
+      refuseClaim(state, person, { name, claims }) ??
       refuseNote(why, state.limits) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
@@ -65,7 +65,7 @@ const renew = command('renew', WHICH, ({ application, state, person }, { name: a
   const own = claimOf(claims, person, id);
   if (!own || own.isRevoked)
     return { code: 'no-claim', message: `your claim to ${excerpt(name)} has ended; ask for it again` };
-  state.setLock({ name, claims: claims.map((one) => (one === own ? { ...own, round: application.round } : one)) });
+  return renewClaim(application, { name, claims }, own);
 });
 
 /** Gives up a lock, or the place in its line. Without a claim of one's own it ends that of the holder, for those who may. */
@@ -80,8 +80,9 @@ const unlock = command('unlock', WHICH, (request, { name: asked, claim: id }): R
   return refuseEnding(request, found.name, holder) ?? revoke(application, found, holder, person.nick);
 });
 
-/** The leader has seen no renewal for the time of the lease. One that came meanwhile saves it. */
+/** The leader has seen no renewal for the time of the lease. One that came meanwhile saves it. If the round is full, the leader says it again. */
 export function applyExpire(application: Application, { lock: name, person, claim: id, round }: Expire): void {
+  if (application.work.isSpent) return;
   const found = lockNamed(application.state, name);
   const claim = claimOf(found.claims, { key: person }, id);
   if (claim?.round === round && claim.leaseMs > 0) drop(application, found, claim, 'expired');
@@ -90,7 +91,7 @@ export function applyExpire(application: Application, { lock: name, person, clai
 /** Somebody is put out of the chat. */
 export function endClaimsOf(application: Application, key: PersonKey): void {
   const { state } = application;
-  for (const { name, claims } of [...state.locks.values()]) {
+  for (const { name, claims } of state.locks.ofPerson(key)) {
     // From the end, so that none of them gets the lock on its way out.
     for (const claim of claims.filter(({ person }) => person === key).reverse())
       revoke(application, lockNamed(state, name), claim, '');
@@ -99,7 +100,11 @@ export function endClaimsOf(application: Application, key: PersonKey): void {
 
 function lockNamed({ locks }: ChatState, asked: string): Lock {
   const name = asked.toLowerCase();
-  return locks.get(name) ?? { name, claims: [] };
+  return locks.byName.get(name) ?? { name, claims: [] };
+}
+
+function renewClaim({ state, round }: Application, { name, claims }: Lock, claim: Claim): undefined {
+  state.setLock({ name, claims: claims.map((one) => (one === claim ? { ...one, round } : one)) });
 }
 
 function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: string): Claim | undefined {
@@ -116,7 +121,9 @@ function revoke(application: Application, { name, claims }: Lock, claim: Claim, 
   if (claim.leaseMs === 0 || claim.fence === 0) return drop(application, { name, claims }, claim, 'ended', by);
   if (claim.isRevoked) return undefined;
   tell(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
-  application.state.setLock({ name, claims: claims.map((one) => (one === claim ? { ...one, isRevoked: true } : one)) });
+  // Its person may be erased before the lease is over.
+  const revoked = { ...claim, why: '', isRevoked: true };
+  application.state.setLock({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
 }
 
 function drop(
@@ -148,7 +155,7 @@ function tell(application: Application, { claims }: Lock, about: Claim, happenin
   for (const key of new Set([about.room, ...claims.map(({ room }) => room)])) {
     const room = state.roomsByKey.get(key);
     const text = key === about.room && happening.kind !== 'unlocked' ? about.why : '';
-    if (room && !room.isDeleted) application.addEvent(room, author, { ...happening, text });
+    if (room) application.addEvent(room, author, { ...happening, text });
   }
 }
 
@@ -156,18 +163,33 @@ function held(state: ChatState, name: string, { person }: Claim): Refusal {
   return { code: 'locked', message: `${state.nickOf(person)} holds ${name}` };
 }
 
-function refuseClaim(state: ChatState, { key, role }: Person, { name, claims }: Lock, leaseMs: number): Result {
+/** Whoever asks counts with the lease that they name. */
+function otherLease(name: string, { leaseMs }: Claim): Refusal {
+  return {
+    code: 'key-reused',
+    message: `this claim to ${name} has a lease of ${leaseMs} ms; name that, or another claim`,
+  };
+}
+
+/** Without a claim of its own, two copies of a program would both hold the lock, and its person's /unlock would not wait for it. */
+function refuseLease(id: string, leaseMs: number): Result {
+  if (leaseMs === 0) return undefined;
+  if (id === '') return { code: 'bad-text', message: 'a lease needs a claim; make up one that no other program has' };
+  return leaseMs < MIN_LEASE_MS
+    ? { code: 'bad-text', message: `a lease lasts at least ${MIN_LEASE_MS} ms` }
+    : undefined;
+}
+
+function refuseClaim(state: ChatState, { key, role }: Person, { name, claims }: Lock): Result {
   const full = (message: string): Refusal => ({ code: 'list-full', message });
   if (role === 'guest') return { code: 'not-allowed', message: 'a guest cannot take locks' };
   if (!LOCK_NAME.test(name))
     return { code: 'bad-text', message: `${excerpt(name)} is no name for a lock: use up to 64 of a-z, 0-9 and _.:/-` };
-  if (leaseMs > 0 && leaseMs < MIN_LEASE_MS)
-    return { code: 'bad-text', message: `a lease lasts at least ${MIN_LEASE_MS} ms` };
   if (claims.length >= MAX_QUEUE) return full(`${MAX_QUEUE - 1} wait for ${name} already, the most allowed`);
-  let own = 0;
-  for (const other of state.locks.values()) for (const { person } of other.claims) if (person === key) own += 1;
-  if (own >= MAX_CLAIMS) return full(`you hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
-  const isFull = claims.length === 0 && state.locks.size >= MAX_LOCKS && !state.isOperator(key);
+  const own = state.locks.ofPerson(key).flatMap((one) => one.claims.filter(({ person }) => person === key));
+  if (own.length >= MAX_CLAIMS)
+    return full(`you hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
+  const isFull = claims.length === 0 && state.locks.byName.size >= MAX_LOCKS && !state.isOperator(key);
   return isFull ? full(`there are ${MAX_LOCKS} locks, the most allowed; an operator can /unlock some`) : undefined;
 }
 
@@ -196,12 +218,13 @@ const CLAIM_ROW = {
   text,
 };
 
-/** The lock with that name; or all that have a claim in a room that one may read. */
+/** The lock with that name; or all that have a claim in a room that one may read. Operators get all. */
 const list = query('locks', CLAIM_ROW, {
   answer: ({ state, person, name, limit }) => {
-    const isSeen = (claim: Claim) => claim.person === person || state.canRead(person, claim.room);
-    const all =
-      name === '' ? [...state.locks.values()].filter(({ claims }) => claims.some(isSeen)) : [lockNamed(state, name)];
+    const isSeen = (claim: Claim) =>
+      claim.person === person || (claim.room !== '' && state.canRead(person, claim.room));
+    const isListed = ({ claims }: Lock) => state.isOperator(person) || claims.some(isSeen);
+    const all = name === '' ? [...state.locks.byName.values()].filter(isListed) : [lockNamed(state, name)];
     return all
       .flatMap((one) => one.claims.map((claim) => ({ name: one.name, claim })))
       .slice(0, limit)
@@ -217,7 +240,8 @@ const list = query('locks', CLAIM_ROW, {
         text: isSeen(claim) ? claim.why : '',
       }));
   },
-  scans: ({ state, name }) => (name === '' ? state.locks.size : 0),
+  scans: ({ state, name }) =>
+    name === '' ? [...state.locks.byName.values()].reduce((sum, { claims }) => sum + claims.length, 0) : 0,
   words: (rows, _, dateOf) =>
     listed(
       'locks',
@@ -236,10 +260,12 @@ export const locks = feature({
   events: [
     event('locked', {
       details: { lock: text, fence: count },
+      isTextErased: true,
       words: ({ nick, lock, text }) => withReason(`${nick} holds the lock ${lock}`, text),
     }),
     event('lock-wanted', {
       details: { lock: text, holder: text },
+      isTextErased: true,
       words: ({ nick, lock, holder, text }) =>
         withReason(`${nick} waits for the lock ${lock}, which ${holder} holds`, text),
     }),

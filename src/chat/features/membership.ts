@@ -72,6 +72,7 @@ const leave = command('leave', { room: text, text: withDefault(text, '') }, (req
   const blocked = text === '' ? undefined : refuseInRoom(application, person.key, room);
   request.emit(room, { kind: 'leave', text: blocked ? '' : text });
   application.remove(person, room);
+  application.removeBotsOf(person, room);
 });
 
 /** Ends the session. The person stays in their rooms. */

@@ -62,6 +62,7 @@ function removeFrom({ application, state, author }: Request, room: EditableRoom,
   if (room.rules.includes('invite-only')) room.operators = room.operators.filter((one) => one !== key);
   application.addAbout(room, person, { kind: isIn ? 'kick' : 'uninvited', by: author.nick, text }, author.number);
   if (isIn) application.remove(person, room);
+  application.removeBotsOf(person, room);
   return `${isIn ? 'kicked' : 'uninvited'} ${person.nick} from #${room.name}`;
 }
 

@@ -137,7 +137,8 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
 
 /** Puts a bot into a room, where a person would only be invited. */
 function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
-  if (bot.role === 'hook') return { code: 'not-allowed', message: `${bot.nick} is a hook, and has only one room` };
+  if (bot.role === 'hook' && bot.rooms.size > 0)
+    return { code: 'not-allowed', message: `${bot.nick} is a hook, and has only one room` };
   if (!mayRun(state, person, bot)) {
     return {
       code: 'not-allowed',

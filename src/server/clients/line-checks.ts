@@ -22,6 +22,8 @@ interface Submitted {
 
 /** More groups than this do not wait. The client sends them again. */
 const MAX_WAITING = 32;
+/** The most lines that are looked up for one group. Only the answers of many consumers can ask for more, and are told to try again. */
+const MAX_LOOKED_UP = 128;
 
 export class LineChecks {
   /** The first of each client is being checked. */
@@ -74,7 +76,7 @@ export class LineChecks {
   private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedLine[]> {
     const { chat, history } = this.parts;
     const found: CheckedLine[] = [];
-    for (const { room: name, index } of linesAskedBy(group)) {
+    for (const { room: name, index } of linesAskedBy(group).slice(0, MAX_LOOKED_UP)) {
       const room = chat.resolveRoom(person, name);
       if (room === undefined || index === 0 || index > (chat.roomsByKey.get(room)?.lines ?? 0)) continue;
       const { owed } = history;

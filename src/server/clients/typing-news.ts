@@ -2,7 +2,7 @@
  * Tells people who is typing in their rooms. That is a hint between clients: it passes the servers, is in no log, and is dropped
  * when there is too much of it.
  */
-import { requireVoice, roomOrConversation } from '../../chat/checks';
+import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/checks';
 import type { PersonKey } from '../../chat/ids';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../wire/peer';
@@ -26,7 +26,7 @@ export class TypingNews {
   onClient({ person: key }: AttachedClient, name: string, on: boolean): void {
     const { chat } = this.parts;
     const person = chat.people.get(key);
-    const room = person?.muted === '' && roomOrConversation(chat, person, name);
+    const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MOST_LISTENERS || requireVoice(chat, room, key)) return;
     const others = [...this.waiting.values()].filter((one) => one.person !== key);
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MOST_IN_ROOM) return;

@@ -175,3 +175,25 @@ describe('the past', () => {
     expect(requestsIn(asked, 'query')).toEqual([]);
   });
 });
+
+describe('a session with the option `after`', () => {
+  const firstRead = (script: Script) => requestsIn(script.look(), 'read').map(({ after }) => after);
+
+  test('gets what came after that position, and goes on from where it is at the next server', () => {
+    const script = new Script({ after: 3 }).attached(1).welcome({ position: 5 });
+    expect(firstRead(script)).toEqual([3]);
+    const shown = script.page({ after: 3, through: 5, live: true, events: [line(4, 7), line(5, 8)] }).look();
+    expect(eventsIn(shown, 'message').map(({ position }) => position)).toEqual([4, 5]);
+    expect(firstRead(script.attached(2).welcome({ position: 9 }))).toEqual([5]);
+  });
+
+  test('begins at the end of the log if that is earlier', () => {
+    expect(firstRead(new Script({ after: 9 }).attached(1).welcome({ position: 5 }))).toEqual([5]);
+  });
+
+  test('does not use it again in another log', () => {
+    const script = new Script({ after: 3 }).attached(1).welcome({ position: 5 });
+    script.refused('log-put-back').look();
+    expect(firstRead(script.welcome({ position: 4 }))).toEqual([4]);
+  });
+});

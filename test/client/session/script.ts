@@ -71,6 +71,7 @@ export class Script {
   constructor(
     options: {
       history?: number;
+      after?: number;
       code?: string;
       limits?: Partial<ClientLimits>;
       spareNicks?: readonly string[];
@@ -97,6 +98,7 @@ export class Script {
       code: options.code ?? '',
       history: options.history ?? 0,
       spareNicks: options.spareNicks ?? [],
+      after: options.after,
       ...(options.outbox && { outbox: options.outbox }),
       ...(options.otherSigner && { otherSigner: options.otherSigner, named: true }),
       ...(options.isOnSharedLink && { isOnSharedLink: true }),

@@ -1,0 +1,307 @@
+/** Bots and hooks: who may make them, what they may do and read, and what ends them. */
+import type { Command } from '../../src/chat/commands';
+import { AUDIT_ROOM } from '../../src/chat/names';
+import type { Person } from '../../src/chat/people';
+import { keyFor } from '../people';
+import { brokenPromises } from './promises';
+import { ask, askInWords } from './queries';
+import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
+
+const [CAROL, BOT, HOOK, NEXT] = [id(0xc), id(0xb07), id(0x400), id(0x401)];
+
+function add(role: 'bot' | 'hook', nick: string, room = 'lobby'): Command {
+  return { type: `add-${role}`, nick, room, renew: false, code: code(nick) };
+}
+const renew = (nick: string, token: string): Command => ({
+  type: 'add-bot',
+  nick,
+  room: '',
+  renew: true,
+  code: code(token),
+});
+const letIn = (room: string, nick: string): Command => ({ type: 'ask-in', room, nick });
+const makePrivate = (room: string): Command => ({ type: 'set-rule', room, rule: 'invite-only', on: true });
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const named = ({ state }: World, nick: string) => state.people.get(state.nicks.holderOf(nick) ?? '') as Person;
+
+/** Alice is the operator, and Carol a member. Bob owns the bot `robot` and the hook `alerts`, both in the lobby. */
+function scene(limits = {}): World {
+  const world = World.withTwo({ sessions: 20, people: 20, roomsPerPerson: 12, ...limits }).governedBy(ALICE, {
+    guests: true,
+  });
+  world.open(CAROL, 'carol');
+  world.join(CAROL, 'lobby');
+  expect(verdicts(world.does(BOB, add('bot', 'robot'), add('hook', 'alerts')))).toEqual(['ok', 'ok']);
+  world.open(BOT, '', { code: code('robot') });
+  world.open(HOOK, '', { code: code('alerts') });
+  return world;
+}
+
+/** Carol runs the private room `staff`, and lets Bob do that, too. His bot is in it. */
+function withStaff(): World {
+  const world = scene();
+  world.does(CAROL, { type: 'join', room: 'staff' }, makePrivate('staff'), {
+    type: 'appoint',
+    room: 'staff',
+    who: 'bob',
+    on: true,
+  });
+  expect(verdicts(world.does(BOB, { type: 'join', room: 'staff' }, letIn('staff', 'robot')))).toEqual(['ok', 'ok']);
+  return world;
+}
+
+describe('making one', () => {
+  test('it starts in its room, is marked there, and the audit room says whose it is', () => {
+    const world = scene();
+    expect(audited(world).slice(-2)).toEqual(['bob added the bot robot', 'bob added the hook alerts']);
+    expect(told({ events: world.history.filter(({ kind }) => kind === 'join') }).at(-1)).toBe('join lobby alerts: bot');
+    expect(told(world.does(BOT, say('lobby', 'beep'), direct('carol'))).map((one) => one.split(': ')[1])).toEqual([
+      'bot',
+      'bot',
+    ]);
+    expect(told(world.say(BOB, 'lobby', 'hi'))).toEqual(['message lobby bob: hi']);
+    expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
+  });
+
+  test('guests, bots and muted members cannot, and it counts as an invitation', () => {
+    const world = scene();
+    world.open(NEXT, 'guest', { guest: true });
+    world.does(ALICE, { type: 'mute', who: 'carol', on: true, text: '' });
+    const tried = [NEXT, BOT, HOOK, CAROL].flatMap((who) => verdicts(world.does(who, add('bot', 'another', ''))));
+    expect(tried).toEqual(['not-allowed', 'not-allowed', 'not-allowed', 'muted']);
+    expect(verdicts(world.does(BOB, add('bot', 'third'), add('bot', 'fourth')))).toEqual(['ok', 'too-many-people']);
+  });
+
+  test('it needs a free nick, a new token, and a room that its owner may let it into', () => {
+    const world = withStaff();
+    world.does(CAROL, { type: 'appoint', room: 'staff', who: 'bob', on: false });
+    const used = { ...add('bot', 'fresh'), code: code('taken') } as Command;
+    world.does(ALICE, { type: 'add-token', name: '', code: code('taken') });
+    const tried = [
+      add('bot', 'carol'),
+      add('bot', 'robot'),
+      used,
+      add('hook', 'fresh', ''),
+      add('hook', 'fresh', 'staff'),
+    ];
+    expect(verdicts(world.does(BOB, ...tried))).toEqual([
+      'nick-in-use',
+      'nick-in-use',
+      'bad-code',
+      'not-in-room',
+      'not-operator',
+    ]);
+  });
+});
+
+describe('a bot', () => {
+  test('reads only the rooms that it was let into, and its own conversations', () => {
+    const world = scene();
+    world.does(
+      BOB,
+      { type: 'join', room: 'garden' },
+      { type: 'topic', room: 'garden', text: 'roses' },
+      direct('carol'),
+      direct('robot'),
+    );
+    const { key } = named(world, 'robot');
+    const readable = () =>
+      [...world.state.roomsByKey.keys()]
+        .filter((room) => world.state.canRead(key, room))
+        .map((room) => world.state.nameFor(key, room));
+    expect(readable()).toEqual(['lobby', '@bob']);
+    expect(world.state.canRead(key, AUDIT_ROOM)).toBe(false);
+    for (const what of ['names', 'rules', 'invited', 'absent'] as const)
+      expect(ask(world.state, key, what, 'garden')).toBeUndefined();
+    expect([ask(world.state, key, 'rooms', 'garden'), ask(world.state, key, 'similar', 'gardn')]).toEqual([[], []]);
+    expect(ask(world.state, key, 'whois', 'bob')).toMatchObject([{ rooms: ['lobby'] }]);
+    expect(
+      verdicts(world.does(BOT, { type: 'join', room: 'garden' }, { type: 'join', room: 'new' }, say('garden', 'x'))),
+    ).toEqual(['not-allowed', 'not-allowed', 'not-in-room']);
+    world.does(BOB, letIn('garden', 'robot'));
+    expect(readable()).toEqual(['lobby', 'garden', '@bob']);
+  });
+
+  test('gets no other device, no role and no link, and invites nobody', () => {
+    const world = scene();
+    const [hash, name] = [code('new'), 'x'];
+    const own = world.does(
+      BOT,
+      { type: 'invite', code: hash },
+      { type: 'add-token', name, code: hash },
+      { type: 'add-password', name, code: hash },
+      { type: 'invite-person', nick: name, code: hash },
+    );
+    const byOperator = world.does(
+      ALICE,
+      { type: 'role', who: 'robot', role: 'operator' },
+      { type: 'recover', nick: 'robot', code: hash },
+      { type: 'invite-person', nick: 'robot', code: hash },
+    );
+    expect([...verdicts(own), ...verdicts(byOperator)]).not.toContain('ok');
+    world.apply({ type: 'rescue', rescue: { nick: 'robot', code: hash }, audited: audited(world).length });
+    expect([named(world, 'robot').role, world.state.hasCode(hash)]).toEqual(['bot', false]);
+  });
+
+  test.each<[string, Command]>([
+    ['everywhere', { type: 'mute', who: 'bob', on: true, text: '' }],
+    ['in a room', { type: 'silence', room: 'lobby', who: 'bob', on: true }],
+  ])('is silent, as a hook is, while its owner is muted %s', (_, mute) => {
+    const world = scene();
+    const posts = () => [BOT, HOOK].flatMap((who) => verdicts(world.say(who, 'lobby', 'for bob')));
+    world.does(ALICE, mute);
+    expect(posts()).toEqual(['muted', 'muted']);
+    world.does(ALICE, { ...mute, on: false } as Command);
+    expect(posts()).toEqual(['ok', 'ok']);
+  });
+
+  test.each<[string, string, Command]>([
+    ['is put out', CAROL, { type: 'kick', room: 'staff', who: 'bob', text: '' }],
+    ['leaves', BOB, { type: 'leave', room: 'staff', text: '' }],
+  ])('leaves a private room if its owner %s', (_, who, command) => {
+    const world = withStaff();
+    world.does(BOB, add('hook', 'builds', 'staff'));
+    expect(told(world.does(who, command)).slice(1)).toEqual(['leave staff robot: its owner, bob, is not in this room']);
+    expect(ask(world.state, keyFor(CAROL), 'names', 'staff')?.map(({ name }) => name)).toEqual(['carol', 'builds']);
+    expect(told(world.does(BOB, { type: 'leave', room: 'lobby', text: '' }))).toEqual(['leave lobby bob']);
+  });
+
+  test('does not bring an owner who was removed back into a room that is private now', () => {
+    const world = scene();
+    world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' }, makePrivate('lobby'), {
+      type: 'recover',
+      nick: 'bob',
+      code: code('back'),
+    });
+    world.open(NEXT, '', { code: code('back') });
+    expect(verdicts(world.does(NEXT, renew('robot', 'again')))).toEqual(['ok']);
+    expect(world.state.canRead(named(world, 'robot').key, 'lobby')).toBe(false);
+  });
+});
+
+describe('a hook', () => {
+  test('posts into its room whatever it names, and does nothing else', () => {
+    const world = scene();
+    world.join(BOB, 'garden');
+    expect(told(world.say(HOOK, 'garden', 'disk full'))).toEqual(['message lobby alerts: bot: disk full']);
+    const wrapped: Command = {
+      type: 'once',
+      key: 'a'.repeat(32),
+      request: 'a'.repeat(32),
+      keepMs: 1,
+      command: { type: 'nick', nick: 'x' },
+    };
+    const others = world.does(
+      HOOK,
+      direct('bob'),
+      { type: 'topic', room: 'lobby', text: 'x' },
+      { type: 'add-consumer', name: 'x' },
+      wrapped,
+    );
+    expect(verdicts(others)).toEqual(new Array(4).fill('not-allowed'));
+  });
+
+  test('reads nothing, and nobody can write to it', () => {
+    const world = scene();
+    const { key } = named(world, 'alerts');
+    expect([world.state.canRead(key, 'lobby'), world.state.readableRanges(key, 0)]).toEqual([false, []]);
+    expect(verdicts(world.does(BOB, direct('alerts'), direct('carol,alerts')))).toEqual([
+      'no-such-nick',
+      'no-such-nick',
+    ]);
+  });
+
+  test('gets another room only after it has lost its own', () => {
+    const world = scene();
+    expect(verdicts(world.does(BOB, { type: 'join', room: 'garden' }, letIn('garden', 'alerts')))).toEqual([
+      'ok',
+      'not-allowed',
+    ]);
+    world.does(ALICE, { type: 'kick', room: 'lobby', who: 'alerts', text: '' });
+    expect(verdicts(world.say(HOOK, 'lobby', 'x'))).toEqual(['not-in-room']);
+    world.does(BOB, letIn('garden', 'alerts'));
+    expect(told(world.say(HOOK, '', 'x'))).toEqual(['message garden alerts: bot: x']);
+  });
+});
+
+describe('whose it is', () => {
+  test('another member can do nothing with it, also after it was removed', () => {
+    const world = scene();
+    const tried: Command[] = [
+      { type: 'join', room: 'garden' },
+      letIn('garden', 'robot'),
+      renew('robot', 'mine'),
+      { type: 'remove-bot', nick: 'robot' },
+      { type: 'uninvite', nick: 'robot' },
+      { type: 'invite-person', nick: 'robot', code: code('mine') },
+    ];
+    expect(verdicts(world.does(CAROL, ...tried)).slice(1)).toEqual([
+      'not-allowed',
+      'no-such-person',
+      'no-such-person',
+      'no-such-person',
+      'nick-in-use',
+    ]);
+    world.does(BOB, { type: 'remove-bot', nick: 'robot' });
+    const again = { ...add('bot', 'robot'), code: code('mine') } as Command;
+    expect([CAROL, BOB].flatMap((who) => verdicts(world.does(who, again)))).toEqual(['nick-in-use', 'ok']);
+    expect(brokenPromises(world.state)).toEqual([]);
+  });
+
+  test('a member cannot remove somebody whom they have invited as if that were a bot', () => {
+    const world = scene();
+    world.does(CAROL, { type: 'invite-person', nick: 'dave', code: code('dave') });
+    expect(verdicts(world.does(CAROL, { type: 'remove-bot', nick: 'dave' }, renew('dave', 'x')))).toEqual([
+      'no-such-person',
+      'no-such-person',
+    ]);
+  });
+
+  test('a new token ends the old one and its sessions, and whoever has made it owns the bot', () => {
+    const world = scene();
+    expect(world.does(ALICE, renew('robot', 'second')).closed).toMatchObject([
+      { session: BOT, refusal: { code: 'device-removed' } },
+    ]);
+    expect([world.knock(BOT, '', { code: code('robot') }), world.knock(NEXT, '', { code: code('second') })]).toEqual([
+      'bad-code',
+      'in',
+    ]);
+    expect(verdicts(world.does(BOB, renew('robot', 'third')))).toEqual(['no-such-person']);
+    for (let times = 0; times < 40; times += 1) world.does(ALICE, renew('robot', `token ${times}`));
+    expect(named(world, 'robot').revoked).toHaveLength(16);
+  });
+
+  test.each<Command>([
+    { type: 'remove-person', who: 'bob', text: '' },
+    { type: 'erase-person', who: 'bob', confirmed: true },
+    { type: 'recover', nick: 'bob', code: code('back') },
+  ])('$type of its owner ends its token, used or not', (command) => {
+    const world = scene();
+    world.does(BOB, add('bot', 'unused'));
+    expect(
+      world
+        .does(ALICE, command)
+        .closed.map(({ session }) => session)
+        .sort(),
+    ).toEqual([BOB, HOOK, BOT]);
+    expect(['robot', 'unused'].map((nick) => world.knock(NEXT, '', { code: code(nick) }))).toEqual([
+      'bad-code',
+      'bad-code',
+    ]);
+    expect(askInWords(world.state, keyFor(ALICE), 'hooks')).toEqual([
+      'alerts: in #lobby, owned by bob, needs a new token',
+    ]);
+  });
+
+  test('members list their own and operators all, with a few rooms that they may read', () => {
+    const world = withStaff();
+    expect(ask(world.state, keyFor(CAROL), 'bots')).toEqual([]);
+    expect(askInWords(world.state, keyFor(ALICE), 'bots')).toEqual([
+      'robot: in #lobby 1 other room, owned by bob, in use now',
+    ]);
+    for (const room of 'abcdefgh') world.does(BOB, { type: 'join', room }, letIn(room, 'robot'));
+    expect(ask(world.state, keyFor(BOB), 'bots')).toMatchObject([
+      { rooms: ['lobby', 'staff', ...'abcdef'], moreRooms: 2 },
+    ]);
+  });
+});

@@ -1,0 +1,193 @@
+/** Idempotency keys and consumers: a command counts once, whichever session sends it. */
+import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../src/chat/commands';
+import { MANY_KEYS, MAX_KEYS_OF_PERSON, SHARE_OF_KEYS, UsedKeys } from '../../src/chat/exactly-once';
+import { MAX_ANSWERS } from '../../src/chat/limits';
+import { MAX_CONSUMERS } from '../../src/chat/people';
+import { COMMAND_BYTES } from '../../src/chat/work';
+import { BlockWriter, runsOf } from '../../src/history/block';
+import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
+import { keyFor } from '../people';
+import { ask } from './queries';
+import { ALICE, BOB, groupOf, id, restored, told, verdicts, World } from './world';
+
+/** Another session of Bob's device. */
+const COPY = id(0xb2);
+const KEEP_MS = 60_000;
+const hash = (number: number) => number.toString(16).padStart(32, '0');
+const say = (text: string, room = 'lobby') => ({ type: 'say', room, text, kind: 'message' }) as const;
+
+function once(command: PlainCommand, more: Partial<CommandOf<'once'>> = {}): Command {
+  return { type: 'once', key: hash(1), request: hash(2), keepMs: KEEP_MS, command, ...more };
+}
+
+function advance(from: number, to: number, ...answers: readonly AnswerCommand[]): Command {
+  return { type: 'advance', consumer: 'main', from, to, answers };
+}
+
+function scene(limits = {}): World {
+  const world = World.withTwo(limits);
+  world.open(COPY, '', { key: keyFor(BOB) });
+  return world;
+}
+
+describe('a key', () => {
+  test('gives the first position again, in any session and after a restart, and only to its person', () => {
+    const world = scene();
+    const [first] = world.does(BOB, once(say('deploy'))).events;
+    expect(told(world.does(ALICE, once(say('mine'))))).toEqual(['message lobby alice: mine']);
+    Object.assign(world, { state: restored(world.state) });
+    const again = world.does(COPY, once(say('deploy')), once(say('other'), { request: hash(3) }));
+    expect([again.events, verdicts(again), again.outcomes[0]?.firstPosition]).toEqual([
+      [],
+      ['ok', 'key-reused'],
+      first?.position,
+    ]);
+  });
+
+  test('is not used up by a command that is refused', () => {
+    const world = scene();
+    const post = once(say('hi', 'garden'));
+    expect(verdicts(world.does(BOB, post, { type: 'join', room: 'garden' }, post, post))).toEqual([
+      'not-in-room',
+      'ok',
+      'ok',
+      'ok',
+    ]);
+    expect(world.state.roomNamed('garden')?.lines).toBe(1);
+  });
+
+  test('counts for as long as was asked, and is swept later', () => {
+    const world = scene({ sessionTtlMs: 1e9 });
+    const postsAfter = (ms: number) => {
+      world.timeMs += ms;
+      return world.does(BOB, once(say('x'))).events.length;
+    };
+    expect([0, KEEP_MS, 1, 0].map(postsAfter)).toEqual([1, 0, 1, 0]);
+    expect([1, 100].map((times) => world.state.sweepDue(world.timeMs + times * KEEP_MS))).toEqual([false, true]);
+    world.sweep(100 * KEEP_MS);
+    expect(world.state.usedKeys.size).toBe(0);
+  });
+
+  test('is not for guests, who would leave theirs behind', () => {
+    const world = scene({ sessions: 20 }).governedBy(ALICE, { guests: true });
+    world.open(id(0xc), 'guest', { guest: true });
+    expect(verdicts(world.does(id(0xc), once({ type: 'join', room: 'lobby' })))).toEqual(['not-allowed']);
+  });
+
+  test('replaces the oldest one of a person who has their share, which is smaller while there are many', () => {
+    const keys = new UsedKeys();
+    const use = (person: string, count: number) => {
+      for (let at = 0; at < count; at += 1) keys.add({ person, key: `${at}`, request: '', position: 0, until: 1 });
+    };
+    const has = (person: string) => ['0', '1'].map((key) => keys.get(person, key, 0) !== undefined);
+    use('first', MAX_KEYS_OF_PERSON + 1);
+    for (let person = 0; keys.size < MANY_KEYS; person += 1) use(`${person}`, MAX_KEYS_OF_PERSON);
+    use('late', SHARE_OF_KEYS + 1);
+    expect([has('first'), has('late'), keys.size]).toEqual([[false, true], [false, true], MANY_KEYS + SHARE_OF_KEYS]);
+  });
+});
+
+describe('a consumer', () => {
+  /** Bob's consumer is at position 2, and two lines of Alice follow. */
+  function consuming(limits = {}): World {
+    const world = scene(limits);
+    world.does(BOB, { type: 'add-consumer', name: 'main' });
+    world.does(ALICE, say('one'), say('two'));
+    return world;
+  }
+  const positionIn = ({ state }: World) => ask(state, keyFor(BOB), 'consumers', 'main')?.[0]?.position;
+
+  test('moves with its answers, so of two copies only one answers', () => {
+    const world = consuming();
+    const both = world.apply(
+      world.group(COPY, advance(2, 3, say('a'), say('b'))),
+      world.group(BOB, advance(2, 4, say('c'))),
+    );
+    expect([verdicts(both), both.events.map(({ text }) => text)]).toEqual([
+      ['ok', 'consumer-moved'],
+      ['a', 'b'],
+    ]);
+    world.does(BOB, { type: 'add-consumer', name: 'main' });
+    expect(positionIn(Object.assign(world, { state: restored(world.state) }))).toBe(3);
+  });
+
+  test('moves although an answer is refused; the others are posted, and the outcome is the refusal', () => {
+    const world = consuming();
+    const done = world.does(BOB, advance(2, 4, say('a'), say('lost', 'garden'), say('b')));
+    expect([verdicts(done), done.events.map(({ text }) => text), positionIn(world)]).toEqual([
+      ['not-in-room'],
+      ['a', 'b'],
+      4,
+    ]);
+  });
+
+  test('goes neither back nor beyond the log, and is only its own person’s', () => {
+    const world = consuming();
+    const tried = world.apply(
+      world.group(BOB, ...[1, 2, 5].map((to) => advance(2, to, say('x')))),
+      world.group(ALICE, advance(2, 3, say('x'))),
+    );
+    expect([verdicts(tried), tried.events]).toEqual([
+      ['bad-position', 'bad-position', 'bad-position', 'no-such-consumer'],
+      [],
+    ]);
+    expect(ask(world.state, keyFor(ALICE), 'consumers')).toEqual([]);
+  });
+
+  test('a person has only so many, until they are removed', () => {
+    const world = consuming({ sessionWindow: 64 }).governedBy(ALICE);
+    const more = Array.from({ length: MAX_CONSUMERS }, (_, at) => ({ type: 'add-consumer', name: `c${at}` }) as const);
+    expect(verdicts(world.does(BOB, ...more)).slice(-2)).toEqual(['ok', 'list-full']);
+    expect(verdicts(world.does(BOB, { type: 'remove-consumer', name: 'main' }, ...more.slice(-1)))).toEqual([
+      'ok',
+      'ok',
+    ]);
+    world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+    expect(ask(world.state, keyFor(BOB), 'consumers')).toEqual([]);
+  });
+
+  test('can still read a room that its person has left since', () => {
+    const world = consuming();
+    world.does(COPY, { type: 'close' });
+    world.does(BOB, { type: 'leave', room: 'lobby', text: '' }, { type: 'close' });
+    world.open(BOB, 'bob');
+    expect(world.state.readableRanges(keyFor(BOB), 2)).toEqual([{ room: 'lobby', from: 2, to: 5 }]);
+  });
+
+  test('each answer is paid for like a command', () => {
+    const { work } = consuming().does(BOB, advance(2, 3, ...new Array(MAX_ANSWERS).fill(say('x', 'garden'))));
+    expect(work.fanOut.get(keyFor(BOB))).toBe((MAX_ANSWERS - 1) * COMMAND_BYTES);
+  });
+
+  test('the history keeps answers that have one sequence number', () => {
+    const world = consuming();
+    world.does(BOB, advance(2, 3, say('a'), say('b')), say('c'), say('d'));
+    const writer = new BlockWriter();
+    for (const run of world.runs) expect(writer.add(run)).toBeUndefined();
+    const stored = runsOf(writer.block ?? expect.anything());
+    expect(stored.slice(-3).map(({ seq, index, texts }) => [seq, index, texts.toStrings()])).toEqual([
+      [3, 3, ['a']],
+      [3, 4, ['b']],
+      [4, 5, ['c', 'd']],
+    ]);
+  });
+});
+
+test('the deepest and the fullest entry that a server can make of them is decoded', () => {
+  const reply = { ...say('x'), tags: 'a=b', target: 1 };
+  const share = {
+    type: 'share',
+    room: 'a',
+    file: hash(1),
+    name: '',
+    text: '',
+    width: 1,
+    height: 1,
+    target: 1,
+    isLink: true,
+  } as const;
+  const commands = [once(share), ...new Array(127).fill(advance(1, 2, ...new Array(MAX_ANSWERS).fill(reply)))];
+  const lines = new Array(128).fill({ room: 'a', index: 1, position: 1, author: 1, isText: true, isDeleted: false });
+  const entry: Entry = { type: 'checked', group: groupOf(BOB, 1, 0, commands), lines, erasedAt: 0 };
+  expect(decodeBatch(encodeBatch({ time: 0, steady: 0 }, [encodeEntry(entry)]))).toMatchObject({ passedOver: 0 });
+});

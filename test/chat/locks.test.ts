@@ -1,0 +1,260 @@
+/** Locks: who holds one, who waits, who may end a claim, and who sees what. */
+import type { Command, CommandOf, Entry } from '../../src/chat/commands';
+import { MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
+import { MAX_QUEUE } from '../../src/chat/locks';
+import { keyFor } from '../people';
+import { ask, askInWords } from './queries';
+import { ALICE, BOB, code, type Done, id, restored, verdicts, World } from './world';
+
+const [CAROL, BOT] = [id(0xc), id(0xb07)];
+const LEASE = { claim: 'job', leaseMs: 5000 };
+
+function lock(more: Partial<CommandOf<'lock'>> = {}): Command {
+  return { type: 'lock', name: 'staging', claim: '', room: '', text: '', leaseMs: 0, wait: true, ...more };
+}
+const unlock = (claim = '', name = 'staging'): Command => ({ type: 'unlock', name, claim });
+const RENEW: Command = { type: 'renew', name: 'staging', claim: 'job' };
+
+/** Alice is the operator. She, Bob and Carol are in the lobby. */
+function scene(limits = {}): World {
+  const world = World.withTwo(limits).governedBy(ALICE, { guests: true });
+  world.open(CAROL, 'carol');
+  world.join(CAROL, 'lobby');
+  return world;
+}
+
+/** The holder, then those who wait. */
+const line = ({ state }: World) => ask(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
+const fence = ({ state }: World) => state.locks.byName.get('staging')?.claims[0]?.fence ?? 0;
+const seen = ({ events }: Done) =>
+  events.map(({ room, kind, nick, details = '{}', text }) =>
+    [room, JSON.parse(details).how ?? kind, nick, text].join(' ').trim(),
+  );
+
+/** What a leader would propose now about the lease of this person. */
+function expiry({ state }: World, session: string): Entry {
+  const person = keyFor(session);
+  const { id: claim = '', round = 0 } =
+    state.locks.byName.get('staging')?.claims.find((one) => one.person === person) ?? {};
+  return { type: 'expire', lock: 'staging', person, claim, round };
+}
+
+describe('taking and giving up', () => {
+  test('the order of the log picks the holder, and each holder has a greater fence', () => {
+    const world = scene();
+    const first = world.apply(
+      world.group(CAROL, lock({ text: 'testing' })),
+      world.group(BOB, lock({ name: 'Staging' })),
+      world.group(ALICE, lock()),
+    );
+    expect(seen(first)).toEqual(['lobby locked carol testing', 'lobby lock-wanted bob', 'lobby lock-wanted alice']);
+    const fences = [fence(world)];
+    expect(seen(world.does(BOB, unlock()))).toEqual(['lobby withdrawn bob']);
+    expect(seen(world.does(CAROL, unlock()))).toEqual(['lobby released carol', 'lobby locked alice']);
+    fences.push(fence(world));
+    world.does(ALICE, unlock());
+    expect(world.state.locks.byName.size).toBe(0);
+    world.does(BOB, lock());
+    fences.push(fence(world));
+    expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b));
+  });
+
+  test('asking again changes nothing, and whoever will not wait is refused', () => {
+    const world = scene();
+    world.does(BOB, lock());
+    world.does(CAROL, lock());
+    const again = world.apply(
+      world.group(BOB, lock(), lock({ wait: false })),
+      world.group(CAROL, lock(), lock({ wait: false })),
+      world.group(ALICE, lock({ wait: false })),
+    );
+    expect([verdicts(again), again.events, line(world)]).toEqual([
+      ['ok', 'ok', 'ok', 'locked', 'locked'],
+      [],
+      ['bob', 'carol'],
+    ]);
+  });
+
+  test("a person's lock outlasts their session, any time and a restart", () => {
+    const world = scene();
+    world.does(BOB, lock(), { type: 'close' });
+    world.sweep(30 * 86_400_000);
+    world.apply(expiry(world, BOB));
+    expect(ask(restored(world.state), keyFor(ALICE), 'locks')).toMatchObject([{ nick: 'bob', holds: true }]);
+  });
+
+  test('a guest, a bad name, a long reason, a strange room and a bad lease are refused', () => {
+    const world = scene({ sessions: 20 });
+    world.open(BOT, 'guest', { guest: true });
+    expect(verdicts(world.does(BOT, { type: 'join', room: 'lobby' }, lock()))).toEqual(['ok', 'not-allowed']);
+    const tried = [
+      { name: 'a b' },
+      { text: 'x'.repeat(41) },
+      { room: 'garden' },
+      { ...LEASE, leaseMs: 999 },
+      { leaseMs: 5000 },
+    ];
+    expect(verdicts(world.does(BOB, ...tried.map(lock)))).toEqual([
+      'bad-text',
+      'text-too-long',
+      'not-in-room',
+      'bad-text',
+      'bad-text',
+    ]);
+    expect(world.state.locks.byName.size).toBe(0);
+  });
+
+  test('a line, the claims of a person and the locks of the cluster have their bounds', () => {
+    const world = scene({ sessions: 100, people: 100, sessionWindow: 64 });
+    const many = (count: number, one: (at: number) => Command) => Array.from({ length: count }, (_, at) => one(at));
+    world.does(BOB, ...many(MAX_QUEUE, (at) => lock({ claim: `job${at}` })));
+    expect(verdicts(world.apply(world.group(CAROL, lock()), world.group(BOB, lock({ name: 'other' }))))).toEqual([
+      'list-full',
+      'list-full',
+    ]);
+    for (let number = 0x100; world.state.locks.byName.size < MAX_LOCKS; number += 1) {
+      world.open(id(number), `n${number}`);
+      world.does(
+        id(number),
+        { type: 'join', room: 'lobby' },
+        ...many(MAX_CLAIMS, (at) => lock({ name: `${number}-${at}` })),
+      );
+    }
+    expect([CAROL, ALICE].flatMap((who) => verdicts(world.does(who, lock({ name: 'one-more' }))))).toEqual([
+      'list-full',
+      'ok',
+    ]);
+  });
+});
+
+describe('a lease', () => {
+  test('ends when the leader says so, and the next in line holds the lock', () => {
+    const world = scene();
+    world.does(BOB, lock(LEASE));
+    world.does(CAROL, lock());
+    const end = expiry(world, BOB);
+    expect(seen(world.apply(end, end))).toEqual(['lobby expired bob', 'lobby locked carol']);
+    expect(verdicts(world.does(BOB, RENEW, unlock('job')))).toEqual(['no-claim', 'no-claim']);
+  });
+
+  test.each<[string, readonly Command[]]>([
+    ['renewed', [RENEW]],
+    ['asked for again', [lock(LEASE)]],
+    ['given up and taken again', [unlock('job'), lock(LEASE)]],
+  ])('stays if it was %s after the leader looked', (_, commands) => {
+    const world = scene();
+    world.does(BOB, lock(LEASE));
+    const end = expiry(world, BOB);
+    world.apply(world.group(BOB, ...commands), end);
+    expect(line(world)).toEqual(['bob']);
+  });
+
+  test('is not confirmed to somebody who counts with another length', () => {
+    const world = scene();
+    expect(
+      verdicts(world.does(BOB, lock(LEASE), lock({ ...LEASE, leaseMs: 60_000 }), lock({ ...LEASE, leaseMs: 0 }))),
+    ).toEqual(['ok', 'key-reused', 'key-reused']);
+  });
+
+  test.each<[string, string, Command]>([
+    ['its own person', BOB, unlock()],
+    ['an operator', ALICE, unlock()],
+    ['the removal of its person', ALICE, { type: 'remove-person', who: 'bob', text: '' }],
+  ])('that is ended by %s stays until its time is over, as its program may still run', (_, who, command) => {
+    const world = scene();
+    world.does(BOB, lock(LEASE));
+    world.does(CAROL, lock());
+    expect(seen(world.does(who, command))).toContain('lobby stopping bob');
+    expect(verdicts(world.does(BOB, RENEW, lock(LEASE)))).not.toContain('ok');
+    expect([seen(world.does(ALICE, unlock())), line(world)]).toEqual([[], ['bob', 'carol']]);
+    world.apply(expiry(world, BOB));
+    expect(line(world)).toEqual(['carol']);
+  });
+
+  test('is not ended in a round that has no room left', () => {
+    const world = scene({ roundWork: 1024 });
+    world.does(BOB, lock(LEASE));
+    const long: Command = { type: 'say', room: 'lobby', text: 'x'.repeat(100), kind: 'message' };
+    world.apply(world.group(CAROL, ...new Array(12).fill(long)), expiry(world, BOB));
+    expect(line(world)).toEqual(['bob']);
+  });
+});
+
+describe('the claims of others', () => {
+  test('are ended by operators of their room or the cluster, and by the owner of a bot', () => {
+    const world = scene();
+    world.does(
+      CAROL,
+      { type: 'join', room: 'garden' },
+      { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('robot') },
+    );
+    world.open(BOT, '', { code: code('robot') });
+    const ends = (holder: string, room: string, by: string) => {
+      world.does(holder, { type: 'join', room }, lock({ room }));
+      const [verdict] = verdicts(world.does(by, unlock()));
+      world.does(holder, unlock());
+      return verdict;
+    };
+    expect([ends(BOB, 'lobby', CAROL), ends(BOT, 'lobby', BOB), ends(CAROL, 'lobby', BOT)]).toEqual(
+      new Array(3).fill('not-operator'),
+    );
+    expect([ends(BOB, 'garden', CAROL), ends(BOB, 'garden', ALICE), ends(BOT, 'lobby', CAROL)]).toEqual([
+      'ok',
+      'ok',
+      'ok',
+    ]);
+  });
+
+  test('somebody who is removed gets no lock on their way out', () => {
+    const world = scene();
+    world.does(BOB, lock(), lock({ claim: 'second' }));
+    world.does(CAROL, lock());
+    const done = world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+    expect(seen(done).slice(0, 3)).toEqual(['lobby withdrawn bob', 'lobby ended bob', 'lobby locked carol']);
+  });
+});
+
+describe('who sees what', () => {
+  /** Bob holds the lock in his private room. */
+  function hidden(): World {
+    const world = scene();
+    world.does(
+      BOB,
+      { type: 'join', room: 'staff' },
+      { type: 'set-rule', room: 'staff', rule: 'invite-only', on: true },
+      lock({ room: 'staff', text: 'merger', claim: 'mine' }),
+    );
+    return world;
+  }
+
+  test('everybody learns who holds a lock that they name, but where and why only who may read that room', () => {
+    const world = hidden();
+    expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
+    for (const rows of [ask(world.state, keyFor(CAROL), 'locks', 'staging'), ask(world.state, keyFor(ALICE), 'locks')])
+      expect(rows).toMatchObject([{ nick: 'bob', claim: '', room: '', text: '' }]);
+    expect(seen(world.does(CAROL, lock({ text: 'a fix' })))).toEqual([
+      'lobby lock-wanted carol a fix',
+      'staff lock-wanted carol',
+    ]);
+    expect(askInWords(world.state, keyFor(BOB), 'locks')).toEqual([
+      'staging: bob holds it since 0: merger',
+      'carol waits since 0: a fix',
+    ]);
+  });
+
+  test.each<Command>([
+    { type: 'delete-room', room: 'staff', confirmed: true },
+    { type: 'leave', room: 'staff', text: '' },
+  ])('a claim outlives its room after $type, and nothing else of that room does', (command) => {
+    const world = hidden();
+    world.does(BOB, command);
+    world.timeMs += 30 * 86_400_000;
+    world.sweep(0);
+    expect(world.state.roomNamed('staff')).toBeUndefined();
+    expect(world.state.locks.byName.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
+    expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
+    world.join(CAROL, 'staff');
+    expect(verdicts(world.does(CAROL, unlock()))).toEqual(['not-operator']);
+    expect([seen(world.does(BOB, unlock('mine'))), line(world)]).toEqual([[], []]);
+  });
+});
