@@ -40,7 +40,9 @@ export function applyOnce(
   run: (command: PlainCommand) => Result,
 ): Result | number {
   if (person.role === 'guest') return NO_KEYS;
-  const used = state.usedKeys.get(person.key, key, application.steady) ?? state.usedKeys.get(person.key, alias, application.steady);
+  const used =
+    state.usedKeys.get(person.key, key, application.steady) ??
+    state.usedKeys.get(person.key, alias, application.steady);
   if (used) {
     // Its text may be erased already, and the log has it again.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;

@@ -75,7 +75,7 @@ const COMMANDS = `
   lock               R..     RP.    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
   renew              yes     yes    yes      yes       .    yes   .     .      .        .      .       .
   unlock             yes     yes    yes      yes       .    yes   .     .      .        .      .       .
-  unlock:other       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
+  unlock:other       RP.     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   invite-person      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
@@ -161,7 +161,15 @@ const accessOf = (mode: AccessRules['mode'], firstOperator: string) => ({
   guests: true,
 });
 const direct = (nick: string, text: string): Command => ({ type: 'direct', nick, text, kind: 'message' });
-const lock = (name: string, room: string, text: string): Command => ({ type: 'lock', name, claim: '', room, text, leaseMs: 0, wait: true });
+const lock = (name: string, room: string, text: string): Command => ({
+  type: 'lock',
+  name,
+  claim: '',
+  room,
+  text,
+  leaseMs: 0,
+  wait: true,
+});
 
 const secretOf = (name: string) => idOfSecret(name);
 /** An upload that has all its pieces. */

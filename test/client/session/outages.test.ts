@@ -289,7 +289,12 @@ test('a line that is missing while online is reported at once', () => {
 
 test('own lines with one number in one round, as the answers of a consumer are, are not counted', () => {
   const script = chatting().post('a', 'b').attached(2, 'moved').welcome({ server: 2 });
-  script.page({ after: 4, through: 7, live: true, events: [own(5, 4, 1), own(6, 5, 2), { ...own(7, 6, 2), round: 6 }] });
+  script.page({
+    after: 4,
+    through: 7,
+    live: true,
+    events: [own(5, 4, 1), own(6, 5, 2), { ...own(7, 6, 2), round: 6 }],
+  });
   expect(seams(script)).toMatchObject([{ doubled: 0, lost: 0 }]);
 });
 
