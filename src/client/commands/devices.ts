@@ -5,8 +5,8 @@ import type { CommandEntry } from './entry';
 export const DEVICES: readonly CommandEntry[] = [
   {
     name: 'devices',
-    usage: '[add|password|token|remove NAME]',
-    help: 'list your devices; add gives a link for a new one, password a password for IRC, token one for HTTP',
+    usage: '[add|remove NAME|…]',
+    help: 'list your devices; add gives a link for a new one, password a password for IRC, token a token for HTTP',
     action: devices,
   },
 ];
