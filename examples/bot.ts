@@ -1,13 +1,15 @@
-// A bot that answers !ping. Start it with the clients' key file: node bot.js client.key
+// A bot that answers each !ping exactly once, wherever it is killed, and also those that came while it was down.
+//
+//   SYNOD_TOKEN=$(synod bot add pingbot --room lobby) node bot.js
 import { connect } from 'synod';
 
-const [key = 'client.key', room = 'lobby'] = process.argv.slice(2);
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort());
 
-const chat = await connect({ key, room, nick: 'bot', signal: stop.signal });
-console.log(`${chat.nick} is in ${chat.room}`);
-for await (const { nick, text } of chat) {
-  // The bot also reads its own lines.
-  if (nick !== chat.nick && text === '!ping') await chat.post(`${nick}: pong`);
+const chat = await connect({ token: process.env.SYNOD_TOKEN, signal: stop.signal });
+console.log(`${chat.nick} is connected`);
+for await (const event of chat.consume('pings')) {
+  // Programs that answer notices or each other never stop.
+  if (event.type !== 'message' || event.isNotice || event.isFromBot) continue;
+  if (event.text === '!ping') event.reply('pong');
 }

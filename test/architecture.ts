@@ -188,10 +188,10 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   library: {
     lib: 'all',
     config: ['limits', 'problems'],
-    keys: ['identity', 'key-file'],
+    keys: ['identity', 'key-file', 'token'],
     transport: ['zeromq'],
-    client: ['session/chat-session', 'session/client', 'session/mentions', 'session/limits'],
-    chat: ['names', 'commands', 'text', 'attachments'],
+    client: ['session/'],
+    chat: NAMES_AND_SAID,
   },
   'main.ts': { cli: 'all', lib: 'all' },
 };

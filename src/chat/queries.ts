@@ -28,6 +28,10 @@ export const QueryKind = textLike(
   'a known query',
 ) as Schema<QueryKind>;
 
+export function isQueryKind(what: unknown): what is QueryKind {
+  return QUERIES.has(what as QueryKind);
+}
+
 const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {
   return [number, typed(what, { rows: listOf(record(row)) })] as const;
 });

@@ -33,7 +33,7 @@ import { createZeroMqTransport } from '../transport/zeromq';
 import { tell } from './context';
 import { defaultNicks, type IdentityFlags, keyForFiles, signersFor } from './identity';
 import { INSECURE_WARNING } from './security';
-import { joinedKey, type TargetFlags, targetOf } from './target';
+import { chatTargetOf, joinedKey, type TargetFlags } from './target';
 
 export interface ChatFlags extends TargetFlags, IdentityFlags {
   readonly nick?: string;
@@ -95,11 +95,11 @@ export async function chat(
   const { greeting } = context;
   const invitation = invitationIn(given);
   const flags = invitation ? withInvitation(given, invitation) : given;
-  const isTemporary = context.isTemporary || flags.guest === true;
-  const { endpoints, cluster, limits, security, wayIn } = targetOf(flags, invitation?.key);
+  const { endpoints, cluster, limits, security, wayIn, byToken } = chatTargetOf(flags, invitation?.key);
+  const isTemporary = context.isTemporary || flags.guest === true || byToken !== undefined;
   // Files are named after the first one, so they stay when balancers are added.
   const [endpoint = ''] = endpoints;
-  const signers = signersFor(flags, flags.nick ?? '');
+  const signers = byToken ?? signersFor(flags, flags.nick ?? '');
   const { signer } = signers;
   const file = preferencesFile();
   const { preferences, problems } = isForPeople(flags) ? readPreferences(file) : NO_PREFERENCES;
@@ -168,6 +168,7 @@ export async function chat(
       ...connect,
       room,
       otherRooms,
+      readsAllRooms: byToken !== undefined && isDefaultRoom,
       ...(mode === 'json' ? { format: jsonFormat } : plainOptions(preferences, file)),
       input: process.stdin,
       commands: flags.commands === true || process.stdin.isTTY,

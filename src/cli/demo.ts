@@ -29,7 +29,7 @@ const PORT_TRIES = 50;
 /** @returns the exit status of the chat */
 export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promise<number> {
   // The demo has its own cluster and keys.
-  for (const variable of ['SYNOD_KEY', 'SYNOD_CONFIG']) delete process.env[variable];
+  for (const variable of ['SYNOD_KEY', 'SYNOD_CONFIG', 'SYNOD_TOKEN']) delete process.env[variable];
   // Check the flags before anything is started.
   settingsOf(flags, defaultLimits());
   await removeDeadDemos(tmpdir());

@@ -12,7 +12,7 @@ import { ANYTHING, parseQuery } from '../search/query';
 import { tell } from './context';
 import type { IdentityFlags } from './identity';
 import { type OwnSession, withOwnSession } from './own-session';
-import { type TargetFlags, targetOf } from './target';
+import { chatTargetOf, type TargetFlags } from './target';
 
 export interface HistoryFlags extends TargetFlags, IdentityFlags {
   readonly room?: string;
@@ -29,7 +29,7 @@ const MAX_TRIES = 60;
 
 /** @returns the exit status */
 export async function history(flags: HistoryFlags): Promise<number> {
-  const target = targetOf(flags);
+  const target = chatTargetOf(flags);
   const { room: named = DEFAULT_ROOM, from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
   const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomName(named, target.limits.chat);
   if (room === undefined)

@@ -3,12 +3,11 @@
  * started it is gone.
  */
 
-import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
 import type { ProcessLimits } from '../config/limits';
 import { EXIT, ExitError } from '../lib/exit';
-import { groupOf } from '../lib/processes';
+import { groupOf, hasVariable } from '../lib/processes';
 
 const MIB = 1024 * 1024;
 /**
@@ -155,12 +154,4 @@ function isForemanThere(variable: string): boolean {
     if (pid === group || !hasVariable(pid, variable)) return true;
   }
   return false;
-}
-
-function hasVariable(pid: number, name: string): boolean {
-  try {
-    return `\0${readFileSync(`/proc/${pid}/environ`, 'latin1')}`.includes(`\0${name}=`);
-  } catch {
-    return false;
-  }
 }

@@ -21,6 +21,8 @@ export interface OwnSession {
   readonly session: ChatSession;
   /** Resolves when the servers have erased what the session has deleted. */
   readonly erased: Promise<ErasedEvent>;
+  /** From now on the listener gets all events that are no outcome. */
+  listen(listener: (event: ClientEvent) => void): void;
   /** @throws ExitError if the answer takes too long */
   inTime<Answer>(answer: Promise<Answer>): Promise<Answer>;
   /** @throws ExitError for an error, too */
@@ -33,28 +35,29 @@ export interface OwnSession {
  * @throws ConfigError, ExitError
  */
 export async function withOwnSession(
-  { endpoints, cluster, limits, security, wayIn }: Target,
+  { endpoints, cluster, limits, security, wayIn, byToken }: Target,
   flags: IdentityFlags & { readonly nick?: string },
   visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (own: OwnSession) => Promise<void>,
 ): Promise<void> {
-  const { nick } = flags;
-  const signers = nick === undefined ? { signer: signerFor(flags) } : signersFor(flags, nick);
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const who = {
-    ...(nick === undefined ? defaultNicks(limits.chat, keyText(signers.signer.key)) : { nick, named: true }),
-    ...signers,
+    ...(byToken ?? personOf(flags, limits)),
     device: hostname(),
     ...(visit !== 'chat' && { visit }),
     wayIn: () => wayIn,
   };
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
   const silence = `${endpoints.join(', ')}: no answer within ${ANSWER_S} s; is the cluster running?`;
   let onErased = (_: ErasedEvent) => {};
   const erased = new Promise<ErasedEvent>((resolve) => {
     onErased = resolve;
   });
-  const onEvent = (event: ClientEvent) => event.type === 'erased' && onErased(event);
+  const listeners: ((event: ClientEvent) => void)[] = [(event) => event.type === 'erased' && onErased(event)];
+  const listen: OwnSession['listen'] = (listener) => void listeners.push(listener);
+  const onEvent = (event: ClientEvent) => {
+    for (const listener of listeners) listener(event);
+  };
   const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent });
   const inTime: OwnSession['inTime'] = (answer) =>
     new Promise((resolve, reject) => {
@@ -74,10 +77,17 @@ export async function withOwnSession(
   };
   try {
     await done(session.opened);
-    await work({ session, erased, inTime, done });
+    await work({ session, erased, listen, inTime, done });
   } finally {
     await settledWithin(CLOSE_MS, session.close());
     session.drop();
     await transport.close(0);
   }
+}
+
+function personOf(flags: IdentityFlags & { readonly nick?: string }, { chat }: Target['limits']) {
+  const { nick } = flags;
+  if (nick !== undefined) return { nick, named: true, ...signersFor(flags, nick) };
+  const signer = signerFor(flags);
+  return { ...defaultNicks(chat, keyText(signer.key)), signer };
 }

@@ -16,7 +16,7 @@ import { writeError } from '../lib/log';
 import { tell } from './context';
 import type { IdentityFlags } from './identity';
 import { type OwnSession, withOwnSession } from './own-session';
-import { type TargetFlags, targetOf } from './target';
+import { chatTargetOf, type TargetFlags } from './target';
 
 export interface PostFlags extends TargetFlags, IdentityFlags {
   readonly room: string;
@@ -35,7 +35,7 @@ const CUT = '[the start was left out]';
 
 /** @param words the text; without any, it is read from standard input */
 export async function post(words: readonly string[], flags: PostFlags): Promise<number> {
-  const target = targetOf(flags);
+  const target = chatTargetOf(flags);
   const file =
     flags.file !== undefined &&
     (await fileAt(flags.file).catch(({ message }: Error) => {

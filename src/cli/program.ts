@@ -15,6 +15,15 @@ In every mode:
   78  wrong configuration, or your key cannot be written to your home folder
  129  the terminal has closed
 `;
+const LOCK_NOTES = `
+  synod lock staging --why "release 1.4" -- ./deploy.sh
+The command gets the fencing number in SYNOD_FENCE. If the lock is lost, it is
+stopped with all that it has started. The exit status is its own, or else
+   1  the lock was refused, is held with --no-wait, or was taken away
+  69  no server is reachable
+  75  the lock or a renewal was not confirmed in time
+ 127  there is no such command
+`;
 const MEMBERS_EXAMPLES = `
 A cluster has 3, 5 or 7 members. A server uses its port and the next one.
   synod members add 4=node4:7420 5=node5:7422
@@ -25,6 +34,7 @@ const CONNECT = 'where the balancers are, if not where the configuration says: t
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const URL =
   'where browsers reach the page of synod door (default: url of the configuration, else http://localhost:6680)';
+const NICK = 'your nick (default: the one that your key has, else your user name)';
 const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY =
   'the key file for the connection (default: SYNOD_KEY, else client.key of the configuration, or that of your link)';
@@ -56,7 +66,10 @@ export function commandLine(onEnd: OnEnd): Command {
     .description('A chat service for the terminal that loses nothing.')
     .version(VERSION)
     // The list has only names, so that each command fits one line, and leaves out `help`, which belongs to no group.
-    .configureHelp({ subcommandTerm: (command) => command.name(), visibleCommands: ({ commands }) => [...commands] })
+    .configureHelp({
+      subcommandTerm: (command) => command.name(),
+      visibleCommands: ({ commands }) => commands.filter((command) => command.description() !== ''),
+    })
     .exitOverride()
     // Everything after `supervise` belongs to another command.
     .enablePositionalOptions()
@@ -83,7 +96,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
   ownOptions(program.command('post').description('post a text, all that is piped in, or a file, as one message'))
     .argument('[text...]', 'the message; without it, standard input. Of an input that is too long, the end is posted')
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
-    .option('-n, --nick <name>', 'your nick (default: the one that your key has, else your user name)')
+    .option('-n, --nick <name>', NICK)
     .option('--file <path>', 'send this file with it; then standard input is not read')
     .option('--code', 'show it as code, with its tabs and spaces')
     .action(async (words, flags) => onEnd(await (await import('./post')).post(words, flags)));
@@ -96,6 +109,21 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
       'words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
     )
     .action(async (flags) => onEnd(await (await import('./history')).history(flags)));
+  sessionOptions(program.command('lock').description('run a command while you hold a lock that the room can see'))
+    .usage('[options] <name> -- <command...>')
+    .argument('<name>', 'of the lock, such as staging')
+    .argument('<command...>', 'the program and its arguments')
+    .option('-r, --room <room>', 'where it is shown (default: where the lock is already, else your first room)')
+    .option('-n, --nick <name>', NICK)
+    .option('--why <text>', 'what the room is told')
+    .option('--lease <seconds>', 'how long the lock stays taken if this host dies (default: 30)', wholeNumber(1, 3600))
+    .option('--no-wait', 'fail if somebody else holds it')
+    .addHelpText('after', LOCK_NOTES)
+    .action(async (name, command, flags) => onEnd(await (await import('./lock')).lock(name, command, flags)));
+  program
+    .command('lock-guard', { hidden: true })
+    .argument('<mark>')
+    .action(async (mark) => onEnd(await (await import('./lock-guard')).guard(mark)));
   ownOptions(
     program.command('invite').description('print a link with which somebody joins, in a browser or at a terminal'),
   )
@@ -334,13 +362,16 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
 
 /** For a command that has a session of its own. */
 function ownOptions(command: Command): Command {
+  return sessionOptions(command).option('--json', 'print one JSON object per line');
+}
+
+function sessionOptions(command: Command): Command {
   return command
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .option('--identity <file>', IDENTITY)
-    .addOption(insecure())
-    .option('--json', 'print one JSON object per line');
+    .addOption(insecure());
 }
 
 function serviceOptions(command: Command): void {

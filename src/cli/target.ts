@@ -6,6 +6,7 @@ import { A_URL, endpointsOf, isAddress, isPageUrl, MAX_BALANCERS } from '../conf
 import { CLIENT, keyFileOf } from '../keys/holders';
 import { type KeyFile, readClientKey, targetOfKey } from '../keys/key-file';
 import { DEFAULT_URL, joinedKeyFile, wayInOf } from '../keys/link';
+import { identityOfToken, parseToken } from '../keys/token';
 import { EXIT, ExitError } from '../lib/exit';
 import type { SocketSecurity } from '../transport/security';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from './context';
@@ -31,6 +32,29 @@ export interface Target {
   readonly security: SocketSecurity;
   /** What all links to this cluster have (keys/link.ts). */
   readonly wayIn: string;
+  /** Who the client is, if SYNOD_TOKEN says so. */
+  readonly byToken?: ReturnType<typeof identityOfToken>;
+}
+
+/** The options that say who the user is. A token says that itself. */
+const OF_PERSON = ['nick', 'identity', 'join', 'guest'] as const;
+
+/**
+ * For the commands that a bot can run. With SYNOD_TOKEN they need no file: the token says who it is and, unless the flags do, where the
+ * cluster is.
+ * @throws ConfigError, ExitError
+ */
+export function chatTargetOf(
+  flags: TargetFlags & { readonly [Name in (typeof OF_PERSON)[number]]?: unknown },
+  linked?: KeyFile,
+): Target {
+  const text = process.env.SYNOD_TOKEN?.trim();
+  if (!text) return targetOf(flags, linked);
+  const other = OF_PERSON.find((name) => flags[name] !== undefined);
+  if (other) throw new ExitError(EXIT.usage, `--${other} and SYNOD_TOKEN: use only one of them`);
+  const token = parseToken(text);
+  if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy all that synod bot add has printed');
+  return { ...targetOf(flags, token.way), byToken: identityOfToken(token.secret) };
 }
 
 /** @param linked the key of a link. It counts unless the flags name a cluster @throws ConfigError, ExitError */

@@ -7,7 +7,8 @@
  * (link.ts) in base64url. HTTP needs no WAY, and the address of a hook has only the SECRET.
  */
 import { createHash } from 'node:crypto';
-import { keyOfSeed } from '../lib/secret-keys';
+import { keyOfSeed, signerOfKey } from '../lib/secret-keys';
+import type { Signer } from '../lib/signer';
 import type { KeyFile } from './key-file';
 import { parseInvitation } from './link';
 
@@ -28,4 +29,9 @@ export function parseToken(token: string): Token | undefined {
 /** The secret key of a token's device (lib/secret-keys.ts). The secret is random and long, so one hash is enough. */
 export function keyOfToken(secret: string): string {
   return keyOfSeed(createHash('sha256').update(`synod token ${secret}`).digest());
+}
+
+/** The options of a client that has this token. The servers tell it its nick. */
+export function identityOfToken(secret: string): { readonly signer: Signer; readonly code: string; readonly nick: '' } {
+  return { signer: signerOfKey(keyOfToken(secret)), code: secret, nick: '' };
 }

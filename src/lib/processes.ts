@@ -5,8 +5,9 @@
  * share a home folder, and a process id is unique only within one boot and one namespace of a host, so the mark names
  * these, too. It does not name the host, which may be renamed at any time.
  */
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** `unknown`: it may run on another host or in another container. */
 export type ProcessState = 'runs' | 'gone' | 'unknown';
@@ -44,6 +45,26 @@ export function groupOf(pid: number): {
 } {
   const [, parent = 0, group = 0, , terminal = 0, foreground = 0] = statOf(pid).map(Number);
   return { parent, group, isInBackground: terminal !== 0 && foreground !== group };
+}
+
+/** All processes that run, with their parents. `start` tells a process from a later one with its id. */
+export function allProcesses(): readonly { readonly pid: number; readonly parent: number; readonly start: number }[] {
+  const rows =
+    startOf(process.pid) > 0
+      ? readdirSync('/proc')
+          .filter((name) => /^\d+$/.test(name))
+          .map((pid) => [pid, ...statOf(Number(pid))])
+      : execFileSync('ps', ['-A', '-o', 'pid=', '-o', 'stat=', '-o', 'ppid='], { encoding: 'latin1' })
+          .split('\n')
+          .map((line) => line.trim().split(/\s+/));
+  return rows
+    .filter(([, state]) => state && !state.startsWith('Z'))
+    .map((row) => ({ pid: Number(row[0]), parent: Number(row[2]), start: Number(row[20] ?? 0) }));
+}
+
+/** Whether a process was started with this environment variable; false if the system does not tell. */
+export function hasVariable(pid: number, name: string): boolean {
+  return `\0${readOrEmpty(() => readFileSync(`/proc/${pid}/environ`, 'latin1'))}`.includes(`\0${name}=`);
 }
 
 let ownSpace: string | undefined;

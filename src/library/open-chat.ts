@@ -1,134 +1,203 @@
-/** Makes a chat from a session: messages wait in a queue until the program reads them. */
+/** Makes a chat from a session. */
 
 import { hostname } from 'node:os';
 import { type Attachment, safeName } from '../chat/attachments';
-import { type Command, PUBLIC_COMMANDS } from '../chat/commands';
-import { isConversation } from '../chat/names';
-import { withReason } from '../chat/text';
-import { ChatSession } from '../client/session/chat-session';
-import { Client } from '../client/session/client';
-import type { ClientEvent, ErrorEvent, MessageEvent, RoomEvent, UploadEvent } from '../client/session/events';
+import type { Command } from '../chat/commands';
+import { MAX_LEASE_MS, MIN_LEASE_MS } from '../chat/limits';
+import { isQueryKind, type QueryKind, type RowOf } from '../chat/queries';
+import { ChatSession, type SessionHooks } from '../client/session/chat-session';
+import { Client, type ConnectOptions } from '../client/session/client';
+import { type ClientEvent, type ErrorEvent, isOtherLog, type UploadEvent } from '../client/session/events';
+import { DEFAULT_LEASE_MS, Lease } from '../client/session/lease';
 import { MAX_PAGE_LINES } from '../client/session/limits';
-import { hasWord, isForAllHere } from '../client/session/mentions';
 import type { TransferError } from '../client/session/transfers';
 import type { Limits } from '../config/limits';
 import type { KeyTarget } from '../keys/key-file';
-import { type Cancel, freshRandom, thisMachine } from '../lib/machine';
-import { fromJson, isCount, SchemaError } from '../lib/schema';
-import type { Signer } from '../lib/signer';
+import { type Cancel, freshRandom, settledWithin, thisMachine } from '../lib/machine';
 import type { Transport } from '../transport/transport';
 import { createZeroMqTransport } from '../transport/zeromq';
-import type { Chat, Found, RoomEvent as Happening, Message, RoomCommand, UploadOptions } from './chat';
-import { SynodError } from './error';
+import { badOption, checkNumber, checkSignal, checkTexts, commandOf, lineOf } from './arguments';
+import type {
+  Answers,
+  Chat,
+  ChatCommand,
+  ChatEvent,
+  ConsumeOptions,
+  Found,
+  Lock,
+  LockOptions,
+  Message,
+  PostOptions,
+  UploadOptions,
+} from './chat';
+import { Consumer, type ConsumerSource } from './consumer';
+import { errorOf, SynodError } from './error';
+import { chatEventOf, EventQueue, messageOf } from './event-queue';
 
-export interface OpenOptions extends KeyTarget {
-  readonly signer: Signer;
-  readonly otherSigner?: () => Signer;
+/** @internal */
+export interface OpenOptions
+  extends KeyTarget,
+    Pick<ConnectOptions, 'signer' | 'otherSigner' | 'code' | 'nick' | 'named'> {
   readonly limits: Limits;
-  readonly nick: string;
-  readonly room: string;
-  readonly history: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
-  readonly onEvent: ((event: Happening) => void) | undefined;
 }
 
-/** How long `close` waits for the outcome of posts, and how long for the end of the session if there are none. Milliseconds. */
+/** How long `close` waits for the outcome of posts, and how long for the end of a session if there are none. Milliseconds. */
 const CLOSE_MS = 10_000;
 const GOODBYE_MS = 1000;
-/** With this many unread messages, nothing more is read from the cluster. */
-const MANY_UNREAD = 1000;
-/**
- * With more unread messages than this, reading fails. So many can wait if a post has no outcome, or if the program only posts.
- */
+/** With more unread events than this, reading fails. So many can wait if a post has no outcome, or if the program does not read. */
 const MAX_UNREAD = 10_000;
 
-/** @throws SynodError when the room cannot be joined */
+const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the chat has ended' };
+
+/** @internal @throws SynodError when the session cannot be opened */
 export async function openChat(options: OpenOptions): Promise<Chat> {
   const { limits, security } = options;
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const chat = new OpenChat(options, transport);
-  await chat.joined;
+  await chat.opened;
   return chat;
 }
 
 class OpenChat implements Chat {
-  readonly earlier: Message[] = [];
-  /** Rejects if the room cannot be joined. */
-  readonly joined: Promise<void>;
+  /** Rejects if the session cannot be opened. */
+  readonly opened: Promise<void>;
   private readonly ended: Promise<void>;
   private readonly session: ChatSession;
-  private renamedTo: string | undefined;
-  private state: 'joining' | 'open' | 'closing' | 'ended' = 'joining';
-  /** The error after which no more messages come. */
-  private failure: SynodError | undefined;
-
-  private unread: Message[] = [];
+  private state: 'opening' | 'open' | 'over' = 'opening';
+  private readonly unread = new EventQueue();
+  private readonly consumers = new Set<Consumer>();
+  /** The sessions with which consumers read, until they have ended. */
+  private readonly readers = new Set<ChatSession>();
+  private readonly leases = new Set<Lease>();
   /** How many posts and questions have no answer. */
   private awaited = 0;
   /** How many loops iterate over the chat. */
-  private readers = 0;
-  /** Functions that wake the loops which wait for a message. */
-  private waiting: (() => void)[] = [];
-  /** Resumes reading from the cluster. */
-  private readOn: () => void = () => {};
-
-  private onJoined: () => void = () => {};
+  private loops = 0;
+  private onOpened: () => void = () => {};
   private onRefused: (why: SynodError) => void = () => {};
-  private stopWaiting: Cancel;
+  private readonly stopWaiting: Cancel;
 
   constructor(
     private readonly options: OpenOptions,
     private readonly transport: Transport,
   ) {
-    const { room, limits, timeoutMs, signal } = options;
-    this.joined = new Promise((resolve, reject) => {
-      this.onJoined = resolve;
+    this.opened = new Promise((resolve, reject) => {
+      this.onOpened = resolve;
       this.onRefused = reject;
     });
-    const own = { device: hostname(), named: true, onlyJoined: true, limits: limits.client };
-    this.session = new ChatSession(
-      (hooks) => new Client({ ...options, ...own, ...hooks, transport, machine: thisMachine }),
-      { onEvent: (event) => this.onEvent(event), ready: () => this.untilRead() },
-    );
-    void this.session.post({ type: 'join', room }).then((outcome) => {
-      if (outcome.type === 'error') this.refuse(errorOf(outcome));
-    });
-    this.ended = this.session.ended.then((why) => this.onEnd(errorOf(why)));
-    this.stopWaiting = thisMachine.timers.after(timeoutMs, () => this.onUnreachable());
-    signal?.addEventListener('abort', this.onAbort);
-  }
-
-  get room(): string {
-    return this.renamedTo ?? this.options.room;
+    const ready = () => (this.loops > 0 && this.awaited === 0 ? this.unread.untilRoom() : undefined);
+    this.session = this.open({ onEvent: (event) => this.onEvent(event), ready });
+    this.ended = this.session.ended.then((why) => this.onEnd(why));
+    this.stopWaiting = thisMachine.timers.after(options.timeoutMs, () => this.onUnreachable());
+    options.signal?.addEventListener('abort', this.onAbort);
   }
 
   get nick(): string {
     return this.session.nick;
   }
 
-  async post(text: string, { target }: { readonly target?: number } = {}): Promise<{ readonly position: number }> {
-    if (typeof text !== 'string') throw new SynodError('bad-text', 'what is posted has to be a text');
-    return this.submit({ type: 'say', room: this.room, text, kind: 'message', target });
+  async *[Symbol.asyncIterator](): AsyncGenerator<ChatEvent, void, undefined> {
+    this.loops += 1;
+    try {
+      while (await this.unread.peek()) {
+        // Another loop may have taken it.
+        const event = this.unread.shift();
+        if (event) yield event;
+      }
+    } finally {
+      this.loops -= 1;
+      this.unread.readOn();
+    }
   }
 
-  async send(command: RoomCommand): Promise<void> {
-    await this.submit(commandIn(this.room, command));
+  async *consume(name: string, options: ConsumeOptions = {}): AsyncGenerator<ChatEvent & Answers, void, undefined> {
+    const { onRefused } = options;
+    if (onRefused !== undefined && typeof onRefused !== 'function') throw badOption('onRefused', 'a function');
+    const source: ConsumerSource = {
+      machine: thisMachine,
+      textBytes: this.options.limits.client.textBytes,
+      post: (command) => this.outcomeOf(command),
+      send: (command) => this.send(command),
+      query: (what, about) => this.query(what, about),
+      read: (after, queue) => this.read(after, queue),
+    };
+    const consumer = new Consumer(name, source, options);
+    this.consumers.add(consumer);
+    try {
+      yield* consumer.events();
+    } finally {
+      this.consumers.delete(consumer);
+    }
+  }
+
+  async post(room: string, text: string, options?: PostOptions): Promise<Message> {
+    const line = lineOf(room, text, options);
+    let posted: Message | undefined;
+    await this.answer(() =>
+      this.session.say(line, (own) => {
+        posted = messageOf(own, this.session);
+        this.keep(posted);
+      }),
+    );
+    return posted as Message;
+  }
+
+  async send(given: ChatCommand): Promise<void> {
+    const command = commandOf(given);
+    await this.answer(() => this.session.post(command));
+  }
+
+  async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    const { room = '', why = '', leaseMs = DEFAULT_LEASE_MS, wait = true, signal } = options;
+    checkTexts({ name, room, why });
+    checkNumber('leaseMs', leaseMs, MIN_LEASE_MS, MAX_LEASE_MS);
+    checkSignal(signal);
+    const aborted = { type: 'error', code: 'aborted', message: `waiting for the lock ${name} was aborted` } as const;
+    const failure = ({ code, message }: ErrorEvent) =>
+      code === aborted.code ? new SynodError(code, message, { cause: signal?.reason }) : errorOf({ code, message });
+    if (signal?.aborted) throw failure(aborted);
+    const lost = new AbortController();
+    const onLost = (error: ErrorEvent) => {
+      this.leases.delete(lease);
+      lost.abort(errorOf(error));
+    };
+    const session: ConstructorParameters<typeof Lease>[0] = {
+      post: (command) => this.outcomeOf(command),
+      query: (what, about) => this.query(what, about).catch(() => undefined),
+    };
+    const lease = new Lease(session, thisMachine, { name, room, why, leaseMs, wait, onLost });
+    this.leases.add(lease);
+    const giveUp = () => lease.stop(aborted);
+    signal?.addEventListener('abort', giveUp);
+    const fence = await lease.granted;
+    signal?.removeEventListener('abort', giveUp);
+    if (typeof fence !== 'number') {
+      this.leases.delete(lease);
+      throw failure(fence);
+    }
+    const release = () => {
+      onLost({ type: 'error', code: 'no-claim', message: `the lock ${name} was released` });
+      return lease.release();
+    };
+    return { fence, signal: lost.signal, release };
   }
 
   async upload(
+    room: string,
     name: string,
     content: Blob | Uint8Array,
     options: UploadOptions = {},
   ): Promise<{ readonly position: number }> {
     const { text, target, onProgress, signal } = options;
+    checkTexts({ room, name });
     const blob =
       content instanceof Blob ? content : ArrayBuffer.isView(content) && new Blob([content as Uint8Array<ArrayBuffer>]);
-    if (typeof name !== 'string' || !blob)
-      throw new SynodError('bad-option', 'a file needs a name, and a Blob or a Uint8Array');
+    if (!blob) throw badOption('content', 'a Blob or a Uint8Array');
     const read = async (offset: number, length: number) =>
       new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
-    const file = { room: this.room, name: safeName(name), bytes: blob.size, read, text, target };
+    const file = { room, name: safeName(name), bytes: blob.size, read, text, target };
     const onStep = ({ sent, isOver }: UploadEvent) => !isOver && queueMicrotask(() => onProgress?.(sent));
     const { position } = await this.answer(() => this.session.upload(file, onStep, signal));
     return { position };
@@ -141,142 +210,111 @@ class OpenChat implements Chat {
     for (let part = await this.answer(next); !part.done; part = await this.answer(next)) yield part.value;
   }
 
+  async history(room: string, { before = 0, limit = 20 } = {}): Promise<readonly Message[]> {
+    checkTexts({ room });
+    const { lines } = await this.answer(() => this.session.ask({ type: 'history', room, ...pageOf(before, limit) }));
+    return lines.filter((line) => line.type === 'message').map((line) => messageOf(line, this.session));
+  }
+
   async search(text: string, { before = 0, limit = 20 } = {}): Promise<Found> {
-    if (typeof text !== 'string' || !isCount(before) || !isCount(limit))
-      throw new SynodError('bad-option', 'a search needs a text, and whole numbers for before and limit');
-    const question = {
-      type: 'search',
-      room: '',
-      text,
-      before,
-      limit: Math.min(Math.max(1, limit), MAX_PAGE_LINES),
-    } as const;
+    checkTexts({ text });
+    const question = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
     const found = await this.answer(() => this.session.ask(question));
-    const messages = found.lines.map((line) => ({
-      ...this.messageOf({ ...line, earlier: true }),
-      room: line.room,
-      matches: line.matches,
-    }));
+    const messages = found.lines.map((line) => ({ ...messageOf(line, this.session), matches: line.matches }));
     return { messages, before: found.before, isComplete: found.indexed === undefined };
   }
 
-  typing(): void {
-    if (this.state === 'open') this.session.typing(this.room, true);
+  async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
+    checkTexts({ name });
+    if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
+    const answer: ClientEvent = await this.answer(() => this.session.ask({ type: 'query', what, name }));
+    const { rows, markers } = answer as { readonly rows?: unknown; readonly markers?: unknown };
+    return (rows ?? markers) as readonly RowOf<What>[];
   }
 
-  private async submit(command: Command): Promise<{ readonly position: number }> {
-    const { position } = await this.answer(() => this.session.post(command));
-    return { position };
-  }
-
-  /** Reads from the cluster until the answer is there, however many messages wait. */
-  private async answer<Answer extends object>(
-    ask: () => Promise<Answer | ErrorEvent>,
-  ): Promise<Exclude<Answer, ErrorEvent>> {
-    if (this.state !== 'open') throw new SynodError('closed', 'the chat has ended; nothing more is posted');
-    this.awaited += 1;
-    const asked = ask();
-    this.readOn();
-    const answer = await asked;
-    this.awaited -= 1;
-    if ('type' in answer && answer.type === 'error') throw errorOf(answer as ErrorEvent);
-    return answer as Exclude<Answer, ErrorEvent>;
+  typing(room: string): void {
+    checkTexts({ room });
+    if (this.state === 'open') this.session.typing(room, true);
   }
 
   close(): Promise<void> {
-    if (this.state === 'joining' || this.state === 'open') {
-      this.state = 'closing';
-      this.unread = [];
-      this.failure = undefined;
-      this.stopWaiting();
-      const patienceMs = this.session.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS;
-      this.stopWaiting = thisMachine.timers.after(patienceMs, () => this.session.drop());
-      void this.session.close();
-      this.readOn();
-      this.wake();
+    if (this.state !== 'over') {
+      this.finish(undefined);
+      void goodbye(this.session);
     }
     return this.ended;
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Message, void, undefined> {
-    this.readers += 1;
-    try {
-      for (let message = await this.next(); message; message = await this.next()) yield message;
-    } finally {
-      this.readers -= 1;
-      this.readOn();
-    }
+  private open(hooks: SessionHooks, after?: number): ChatSession {
+    const { options, transport } = this;
+    const own = { device: hostname(), history: 0, limits: options.limits.client, after };
+    return new ChatSession((all) => new Client({ ...options, ...own, ...all, transport, machine: thisMachine }), hooks);
   }
 
-  /** The next message; undefined if the chat was closed. */
-  private async next(): Promise<Message | undefined> {
-    while (this.state === 'open' || this.failure) {
-      const message = this.unread.shift();
-      if (this.unread.length < MANY_UNREAD / 2) this.readOn();
-      if (message) return message;
-      if (this.failure) throw this.failure;
-      await new Promise<void>((resolve) => this.waiting.push(resolve));
-    }
-    return undefined;
-  }
-
-  private wake(): void {
-    for (const go of this.waiting.splice(0)) go();
-  }
-
-  /** Stops reading from the cluster while too many messages wait. @returns a promise that resolves when reading may go on */
-  private untilRead(): Promise<void> | undefined {
-    const isEnough = this.readers > 0 && this.unread.length >= MANY_UNREAD && this.awaited === 0;
-    if (!isEnough || this.state !== 'open') return undefined;
-    return new Promise((resolve) => {
-      this.readOn = resolve;
+  /** A consumer reads with a session of its own. That can stop reading while the other one waits for an outcome, however long the backlog is. */
+  private read(after: number, queue: EventQueue): () => void {
+    const onEvent = (happened: ClientEvent) => {
+      const event = chatEventOf(happened, this.session);
+      if (event) queue.add(event);
+      else this.endInOtherLog(happened);
+    };
+    const reader = this.open({ onEvent, ready: () => queue.untilRoom() }, after);
+    this.readers.add(reader);
+    void reader.ended.then((why) => {
+      this.readers.delete(reader);
+      queue.end(errorOf(why));
     });
+    return () => void goodbye(reader);
+  }
+
+  private outcomeOf(command: Command): ReturnType<ChatSession['post']> {
+    return this.reading(() => this.session.post(command));
+  }
+
+  private async answer<Answer extends object>(
+    ask: () => Promise<Answer | ErrorEvent>,
+  ): Promise<Exclude<Answer, ErrorEvent>> {
+    const answer = this.state === 'open' ? await this.reading(ask) : CLOSED;
+    if ('type' in answer && answer.type === 'error') throw errorOf(answer as ErrorEvent);
+    return answer as Exclude<Answer, ErrorEvent>;
+  }
+
+  /** Reads from the cluster until the answer is there, however many events wait. */
+  private async reading<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+    const asked = ask();
+    this.awaited += 1;
+    this.unread.readOn();
+    const answer = await asked;
+    this.awaited -= 1;
+    return answer;
   }
 
   // ---- What happens -------------------------------------------------------------------------------------------------
 
-  private onEvent(event: ClientEvent): void {
-    if (event.type === 'message') this.onMessage(event);
-    else if (event.type === 'presence') this.onPresence(event);
-  }
-
-  private messageOf(line: MessageEvent): Message {
-    const { type, room, round, author, session, seq, action, notice, invitation, tags, earlier, ...fields } = line;
-    const mentionsYou = hasWord(line.text, [this.nick]) || (!earlier && isForAllHere(line.text));
-    return { ...fields, isAction: action === true, mentionsYou };
-  }
-
-  private onMessage(line: MessageEvent): void {
-    if (isConversation(line.room) || this.failure || this.state === 'closing') return;
-    const message = this.messageOf(line);
-    if (this.state === 'joining') return void this.earlier.push(message);
-    this.unread.push(message);
-    if (this.unread.length > MAX_UNREAD) {
-      this.unread = [];
-      this.fail(new SynodError('too-slow', `more than ${MAX_UNREAD} messages waited to be read`));
-    }
-    this.wake();
-  }
-
-  private onPresence(happened: RoomEvent): void {
-    const { type, room, session, index, event, ...fields } = happened;
-    const { nick, text } = fields;
-    if (this.state === 'open' && room !== '' && !isConversation(room)) {
-      // So that what the program throws does not leave the session in the middle of a step.
-      queueMicrotask(() => this.options.onEvent?.({ kind: event, ...fields } as Happening));
-    }
-    const isOwn = nick === this.nick;
-    if (isOwn && event === 'join' && this.state === 'joining') {
+  private onEvent(happened: ClientEvent): void {
+    if (happened.type === 'welcome' && this.state === 'opening') {
       this.state = 'open';
       this.stopWaiting();
-      this.onJoined();
+      this.onOpened();
     }
-    if (isOwn && event === 'leave') this.fail(new SynodError('removed', `you left the room${text && `: ${text}`}`));
-    if (event === 'renamed') this.renamedTo = text;
-    if (event === 'room-deleted') this.fail(new SynodError('removed', `${nick} deleted the room`));
-    if (isOwn && happened.event === 'kick') {
-      this.fail(new SynodError('removed', `you were removed: ${withReason(happened.by, text)}`));
-    }
+    this.endInOtherLog(happened);
+    for (const lease of this.leases) lease.onEvent(happened);
+    const event = chatEventOf(happened, this.session);
+    if (event) this.keep(event);
+  }
+
+  private keep(event: ChatEvent): void {
+    this.unread.add(event);
+    if (this.unread.size > MAX_UNREAD)
+      this.unread.end(new SynodError('too-slow', `more than ${MAX_UNREAD} events waited to be read`));
+  }
+
+  /** Positions, indexes and fencing numbers mean something else in another log, so the program has to begin anew. */
+  private endInOtherLog(event: ClientEvent): void {
+    if (event.type !== 'error' || !isOtherLog(event.code)) return;
+    const what = event.code === 'log-put-back' ? 'put back to an older copy of its log' : 'set up anew';
+    this.finish({ ...event, message: `the cluster was ${what}, and what you have read may be gone; connect again` });
+    this.session.drop();
   }
 
   private onUnreachable(): void {
@@ -286,44 +324,44 @@ class OpenChat implements Chat {
   }
 
   private readonly onAbort = (): void => {
-    if (this.state !== 'joining') return void this.close();
+    if (this.state !== 'opening') return void this.close();
     this.refuse(new SynodError('aborted', 'connecting was aborted', { cause: this.options.signal?.reason }));
   };
 
-  /** The room cannot be joined. */
   private refuse(error: SynodError): void {
     this.onRefused(error);
     this.session.drop();
   }
 
-  /** Ends the messages. Loops get the error, unless the chat was closed. */
-  private fail(error: SynodError): void {
-    if (this.state !== 'closing') this.failure ??= error;
-    this.wake();
+  /** Ends loops and locks. @param failure undefined: the program has closed the chat */
+  private finish(failure: ErrorEvent | undefined): void {
+    if (this.state === 'over') return;
+    this.state = 'over';
+    const error = failure && errorOf(failure);
+    this.unread.end(error);
+    for (const consumer of this.consumers) consumer.stop(error);
+    for (const lease of this.leases) lease.stop(failure ?? CLOSED);
+    for (const reader of this.readers) void goodbye(reader);
   }
 
   /** The session is over, and each post has its outcome. */
-  private async onEnd(why: SynodError): Promise<void> {
-    this.onRefused(why);
-    this.fail(why);
-    this.state = 'ended';
+  private async onEnd(why: ErrorEvent): Promise<void> {
+    this.onRefused(errorOf(why));
+    this.finish(why);
     this.stopWaiting();
     this.options.signal?.removeEventListener('abort', this.onAbort);
+    await Promise.all(Array.from(this.readers, ({ ended }) => ended));
     await this.transport.close(100);
   }
 }
 
-/** @throws SynodError */
-function commandIn(room: string, given: RoomCommand): Command {
-  const described = PUBLIC_COMMANDS.find(({ type, fields }) => type === given?.type && 'room' in fields);
-  if (!described) throw new SynodError('bad-option', 'type has to be that of a command for a room');
-  try {
-    return { type: described.type, ...fromJson(described.fields, { ...given, room }) } as Command;
-  } catch (error) {
-    throw error instanceof SchemaError ? new SynodError('bad-option', error.message) : error;
-  }
+async function goodbye(session: ChatSession): Promise<void> {
+  await settledWithin(session.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS, session.close());
+  session.drop();
 }
 
-function errorOf({ code, message }: ErrorEvent): SynodError {
-  return new SynodError(code === 'ended' ? 'closed' : code, message);
+function pageOf(before: number, limit: number): { readonly before: number; readonly limit: number } {
+  checkNumber('before', before, 0);
+  checkNumber('limit', limit, 1, MAX_PAGE_LINES);
+  return { before, limit };
 }

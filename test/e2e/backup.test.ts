@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { connect } from '../../src/library';
 import { Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';
 
@@ -33,6 +34,9 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   await cluster.untilServing();
   const alice = cluster.client('alice');
   await alice.joined();
+  const bot = await connect({ key: path.join(cluster.folder, 'keys/client.key'), nick: 'bot' });
+  const consuming = bot.consume('all')[Symbol.asyncIterator]().next();
+  const botEnd = consuming.catch(({ code }) => code).finally(() => bot.close());
   const load = await Load.start(cluster, 2);
   let acked: readonly string[] = [];
   try {
@@ -59,6 +63,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   }
   for (const id of [1, 2]) cluster.startServer(id);
   await alice.until(({ code }) => code === 'other-birth', 'that the log is another one');
+  expect(await botEnd).toBe('other-birth');
   alice.post('after', 'after the restore');
   await alice.allAcked();
   // It has ended if it heard the others before they voted.

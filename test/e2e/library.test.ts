@@ -1,38 +1,73 @@
 /** The package in somebody else's project: its examples, and what a program can rely on, against a real cluster. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { Cluster } from './cluster';
+import { allProcesses } from '../../src/lib/processes';
+import { type Chat, type ChatEvent, connect } from '../../src/library';
+import { killBot } from '../kills/kill-bot';
+import { addBot, until } from './bots';
+import { Cluster, synod } from './cluster';
+import { BIN } from './constants';
 import { projectWithPackage } from './packed';
 
 let project: string;
 let cluster: Cluster;
 let key: string;
+/** Of the bot `helper`, which is in #ops. */
+let token: string;
 const programs: ChildProcess[] = [];
+const chats: Chat[] = [];
 
 beforeAll(async () => {
   project = projectWithPackage();
   cluster = await Cluster.start();
   key = path.join(cluster.folder, 'keys/client.key');
+  token = await addBot(cluster, 'helper', 'ops');
 }, 180_000);
+afterEach(async () => {
+  for (const program of programs.splice(0)) program.kill('SIGKILL');
+  await Promise.all(chats.splice(0).map((chat) => chat.close()));
+});
 afterAll(async () => {
-  for (const program of programs) program.kill('SIGKILL');
   await cluster.stop();
   rmSync(path.dirname(project), { recursive: true, force: true });
 });
 
-/** Starts an example, and waits for its first line. */
-async function start(example: string, ...args: string[]): Promise<ChildProcess> {
-  const program = spawn(process.execPath, [path.join(project, example), ...args], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  programs.push(program);
-  await new Promise<void>((resolve, reject) => {
-    program.stdout?.once('data', () => resolve());
-    program.once('exit', (status) => reject(new Error(`${example} ended with ${status}`)));
-  });
+/** The environment of the bot: it has no home folder. */
+const asBot = () => ({ SYNOD_TOKEN: token, PATH: process.env.PATH, HOME: path.join(cluster.folder, 'no-home') });
+
+function start(args: readonly string[], env: NodeJS.ProcessEnv = asBot()) {
+  const child = spawn(process.execPath, args, { env, cwd: project });
+  programs.push(child);
+  const program = {
+    child,
+    stdout: '',
+    stderr: '',
+    ended: once(child, 'close').then(([status, signal]) => status ?? signal),
+  };
+  for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (text) => (program[name] += text));
   return program;
+}
+
+async function person(nick: string, room = 'ops'): Promise<Chat> {
+  const chat = await connect({ key, nick });
+  chats.push(chat);
+  await chat.send({ type: 'join', room });
+  return chat;
+}
+
+async function bot(): Promise<Chat> {
+  const chat = await connect({ token });
+  chats.push(chat);
+  return chat;
+}
+
+/** The next event that is wanted. */
+async function next(chat: Chat, isWanted: (event: ChatEvent) => boolean): Promise<ChatEvent> {
+  for await (const event of chat) if (isWanted(event)) return event;
+  throw new Error('the chat has ended');
 }
 
 /** Runs a module in the project. @returns what it printed */
@@ -53,100 +88,196 @@ test('three replicas agree, though their leader crashes', async () => {
   expect(words[0]?.match(/still-here-\d/g)).toHaveLength(2);
 });
 
-test('the bot answers, and leaves on SIGTERM', async () => {
-  const bot = await start('bot.js', key);
-  const alice = cluster.client('alice');
-  await alice.joined();
-  alice.write('!ping');
-  await alice.until(({ type, nick, text }) => type === 'message' && nick === 'bot' && text === 'alice: pong', 'a pong');
-  const ended = new Promise((resolve) => bot.once('exit', resolve));
-  bot.kill('SIGTERM');
-  await alice.until(({ type, event, nick }) => type === 'presence' && event === 'offline' && nick === 'bot', 'the end');
+test('the bot answers in rooms and conversations, but no notice and no bot, and leaves on SIGTERM', async () => {
+  const [alice, twin] = [await person('alice'), await bot()];
+  await twin.send({ type: 'add-consumer', name: 'pings' });
+  await alice.post('ops', '!ping', { isNotice: true });
+  await twin.post('ops', '!ping');
+  const asked = [await alice.post('ops', '!ping'), await alice.post('@helper', '!ping')];
+  const { child, ended } = start(['bot.js']);
+  for (const { room, index } of asked)
+    expect(await next(alice, ({ text }) => text === 'pong')).toMatchObject({ room, target: index, isFromBot: true });
+  child.kill('SIGTERM');
   expect(await ended).toBe(0);
+  expect(existsSync(asBot().HOME)).toBe(false);
 });
 
-test('the bridge copies each line once, even if it is killed meanwhile', async () => {
-  const args = [key, 'origin', key, 'mirror'];
-  const speaker = cluster.client('speaker', '--room', 'origin');
-  const reader = cluster.client('reader', '--room', 'mirror');
-  await Promise.all([speaker.joined('origin'), reader.joined('mirror')]);
-  const copied = (line: string) =>
-    reader.until(({ type, text }) => type === 'message' && String(text).endsWith(line), line);
-
-  const first = await start('bridge.js', ...args);
-  for (let line = 1; line <= 50; line += 1) speaker.write(`line ${line}.`);
-  await copied('line 20.');
-  first.kill('SIGKILL');
-  for (let line = 51; line <= 60; line += 1) speaker.write(`line ${line}.`);
-  await start('bridge.js', ...args);
-  await copied('line 60.');
-  const texts = reader.transcript('mirror').map(({ text }) => text.replace(/^#\d+ /, ''));
-  expect(texts).toEqual(Array.from({ length: 60 }, (_, index) => `speaker: line ${index + 1}.`));
+test('the bot answers each command once and in order, while it and the leader are killed', async () => {
+  const plan = { commands: 200, kills: 3, serverKills: 1, seed: 1 };
+  const result = await killBot(cluster, path.join(project, 'bot.js'), plan);
+  expect(result).toMatchObject({ answers: 200, missing: 0, doubled: 0, disordered: 0 });
 });
 
-test('a post is in the log once, even if its server dies', async () => {
+test('the deploy bot waits for a second person, even if it is killed meanwhile, and deploys once', async () => {
+  const [alice, bob, twin] = [await person('alice'), await person('bob'), await bot()];
+  await twin.send({ type: 'add-consumer', name: 'deploys' });
+  const command = ['deploy-bot.js', 'sh', '-c', 'echo "$0 $SYNOD_FENCE"'];
+  const first = start(command);
+  const { index } = await alice.post('ops', '!deploy staging');
+  const approve = (who: Chat) => who.send({ type: 'react', room: 'ops', index, emoji: '👍' });
+  await next(alice, ({ target }) => target === index);
+  first.child.kill('SIGKILL');
+  for (const who of [alice, twin, bob, bob]) await approve(who);
+  const last = await alice.post('ops', '!deploy production');
+  const second = start(command);
+  const locked = await next(alice, ({ type }) => type === 'locked');
+  expect(locked).toMatchObject({ lock: 'staging', text: 'alice asked, bob approved' });
+  const after: ChatEvent[] = [];
+  await next(alice, (event) => after.push(event) > 0 && event.target === last.index);
+  expect(after).toMatchObject([{ emoji: '✅', target: index }, { type: 'unlocked' }, { isNotice: true }]);
+  await until(() => second.stdout !== '', 'what the deploy printed');
+  expect(first.stdout + second.stdout).toBe(`staging ${'fence' in locked && locked.fence}\n`);
+});
+
+test('a consumer commits nothing at a break, and goes on after answers that are refused', async () => {
+  const [alice, chat] = [await person('alice'), await bot()];
+  await chat.send({ type: 'add-consumer', name: 'careful' });
+  for (const text of ['one', 'two', 'end']) await alice.post('ops', text);
+  for await (const event of chat.consume('careful')) {
+    event.reply('never');
+    break;
+  }
+  const refused: string[] = [];
+  for await (const event of chat.consume('careful', {
+    onRefused: ({ code }, { text }) => refused.push(`${text}: ${code}`),
+  })) {
+    if (event.text === 'end') break;
+    if (event.text === 'one') event.reply('x'.repeat(70_000));
+    event.reply(`got ${event.text}`);
+    if (event.text === 'two') event.post('elsewhere', 'not let in');
+  }
+  expect(refused).toEqual(['one: text-too-long', 'two: not-in-room']);
+  expect((await chat.history('ops', { limit: 3 })).map(({ text }) => text)).toEqual(['end', 'got one', 'got two']);
+});
+
+test('a post is in the log once, and a command keeps its lock, even if the leader dies', async () => {
   const code = `
     import { connect } from 'synod';
-    const chat = await connect({ key: process.argv[1], nick: 'writer', room: 'once' });
-    console.log('in');
-    const posts = Array.from({ length: 2000 }, (_, index) => chat.post(String(index)));
-    const positions = (await Promise.all(posts)).map(({ position }) => position);
+    const chat = await connect({ key: process.argv[1], nick: 'writer' });
+    await chat.send({ type: 'join', room: 'once' });
+    const posts = await Promise.all(Array.from({ length: 2000 }, (_, index) => chat.post('once', String(index))));
     const read = [];
-    for await (const { text, position } of chat) if (read.push([text, position]) === posts.length) break;
-    const isSame = read.every(([text, position], index) => text === String(index) && position === positions[index]);
+    for await (const event of chat) if (event.type === 'message' && read.push(event) === posts.length) break;
+    const isSame = read.every(({ text, position }, index) => text === String(index) && position === posts[index].position);
     await chat.close();
-    console.log(isSame, await chat.post('late').catch(({ code }) => code));`;
+    console.log(isSame, await chat.post('once', 'late').catch(({ code }) => code));`;
   const { leader } = await cluster.untilServing();
-  const watcher = cluster.client('watcher', '--room', 'once');
-  await watcher.joined('once');
+  const holder = start([BIN, 'lock', 'steady', '--', 'sh', '-c', 'echo held; read line']);
+  const watcher = await person('watcher', 'once');
+  await until(() => holder.stdout !== '', 'the lock');
   const done = evaluate(code, key);
-  await watcher.until(({ type }) => type === 'message', 'the first line');
+  await next(watcher, ({ type }) => type === 'message');
   await cluster.signal(`server ${leader}`, 'SIGKILL');
-  expect(await done).toBe('in\ntrue closed');
+  expect(await done).toBe('true closed');
   cluster.startServer(leader);
+  holder.child.stdin.end('\n');
+  expect(await holder.ended).toBe(0);
+  expect(await watcher.query('locks', 'steady')).toEqual([]);
 });
 
-test('a program reacts, hears of it, and a later one finds it on the line', async () => {
-  const code = `
-    import { connect } from 'synod';
-    const how = { key: process.argv[1], room: 'reactions' };
-    let onEvent;
-    const heard = new Promise((resolve) => { onEvent = (event) => event.kind === 'reaction' && resolve(event); });
-    const chat = await connect({ ...how, nick: 'fan', onEvent });
-    await chat.post('good?');
-    await chat.send({ type: 'react', index: 1, emoji: '👍' });
-    const { nick, target, emoji, on } = await heard;
-    const wrong = await chat.send({ type: 'react', index: 1 }).catch(({ message }) => message);
-    const later = await connect({ ...how, nick: 'late', history: 1 });
-    console.log(nick, target, emoji, on, wrong, later.earlier[0].reactions[0].by[0].nick);
-    await Promise.all([chat.close(), later.close()]);`;
-  expect(await evaluate(code, key)).toBe('fan 1 👍 true emoji is missing fan');
+test.each(['ops', '@alice'])('a bot replies, reacts, edits, deletes and sends a file in %s', async (room) => {
+  const [alice, chat] = [await person('alice'), await bot()];
+  const question = await alice.post(room === 'ops' ? room : '@helper', 'helper: good?');
+  const secret = await chat.post(room, 'secret');
+  const answer = await chat.post(room, 'teh answer', { target: question.index });
+  await chat.send({ type: 'react', room, index: question.index, emoji: '👍' });
+  await chat.send({ type: 'edit', room, index: answer.index, text: 'the answer' });
+  await chat.send({ type: 'delete', room, index: secret.index });
+  await chat.upload(room, 'a.txt', Buffer.from('a'));
+  const events: ChatEvent[] = [];
+  await next(chat, (event) => events.push(event) > 0 && event.text === 'a.txt');
+  expect(events.filter(({ type }) => type !== 'join')).toMatchObject([
+    { type: 'message', room, author: question.author, isOwn: false, isFromBot: false, mentionsYou: true },
+    { type: 'message', room, isOwn: true, isFromBot: true, isNotice: false },
+    answer,
+    { type: 'reaction', room, target: question.index, emoji: '👍', isOwn: true },
+    { type: 'edit', target: answer.index },
+    { type: 'delete', target: secret.index },
+    { file: { name: 'a.txt' } },
+  ]);
+  expect(await chat.history(room, { before: answer.index + 1, limit: 3 })).toMatchObject([
+    { reactions: [{ by: [{ nick: 'helper' }] }], replies: [answer.index] },
+    { deleted: true, text: '' },
+    { edited: true, text: 'the answer' },
+  ]);
+  await expect(chat.send({ type: 'edit', room, index: question.index, text: 'x' })).rejects.toMatchObject({
+    code: 'not-author',
+  });
+  await expect(chat.send({ type: 'react', room, index: 1 } as never)).rejects.toThrow('emoji is missing');
 });
 
-test('a program replies, edits and deletes', async () => {
-  const code = `
-    import { connect } from 'synod';
-    const how = { key: process.argv[1], room: 'changes' };
-    const chat = await connect({ ...how, nick: 'fan' });
-    await chat.post('secret');
-    await chat.post('teh answer', { target: 1 });
-    await chat.send({ type: 'edit', index: 2, text: 'the answer' });
-    await chat.send({ type: 'delete', index: 1 });
-    const later = await connect({ ...how, nick: 'late', history: 2 });
-    const forged = await later.send({ type: 'edit', index: 2, text: 'x' }).catch(({ code }) => code);
-    const [one, two] = later.earlier;
-    console.log(one.deleted, one.text === '', one.replies, two.text, two.edited, two.target, forged);
-    await Promise.all([chat.close(), later.close()]);`;
-  expect(await evaluate(code, key)).toBe('true true [ 2 ] the answer true 1 not-author');
+test('locks go to one after the other, with rising fences, and an owner can take that of a bot', async () => {
+  const [owner, chat] = [await person('owner'), await bot()];
+  const first = await chat.lock('Shared');
+  await expect(owner.lock('shared', { wait: false })).rejects.toMatchObject({ code: 'locked' });
+  const impatience = new AbortController();
+  const [impatient, patient] = [owner.lock('shared', { signal: impatience.signal }), owner.lock('shared')];
+  impatience.abort('no time');
+  await expect(impatient).rejects.toMatchObject({ code: 'aborted', cause: 'no time' });
+  await owner.send({ type: 'unlock', name: 'shared' });
+  await until(() => first.signal.aborted, 'the signal');
+  expect(first.signal.reason).toMatchObject({ code: 'no-claim' });
+  await first.release();
+  const second = await patient;
+  expect(second.fence).toBeGreaterThan(first.fence);
+  await second.release();
+  expect(await owner.query('locks', 'shared')).toEqual([]);
+});
+
+describe('synod lock', () => {
+  /** Its processes ignore SIGTERM. One has lost its parent, and one its environment. */
+  const STUBBORN = 'trap "" TERM; (sleep 600 & echo $!); env -i sleep 600 & echo $!; echo $$; wait';
+  const running = (stdout: string) => allProcesses().filter(({ pid }) => stdout.split('\n').includes(String(pid)));
+
+  test('a newcomer waits, runs the command with its fence, and passes on signals and the status', async () => {
+    const chat = await bot();
+    const held = await chat.lock('turn', { why: 'tests' });
+    const script = 'trap "exit 7" TERM; echo $SYNOD_FENCE; sleep 600 & echo $!; wait';
+    const flags = ['--config', cluster.config, '--nick', 'newcomer'];
+    const run = start([BIN, 'lock', 'turn', ...flags, '--', 'sh', '-c', script], process.env);
+    await until(() => run.stderr.includes('waiting for the lock turn, which helper holds'), 'the wait');
+    expect(await synod(['lock', 'turn', '--no-wait', '--', 'true'], '', asBot())).toMatchObject({ status: 1 });
+    await held.release();
+    await until(() => /\n.*\n/.test(run.stdout), 'the command');
+    const [fence, child = ''] = run.stdout.split('\n');
+    expect(await chat.query('locks', 'turn')).toMatchObject([{ nick: 'newcomer', fence: Number(fence) }]);
+    run.child.kill('SIGTERM');
+    expect(await run.ended).toBe(7);
+    expect([running(child), await chat.query('locks', 'turn')]).toEqual([[], []]);
+  });
+
+  test('if it is killed or stopped itself, nothing runs any more when the next one gets the lock', async () => {
+    const chat = await bot();
+    const survive = async (signal: NodeJS.Signals) => {
+      const run = start([BIN, 'lock', signal, '--lease', '6', '--', 'sh', '-c', STUBBORN]);
+      await until(() => running(run.stdout).length === 3, 'the command');
+      run.child.kill(signal);
+      const lock = await chat.lock(signal);
+      const left = running(run.stdout);
+      await lock.release();
+      run.child.kill('SIGCONT');
+      return left.length > 0 ? left : run.ended;
+    };
+    expect(await Promise.all([survive('SIGKILL'), survive('SIGSTOP')])).toEqual(['SIGKILL', 75]);
+  });
+});
+
+test('with SYNOD_TOKEN, commands act as the bot and need no file', async () => {
+  const run = (input: string, ...args: string[]) => synod(args, input, asBot());
+  expect(await run('', 'post', '--room', 'ops', 'by post')).toMatchObject({ status: 0 });
+  const chatted = await run('{"type":"post","room":"ops","text":"by chat"}\n', 'chat', '--json');
+  expect(chatted).toMatchObject({ status: 0, stdout: expect.stringContaining('"text":"by chat"') });
+  expect((await run('', 'history', '--room', 'ops')).stdout).toMatch(/helper.* by post\n.*helper.* by chat\n$/);
+  expect(existsSync(asBot().HOME)).toBe(false);
 });
 
 test('every error has a code', async () => {
   const code = `
     import { connect, SynodError } from 'synod';
     import { DEFAULT_PAXOS_LIMITS, PaxosError, Replica, seededRandom } from 'synod/paxos';
-    const key = process.argv[1];
+    const [, key, token] = process.argv;
     const tries = [
-      undefined, {}, { key, nick: 'a b' }, { key, nick: 'x', room: '' }, { key, nick: 'x', history: 501 }, { key: '/none', nick: 'x' },
+      undefined, { token: undefined }, { key, nick: 'a b' }, { key: '/none', nick: 'x' }, { token: token.replace(/\\w{24}\\./, 'a'.repeat(24) + '.') },
       { key, nick: 'x', signal: AbortSignal.abort() },
     ];
     const codes = [];
@@ -156,40 +287,45 @@ test('every error has a code', async () => {
     const options = { me: 4, servers: [1, 2, 3], random: seededRandom(1), limits: DEFAULT_PAXOS_LIMITS, assemble: () => new Uint8Array() };
     try { new Replica(options, undefined); } catch (error) { codes.push(error instanceof PaxosError ? error.code : error); }
     console.log(codes.join(' '));`;
-  expect(await evaluate(code, key)).toBe(
-    'bad-option bad-option bad-option bad-option bad-option bad-key aborted bad-options',
+  expect(await evaluate(code, key, token)).toBe(
+    'bad-option bad-option bad-option bad-key bad-token aborted bad-options',
   );
 });
 
-test('a slow program misses no message, and does not hold them all in memory', async () => {
+test('a slow program misses no message, and does not hold them all in memory; nor does a consumer', async () => {
   // More than a chat keeps for somebody who does not read: without a pause on the way it would give up.
   const code = `
     import { connect } from 'synod';
     const key = process.argv[1];
-    const reader = await connect({ key, nick: 'slow', room: 'flood' });
-    const writer = await connect({ key, nick: 'fast', room: 'flood' });
-    const posts = Array.from({ length: 15000 }, (_, index) => writer.post(String(index)));
-    let next = 0;
-    for await (const { text } of reader) {
-      if (next === 0) await Promise.all(posts);
-      if (text !== String(next)) throw new Error(text + ' came instead of ' + next);
-      next += 1;
-      if (next === 7000) await reader.post('half');
-      if (next === posts.length) break;
+    const [reader, writer] = [await connect({ key, nick: 'slow' }), await connect({ key, nick: 'fast' })];
+    for (const chat of [reader, writer]) await chat.send({ type: 'join', room: 'flood' });
+    await reader.send({ type: 'add-consumer', name: 'later' });
+    const posts = Array.from({ length: 15000 }, (_, index) => writer.post('flood', String(index)));
+    for (const events of [reader, reader.consume('later')]) {
+      let next = 0;
+      for await (const { type, text, isOwn } of events) {
+        if (type !== 'message' || isOwn) continue;
+        if (next === 0) await Promise.all(posts);
+        if (text !== String(next)) throw new Error(text + ' came instead of ' + next);
+        next += 1;
+        if (next === 7000) await reader.post('flood', 'half');
+        if (next === posts.length) break;
+      }
+      console.log(next);
     }
-    await Promise.all([reader.close(), writer.close()]);
-    console.log(next);`;
-  expect(await evaluate(code, key)).toBe('15000');
+    await Promise.all([reader.close(), writer.close()]);`;
+  expect(await evaluate(code, key)).toBe('15000\n15000');
 });
 
 test('a program sends a file, cancels another, finds the first, and reads it', async () => {
   const printed = await evaluate(
     `import { connect } from 'synod';
-    const chat = await connect({ key: process.argv[1], nick: 'sender', room: 'files' });
+    const chat = await connect({ key: process.argv[1], nick: 'sender' });
+    await chat.send({ type: 'join', room: 'files' });
     const [content, stop, steps] = [Buffer.alloc(200_000, 'é'), new AbortController(), []];
-    const cancelled = chat.upload('large', Buffer.alloc(9e6), { signal: stop.signal, onProgress: (sent) => sent && stop.abort() });
+    const cancelled = chat.upload('files', 'large', Buffer.alloc(9e6), { signal: stop.signal, onProgress: (sent) => sent && stop.abort() });
     console.log(await cancelled.catch(({ code }) => code));
-    await chat.upload('notes.txt', new Blob([content]), { text: 'the minutes', onProgress: (sent) => steps.push(sent) });
+    await chat.upload('files', 'notes.txt', new Blob([content]), { text: 'the minutes', onProgress: (sent) => steps.push(sent) });
     const { messages, isComplete } = await chat.search('minu in:files');
     const parts = [];
     for await (const part of chat.download(messages[0].file)) parts.push(part);

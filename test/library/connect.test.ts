@@ -18,11 +18,10 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test.each<[string, Partial<Record<keyof ConnectOptions, unknown>>, string]>([
-  ['no key', { key: undefined }, 'key has to be a text'],
+test.each<[string, object, string]>([
+  ['no key', { key: undefined }, 'give either a token, or a key and a nick'],
+  ['a key and a token', { token: 'synod_' }, 'give either a token, or a key and a nick'],
   ['a nick of two words', { nick: 'a bot' }, 'nick: a nick has '],
-  ['a room without a name', { room: '' }, 'room has to be a text'],
-  ['too long a history', { history: 501 }, 'history has to be a whole number from 0 to 500'],
   ['half a millisecond', { timeoutMs: 0.5 }, 'timeoutMs has to be a whole number'],
   ['a signal that is none', { signal: {} }, 'signal has to be an AbortSignal'],
 ])('%s is a bad option', async (_, change, message) => {
@@ -33,6 +32,10 @@ test.each<[string, Partial<Record<keyof ConnectOptions, unknown>>, string]>([
 
 test('a missing key file is a `bad-key`', async () => {
   await expect(connect({ key: `${key}.old`, identity, nick: 'bot' })).rejects.toMatchObject({ code: 'bad-key' });
+});
+
+test.each(['', 'secret', `synod_${'a'.repeat(24)}`])('"%s" is a `bad-token`', async (token) => {
+  await expect(connect({ token })).rejects.toMatchObject({ code: 'bad-token' });
 });
 
 test('without an answer it gives up in time', async () => {

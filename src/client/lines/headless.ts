@@ -30,6 +30,8 @@ export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready
   readonly room: string;
   /** More rooms to join. */
   readonly otherRooms?: readonly string[];
+  /** Whether it joins nothing, and shows all rooms that the person is in: a bot cannot choose its rooms. */
+  readonly readsAllRooms?: boolean;
   readonly format: LineFormat;
   readonly input: Readable & MaybeTerminal;
   /** Whether lines that begin with a slash are commands, and not text. */
@@ -102,23 +104,23 @@ class Headless {
   private readonly timers: NodeJS.Timeout[] = [];
 
   constructor(private readonly options: HeadlessOptions) {
-    const { room, nick, output } = options;
+    const { room, nick, output, readsAllRooms } = options;
     this.currentRoom = new CurrentRoom(room);
     this.nick = nick;
     this.output = new Output(output, (error) => this.onNoOutput(error));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
-    this.client = new Client({ ...options, onlyJoined: true, onEvent, ready: () => this.output.drained });
+    this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready: () => this.output.drained });
   }
 
   async run(): Promise<number> {
     const ended = new Promise<number>((resolve) => {
       this.finish = resolve;
     });
-    const { input, room, otherRooms = [], connectTimeoutMs } = this.options;
+    const { input, room, otherRooms = [], readsAllRooms, connectTimeoutMs } = this.options;
     const listeners = SIGNALS.map((signal) => [signal, () => this.onSignal(signal)] as const);
     for (const [signal, listener] of listeners) process.once(signal, listener);
     this.after(connectTimeoutMs, () => this.onUnreachable());
-    for (const name of [...otherRooms, room]) this.client.post({ type: 'join', room: name });
+    for (const name of readsAllRooms ? [] : [...otherRooms, room]) this.client.post({ type: 'join', room: name });
     readLines(input, {
       onLine: (line, number) => this.onLine(line, number),
       onBadLine: (code, message, line) => this.refuse(code, message, { id: '', line }),

@@ -1,0 +1,94 @@
+/** The events of a session, as the library shows them. They wait here until the program reads them. */
+import type { ChatSession } from '../client/session/chat-session';
+import type { ClientEvent, MessageEvent } from '../client/session/events';
+import { hasWord, isForAllHere } from '../client/session/mentions';
+import type { ChatEvent, Message, RoomEvent } from './chat';
+import type { SynodError } from './error';
+
+type Me = Pick<ChatSession, 'nick' | 'person'>;
+
+/** With this many unread events, nothing more should be read from the cluster. */
+const MANY_UNREAD = 1000;
+
+export class EventQueue {
+  private events: ChatEvent[] = [];
+  private isOver = false;
+  private failure: SynodError | undefined;
+  /** Functions that wake the loops which wait for an event. */
+  private readonly waiting: (() => void)[] = [];
+  private onRoom: () => void = () => {};
+
+  get size(): number {
+    return this.events.length;
+  }
+
+  add(event: ChatEvent): void {
+    if (this.isOver) return;
+    this.events.push(event);
+    this.wake();
+  }
+
+  /** These come again, before all others. */
+  putBack(events: readonly ChatEvent[]): void {
+    if (!this.isOver) this.events.unshift(...events);
+  }
+
+  /** Waits for an event, and leaves it here. @returns undefined at the end @throws why it has failed */
+  async peek(): Promise<ChatEvent | undefined> {
+    while (this.size === 0 && !this.isOver) await new Promise<void>((resolve) => this.waiting.push(resolve));
+    if (this.size === 0 && this.failure) throw this.failure;
+    return this.events[0];
+  }
+
+  shift(): ChatEvent | undefined {
+    if (this.size <= MANY_UNREAD / 2) this.readOn();
+    return this.events.shift();
+  }
+
+  /** @returns a promise if too many events wait: nothing should be read from the cluster until it resolves */
+  untilRoom(): Promise<void> | undefined {
+    if (this.size < MANY_UNREAD || this.isOver) return undefined;
+    return new Promise((resolve) => {
+      this.onRoom = resolve;
+    });
+  }
+
+  /** Resolves the promise of `untilRoom`. */
+  readOn(): void {
+    this.onRoom();
+  }
+
+  /** Drops what waits, and takes no more. Only the first call counts. @param failure what loops get instead of their end */
+  end(failure?: SynodError): void {
+    if (this.isOver) return;
+    this.isOver = true;
+    this.failure = failure;
+    this.events = [];
+    this.readOn();
+    this.wake();
+  }
+
+  private wake(): void {
+    for (const go of this.waiting.splice(0)) go();
+  }
+}
+
+/** @returns undefined: it is not in the log */
+export function chatEventOf(happened: ClientEvent, me: Me): ChatEvent | undefined {
+  if (happened.type === 'message') return messageOf(happened, me);
+  if (happened.type !== 'presence' || happened.room === '' || happened.again) return undefined;
+  const { type, session, index, conversation, event, ...fields } = happened;
+  return { type: event, ...fields, isOwn: fields.author === me.person } as RoomEvent;
+}
+
+export function messageOf(line: MessageEvent, me: Me): Message {
+  const { round, session, seq, action, notice, bot, invitation, tags, conversation, ...fields } = line;
+  return {
+    ...fields,
+    isOwn: line.author === me.person,
+    isAction: action === true,
+    isNotice: notice === true,
+    isFromBot: bot === true,
+    mentionsYou: hasWord(line.text, [me.nick]) || isForAllHere(line.text),
+  };
+}

@@ -1,0 +1,109 @@
+/** A lease against servers that answer as the test says, on a clock that the test moves. */
+import type { Command } from '../../../src/chat/commands';
+import type { ClientEvent } from '../../../src/client/session/events';
+import { Lease } from '../../../src/client/session/lease';
+import { thisMachine } from '../../../src/lib/machine';
+
+const LEASE_MS = 6000;
+const pass = (ms: number) => jest.advanceTimersByTimeAsync(ms);
+
+beforeEach(() => void jest.useFakeTimers());
+afterEach(() => void jest.useRealTimers());
+
+/** @param isTaken whether bob holds the lock */
+function leaseOf(isTaken = false) {
+  const world = {
+    claims: isTaken ? ['bob'] : [],
+    /** How long an outcome takes. */
+    delayMs: 0,
+    sent: [] as Command['type'][],
+    told: [] as (string | number)[],
+  };
+  const post = async (command: Command) => {
+    world.sent.push(command.type);
+    const claim = 'claim' in command ? command.claim : '';
+    const isGone = command.type !== 'lock' && !world.claims.includes(claim);
+    if (command.type === 'lock') world.claims.push(claim);
+    if (command.type === 'unlock') world.claims = world.claims.filter((one) => one !== claim);
+    if (world.delayMs > 0) await new Promise((resolve) => setTimeout(resolve, world.delayMs));
+    return isGone ? { type: 'error', code: 'no-claim', message: '' } : { type: 'ack' };
+  };
+  const query = async () =>
+    world.claims.map((claim, at) => ({ claim, nick: claim, holds: at === 0, fence: at === 0 ? 7 : 0 }));
+  const lease = new Lease({ post, query } as never, thisMachine, {
+    ...{ name: 'staging', room: '', why: '', leaseMs: LEASE_MS, wait: true },
+    onWait: ({ nick }) => world.told.push(`waits for ${nick}`),
+    onLost: ({ code }) => world.told.push(code),
+  });
+  void lease.granted.then((fence) => world.told.push(typeof fence === 'number' ? fence : fence.code));
+  return Object.assign(world, { lease });
+}
+
+const LOCKED = { type: 'presence', event: 'locked', lock: 'staging' } as ClientEvent;
+
+test('it counts from when the last confirmed renewal was sent, and stops a third before the end', async () => {
+  const world = leaseOf();
+  await pass(999);
+  world.delayMs = 2000;
+  await pass(1);
+  world.delayMs = 60_000;
+  // The renewal of 1,000 is confirmed at 3,000, and the next one never.
+  await pass(3999);
+  expect(world.told).toEqual([7]);
+  await pass(2);
+  expect(world.told).toEqual([7, 'lease-over']);
+  await pass(120_000);
+  expect([world.told, world.sent]).toEqual([
+    [7, 'lease-over'],
+    ['lock', 'renew', 'renew'],
+  ]);
+});
+
+test('it goes on while renewals are confirmed, and is lost when one is refused', async () => {
+  const world = leaseOf();
+  await pass(10 * LEASE_MS);
+  expect(world.told).toEqual([7]);
+  world.claims = [];
+  await pass(1000);
+  expect(world.told).toEqual([7, 'no-claim']);
+});
+
+test('a waiter renews, asks again when it has expired, and hears of its turn', async () => {
+  const world = leaseOf(true);
+  await pass(1500);
+  world.claims = ['bob'];
+  await pass(1000);
+  expect(world.sent).toEqual(['lock', 'renew', 'renew', 'unlock', 'lock']);
+  world.claims.shift();
+  world.lease.onEvent(LOCKED);
+  await pass(1);
+  expect(world.told).toEqual(['waits for bob', 7]);
+});
+
+test('a lock that comes with a lease that is used up is renewed before it counts', async () => {
+  const world = leaseOf(true);
+  await pass(999);
+  world.delayMs = 5000;
+  await pass(1);
+  world.claims.shift();
+  world.delayMs = 10;
+  await pass(5005);
+  expect(world.told).toEqual(['waits for bob']);
+  await pass(10 * LEASE_MS);
+  expect(world.told).toEqual(['waits for bob', 7]);
+});
+
+test('when stopped, a waiter leaves the line, but a holder keeps the lock until it is released', async () => {
+  const [waiter, holder] = [leaseOf(true), leaseOf()];
+  await pass(1);
+  for (const { lease } of [waiter, holder]) lease.stop({ type: 'error', code: 'closed', message: '' });
+  await pass(LEASE_MS);
+  expect([waiter.claims, waiter.told.at(-1), holder.sent, holder.told]).toEqual([
+    ['bob'],
+    'closed',
+    ['lock'],
+    [7, 'closed'],
+  ]);
+  await holder.lease.release();
+  expect(holder.claims).toEqual([]);
+});

@@ -1,0 +1,119 @@
+/** Sends commands to `examples/bot.ts`, kills it and the servers meanwhile, and counts the answers that the log has in the end. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { seededRandom } from '../../src/lib/prng';
+import { type Chat, connect, type Message } from '../../src/library';
+import { addBot, until } from '../e2e/bots';
+import type { Cluster } from '../e2e/cluster';
+
+export interface Plan {
+  readonly commands: number;
+  readonly kills: number;
+  readonly serverKills: number;
+  readonly seed: number;
+}
+
+const ROOM = 'pings';
+/** So many of the kills hit a bot that is just starting, within this time. */
+const EARLY_SHARE = 0.15;
+const START_MS = 300;
+
+/** @param script the compiled example */
+export async function killBot(cluster: Cluster, script: string, { commands, kills, serverKills, seed }: Plan) {
+  const random = seededRandom(seed);
+  const token = await addBot(cluster, 'pingbot', ROOM);
+  const sender = await connect({ key: path.join(cluster.folder, 'keys/client.key'), nick: 'sender' });
+  const watcher = await connect({ token });
+  const copies: ChildProcess[] = [];
+  const failures: string[] = [];
+  const start = () => {
+    const copy = spawn(process.execPath, [script], {
+      env: { SYNOD_TOKEN: token },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    copies.push(copy.on('exit', (status) => status !== null && failures.push(`the bot ended with ${status}`)));
+    return new Promise((connected) => copy.once('exit', connected).stdout.once('data', connected));
+  };
+  let answered = 0;
+  const untilAnswered = (count: number) =>
+    until(() => {
+      if (failures.length > 0) throw new Error(failures.join('; '));
+      return answered >= count;
+    }, `answer ${count}`);
+  try {
+    await sender.send({ type: 'join', room: ROOM });
+    // So that the first commands count even if the first copy is killed before it has said a word.
+    await watcher.send({ type: 'add-consumer', name: 'pings' });
+    void (async () => {
+      for await (const event of sender) if (event.type === 'message' && event.isFromBot) answered += 1;
+    })();
+    const posts: Promise<Message>[] = [];
+    let [busyKills, takeovers, killedServers] = [0, 0, 0];
+    let servers = Promise.resolve();
+    void start();
+    for (let kill = 1; kill <= kills; kill += 1) {
+      const isPair = kill > (2 * kills) / 3;
+      if (isPair) await start();
+      const before = posts.length;
+      const postUpTo = (count: number) => {
+        while (posts.length < count) posts.push(sender.post(ROOM, '!ping'));
+      };
+      const total = Math.round((commands * kill) / kills);
+      // Some are kept back, so that the second copy has something to go on with.
+      postUpTo(isPair ? total - 1 : total);
+      if (killedServers < Math.round((serverKills * kill) / kills)) {
+        await servers;
+        killedServers += 1;
+        servers = killServer(cluster, killedServers % 2 === 1);
+      }
+      if (!isPair && random.next() < EARLY_SHARE) await sleep(random.next() * START_MS);
+      else await untilAnswered(before + Math.floor(random.next() * (posts.length - before)));
+      const victim = copies.shift() as ChildProcess;
+      if (answered < posts.length) busyKills += 1;
+      victim.kill('SIGKILL');
+      await once(victim, 'exit');
+      postUpTo(total);
+      if (isPair) {
+        await untilAnswered(total);
+        takeovers += 1;
+      } else void start();
+    }
+    await servers;
+    const asked = await Promise.all(posts);
+    // Then no answer can follow.
+    const end = asked.at(-1)?.position ?? 0;
+    await until(async () => ((await watcher.query('consumers'))[0]?.position ?? 0) >= end, 'the end of the commands');
+    return { busyKills, takeovers, ...compare(asked, await answersIn(watcher)) };
+  } finally {
+    for (const copy of copies) copy.kill('SIGKILL');
+    await Promise.all([sender.close(), watcher.close()]);
+  }
+}
+
+async function killServer(cluster: Cluster, isLeader: boolean): Promise<void> {
+  const { leader } = await cluster.untilServing();
+  const id = isLeader ? leader : (leader % cluster.serverIds.length) + 1;
+  await cluster.signal(`server ${id}`, 'SIGKILL');
+  cluster.startServer(id);
+  await cluster.until(({ servers }) => servers.every(({ state }) => /follower|leader/.test(state)), 'all vote');
+}
+
+/** The lines that the answers in the history are for. */
+async function answersIn(chat: Chat): Promise<readonly number[]> {
+  const pages: (readonly Message[])[] = [];
+  for (let before = 0; before !== 1; before = pages[0]?.[0]?.index ?? 1)
+    pages.unshift(await chat.history(ROOM, { before, limit: 500 }));
+  return pages.flat().flatMap(({ isFromBot, target = 0 }) => (isFromBot ? target : []));
+}
+
+function compare(asked: readonly Message[], targets: readonly number[]) {
+  const distinct = new Set(targets);
+  return {
+    answers: targets.length,
+    missing: asked.filter(({ index }) => !distinct.has(index)).length,
+    doubled: targets.length - distinct.size,
+    disordered: targets.filter((target, at) => target < (targets[at - 1] ?? 0)).length,
+  };
+}
