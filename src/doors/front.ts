@@ -45,8 +45,7 @@ export interface SocketHandlers {
 }
 
 /** What the front tells the worker about the connection with this id. */
-export type FrontEvent = { readonly id: number } & /** `isHandedOver`: an earlier worker has had it. */
-(
+export type FrontEvent = { readonly id: number } /** `isHandedOver`: an earlier worker has had it. */ & (
   | ({
       readonly type: 'open';
       readonly address: string;

@@ -200,7 +200,9 @@ test('/devices lists devices, adds and removes them', () => {
   expect(asked('/devices add')).toEqual([{ type: 'invite', invitation: { type: 'invite' } }]);
   expect(asked('/devices remove old laptop')).toMatchObject([{ command: { type: 'remove', device: 'old laptop' } }]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
-    expect(rows(Story.online().enter(typed)).at(-1)).toBe('09:10 !! /devices takes add, password, token, or remove NAME');
+    expect(rows(Story.online().enter(typed)).at(-1)).toBe(
+      '09:10 !! /devices takes add, password, token, or remove NAME',
+    );
   }
   const [since, lastUse] = [23, 24].map((day) => new Date(2026, 10, day).getTime()) as [number, number];
   const devices = [{ name: 'laptop', key: 'abcdefghijklmnop', current: false, online: false, since, lastUse }];
