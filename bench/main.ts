@@ -32,16 +32,19 @@ interface Flags {
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   crowd: { clients: 2000, rooms: 3 },
   balancers: { window: 1 },
+  http: { clients: 64, peers: true },
 };
 /** Short turns, and many: what the machine does meanwhile hits both builds alike. */
 const IN_TURNS: Partial<Flags> = { seconds: 1.5, runs: 20 };
 /** Whatever is said: nobody else is there. */
 const ALONE = { clients: 1, window: 1 };
+/** Whatever is said: a connection has one request under way. */
+const ONE_REQUEST = { window: 1, rooms: 1 };
 
 const command = new Command('bench')
   .description('Measures a cluster of its own, clients included, on this machine.')
   .addOption(new Option('--workload <name>').choices([...Object.keys(WORKLOADS), 'crowd']).default('throughput'))
-  .option('--clients <n>', 'clients, all in one process; 2000 in a crowd', Number, 8)
+  .option('--clients <n>', 'clients, all in one process; 2000 in a crowd, 64 connections for http', Number, 8)
   .option(
     '--rooms <n>',
     'rooms that the clients share out; one for each of them, for delivery one for all. In a crowd, those of each: 3',
@@ -86,5 +89,5 @@ function settingsOf(said: Command): Flags {
   const own = Object.entries(defaults).filter(([name]) => {
     return said.getOptionValueSource(name) !== 'cli';
   });
-  return { ...flags, ...Object.fromEntries(own), ...(flags.workload === 'latency' && ALONE) };
+  return { ...flags, ...Object.fromEntries(own), ...{ latency: ALONE, http: ONE_REQUEST }[flags.workload] };
 }

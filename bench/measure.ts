@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
 import { balancers, failover } from './failover';
 import { flood } from './flood';
+import { http } from './http';
 import { BenchCluster } from './lib/cluster';
 import { progress } from './lib/command';
 import type { Figures, Workload, WorkloadSettings } from './lib/workload';
@@ -20,6 +21,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   failover,
   balancers,
   flood,
+  http,
 };
 
 /** Those of them that post without pause: there is a ceiling to each. */
@@ -83,6 +85,7 @@ async function ofProduct(
     balancers: name === 'balancers' ? 2 : 1,
     storage,
     textBytes: size,
+    isUnlimited: name === 'http',
   });
   try {
     return await Promise.race([workload(started, settings), started.broken]);

@@ -26,6 +26,8 @@ export interface ClusterSettings {
   readonly storage: 'disk' | 'memory';
   /** Of the longest post, when that is longer than usual. */
   readonly textBytes?: number;
+  /** Nobody is slowed down, not even a bot, whose key is not known beforehand. */
+  readonly isUnlimited?: boolean;
 }
 
 export class BenchCluster extends RealCluster {
@@ -57,7 +59,13 @@ export class BenchCluster extends RealCluster {
   }
 
   /** Only the configuration; nothing runs yet. */
-  static async create({ servers, balancers = 1, storage, textBytes = 0 }: ClusterSettings): Promise<BenchCluster> {
+  static async create({
+    servers,
+    balancers = 1,
+    storage,
+    textBytes = 0,
+    isUnlimited,
+  }: ClusterSettings): Promise<BenchCluster> {
     const cluster = new BenchCluster();
     const people = Array.from({ length: PEOPLE }, newSigner);
     const unlimited = people.map(({ key }) => keyText(key));
@@ -65,6 +73,7 @@ export class BenchCluster extends RealCluster {
     cluster.configure((written) => {
       written.people = { unlimited, guests: true };
       written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
+      if (isUnlimited) Object.assign(written.limits, { postsPerSecond: 1_000_000, postBurst: 1_000_000 });
     });
     const config = loadConfig(cluster.file);
     const { security } = statusKeys(config, {}, () => {});

@@ -44,9 +44,11 @@ interface Line {
   readonly session: string;
   readonly seq: number;
   readonly position: number;
+  readonly text: string;
 }
 
-async function* linesOf(cluster: BenchCluster, rooms: readonly string[]): AsyncGenerator<readonly Line[], void> {
+/** Ends the servers, where they have their log on disk. */
+export async function* linesOf(cluster: BenchCluster, rooms: readonly string[]): AsyncGenerator<readonly Line[], void> {
   const { config } = cluster;
   if (config.storage === 'memory') return yield* pagedLines(cluster.client, rooms);
   await Promise.all(config.servers.map(({ id }) => cluster.signal(`server ${id}`, 'SIGTERM')));

@@ -36,7 +36,14 @@ async function startEtcd(nodes: PeerNodes, program: string, { size }: PeerSettin
     connections += 1;
     return new EtcdClient(new EtcdConnection(clientUrl(node)), String(connections), size);
   };
-  return { version, leader, connect };
+  const value = Buffer.alloc(size, 'x').toString('base64');
+  const gateway = (node: number) => ({
+    url: new URL('/v3/kv/put', clientUrl(node)),
+    headers: {},
+    // Twelve digits are base64 as they are.
+    bodyOf: (write: number) => `{"key":"${String(write).padStart(12, '0')}","value":"${value}"}`,
+  });
+  return { version, leader, connect, gateway };
 }
 
 /** Which one leads. @throws when one of them does not answer, or knows no leader */

@@ -4,6 +4,7 @@ import path from 'node:path';
 import type { WorkloadSettings } from '../lib/workload';
 import { etcd } from './etcd';
 import { failover } from './failover';
+import { http } from './http';
 import { nats } from './nats';
 import { PeerNodes } from './nodes';
 import { NODES, type Peer } from './peer';
@@ -12,7 +13,7 @@ import { rabbitQuorum, rabbitStream } from './rabbitmq';
 import type { PeerResult } from './table';
 
 const PEERS: readonly Peer[] = [etcd, nats, rabbitQuorum, rabbitStream];
-const WORKLOADS = ['throughput', 'latency', 'delivery', 'failover'];
+const WORKLOADS = ['throughput', 'latency', 'delivery', 'failover', 'http'];
 /** Where servers are that are not on everybody's PATH. */
 const SERVER_FOLDERS = ['/usr/local/sbin', '/usr/sbin'];
 
@@ -27,7 +28,7 @@ export function checkPeers({ workload, servers }: { readonly workload: string; r
 /** Measures one after the other as the product is measured. */
 export async function peers(settings: PeersSettings): Promise<readonly PeerResult[]> {
   const results: PeerResult[] = [];
-  for (const peer of PEERS) {
+  for (const peer of settings.workload === 'http' ? [etcd] : PEERS) {
     const { name, durable } = peer;
     results.push({ name, durable, ...(await measure(peer, settings)) });
   }
@@ -45,7 +46,7 @@ async function measure(peer: Peer, settings: PeersSettings): Promise<Omit<PeerRe
   try {
     const load = { ...settings, progress, deliver: settings.workload === 'delivery' };
     const cluster = await peer.start(nodes, program, load);
-    const run = settings.workload === 'failover' ? failover : posting;
+    const run = { failover, http }[settings.workload] ?? posting;
     return { version: cluster.version, figures: await run(cluster, nodes, load) };
   } catch (error) {
     return { missing: `failed: ${(error as Error).message}` };

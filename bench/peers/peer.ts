@@ -1,4 +1,5 @@
 /** What Synod is measured beside: other replicated logs, three nodes of each on this machine. */
+import type { Endpoint } from '../http/writers';
 import type { PeerNodes } from './nodes';
 
 /** Of every peer: what most people run of them. */
@@ -31,6 +32,8 @@ export interface PeerCluster {
   leader(): Promise<number>;
   /** Connects a client to a node; both are counted from 0. */
   connect(client: number, node: number): Promise<PeerClient>;
+  /** Where a node takes writes by HTTP, if it does. */
+  gateway?(node: number): Endpoint;
 }
 
 export interface PeerClient {

@@ -21,6 +21,8 @@ export class Cluster extends RealCluster {
   readonly config = this.file;
   readonly balancers = ['balancer-1', 'balancer-2'];
   doorPort = 0;
+  /** Where the door speaks HTTP. */
+  doorUrl = '';
   /** The last one that `synod status` has named. */
   leader = '';
   private problems: readonly string[] = [];
@@ -69,7 +71,8 @@ export class Cluster extends RealCluster {
     this.watch();
     await this.untilHealthy();
     this.doorPort = await this.freePair();
-    this.start('door', ['door', '--port', `${this.doorPort}`]);
+    this.doorUrl = `http://127.0.0.1:${this.doorPort + 1}`;
+    this.start('door', ['door', '--port', `${this.doorPort}`, '--web-port', `${this.doorPort + 1}`]);
     await this.untilDoorWorks();
   }
 

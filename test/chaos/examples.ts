@@ -1,5 +1,6 @@
 /** Histories for the tests of both checkers. */
 import type { History, HistoryEvent } from './history';
+import type { LockRequest } from './lockers';
 
 /**
  * @param steps `a1` posts, and `a1!` acknowledges, a line of person a; `b:a1`: b sees it. Each step takes 10 ms
@@ -42,3 +43,37 @@ export function longHistory(swapped?: number): History {
   if (swapped !== undefined) kept.splice(swapped, 0, ...kept.splice(swapped, 2).reverse());
   return historyOf(numbers.map((n) => `b${n} a${n} a${n}! b${n}!`).join(' '), kept.join(' '));
 }
+
+/**
+ * Each person has one claim, with a lease of 1000 ms.
+ * @param steps `a lock 0-10 7`: a asked at 0 ms, and learned at 10 ms that it holds with the fencing number 7. Also `waits`, `ok`, `gone`
+ */
+export function lockHistoryOf(steps: string): LockRequest[] {
+  return steps.split(', ').map((step) => {
+    const [who = '', type, callMs, returnMs, answer] = step.split(/[ -]/);
+    const times = { leaseMs: 1000, callMs: Number(callMs), returnMs: Number(returnMs) };
+    const outcome = { fence: Number(answer) || 0, isGone: answer === 'gone' };
+    return { type: type as LockRequest['type'], who, lock: 'deploy', claim: who, ...times, ...outcome };
+  });
+}
+
+export const RIGHT_LOCKS = [
+  ['one holder after the other', 'a lock 0-1 7, b lock 2-3 waits, a unlock 4-5 ok, b lock 6-7 9, b lock 8-9 9'],
+  ['a later request that wins a race', 'a lock 0-9 waits, b lock 1-2 7'],
+  ['a lock that is handed on before the answer', 'a lock 0-1 7, b lock 2-9 8, a unlock 3-4 ok'],
+  ['a lease that runs out', 'a lock 0-1 7, b lock 990-1001 8, a renew 1002-1003 gone'],
+  ['a late renewal that comes in time', 'a lock 0-1 7, a renew 5000-5001 ok, b lock 5002-5003 waits'],
+  ['a place in line that runs out', 'a lock 0-1 7, b lock 2-3 waits, a renew 900-901 ok, b renew 1100-1101 gone'],
+] as const;
+
+export const WRONG_LOCKS = [
+  ['two holders', 'a lock 0-9 7, b lock 1-8 8'],
+  ['a wait for a free lock', 'a lock 0-1 waits'],
+  ['a fencing number that comes again', 'a lock 0-1 7, a unlock 2-3 ok, b lock 4-5 7'],
+  ['a fencing number that changes', 'a lock 0-1 7, a lock 2-3 8'],
+  ['a jump of the line', 'a lock 0-1 7, b lock 2-3 waits, c lock 4-5 waits, a unlock 6-7 ok, c lock 8-9 8'],
+  ['a lease that ends early', 'a lock 0-1 7, b lock 998-999 8'],
+  ['a renewal that does not count', 'a lock 0-1 7, a renew 500-501 ok, b lock 1400-1401 8'],
+  ['a renewal after the lock was handed on', 'a lock 0-1 7, b lock 1100-1101 8, a renew 1102-1103 ok'],
+  ['a claim that is lost', 'a lock 0-1 7, a unlock 2-3 gone'],
+] as const;

@@ -14,7 +14,7 @@ export interface HistoryEvent {
 
 export type History = readonly HistoryEvent[];
 
-export function toJsonLines(history: History): string {
+export function toJsonLines(history: readonly object[]): string {
   return history.map((event) => `${JSON.stringify(event)}\n`).join('');
 }
 

@@ -1,21 +1,26 @@
-/** People who talk in #lobby through windows, `--json` and the door for IRC, and the history of what they do and see. */
+/** People who talk in #lobby through windows, `--json`, IRC and HTTP, and the history of what they do and see. */
+import { randomUUID } from 'node:crypto';
 import { openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
 import { ChatWindow } from '../e2e/chat-window';
 import { IrcClient } from '../e2e/irc-client';
 import { JsonClient } from '../e2e/json-client';
 import type { Cluster } from './cluster';
 import type { HistoryEvent } from './history';
+import type { Programs } from './http';
 import { untilNone } from './tools';
 
-/** Some 14 posts a second. The pauses are prime, so that posts meet in ever new ways. */
+/** Some 17 posts a second. The pauses are prime, so that posts meet in ever new ways. */
 const PEOPLE = [
   { nick: 'json1', enter: withJson, pauseMs: 293 },
   { nick: 'json2', enter: withJson, pauseMs: 331 },
   { nick: 'irc1', enter: withIrc, pauseMs: 487 },
   { nick: 'irc2', enter: withIrc, pauseMs: 503 },
   { nick: 'irc3', enter: withIrc, pauseMs: 523 },
+  { nick: 'http1', enter: withHttp, pauseMs: 601 },
+  { nick: 'http2', enter: withHttp, pauseMs: 647 },
   { nick: 'window1', enter: withWindow, pauseMs: 983 },
   { nick: 'window2', enter: withWindow, pauseMs: 1049 },
 ];
@@ -24,6 +29,8 @@ const MAX_WAITING = 16;
 /** Added to posts with `--json`. A full disk shows only when a file has to grow, and a snapshot needs enough bytes. */
 const PADDING = ' and so on'.repeat(36);
 const READ_LINES_MS = 250;
+/** One of so many posts by HTTP is sent again although it has an answer, as if that had been lost. */
+const REPEATED_POSTS = 5;
 
 export function withoutPadding(line: string): string {
   return line.replace(PADDING, '');
@@ -76,12 +83,12 @@ export class People {
   ) {}
 
   /** They begin to post when all are in the room. */
-  async start(cluster: Cluster): Promise<void> {
+  async start(cluster: Cluster, programs: Programs): Promise<void> {
     const talkers = [];
     for (const { nick, enter, pauseMs } of PEOPLE) {
       const person = new Person(nick, this.history, (why) => this.fail(`${nick}: ${why}`));
       this.all.push(person);
-      talkers.push({ person, pauseMs, say: await enter(person, cluster) });
+      talkers.push({ person, pauseMs, say: await enter(person, cluster, programs) });
     }
     this.timers = talkers.map(({ person, pauseMs, say }) => setInterval(() => person.post(say), pauseMs));
   }
@@ -131,6 +138,33 @@ async function withIrc(person: Person, { doorPort }: Cluster): Promise<Say> {
     person.saw(text);
   };
   return (text) => client.send(`PRIVMSG #lobby :${text}`);
+}
+
+/** Requests have no order, so each post waits for the answer to the one before. */
+async function withHttp(person: Person, _: Cluster, programs: Programs): Promise<Say> {
+  const { client, position } = await programs.add(person.nick, 'lobby');
+  const fail = (error: Error) => person.fail(error.message);
+  const read = async () => {
+    for await (const event of client.events(position)) {
+      if (event.type === 'message') person.saw(`${event.text}`);
+      else if (event.type === 'error' || event.type === 'discontinuity') person.fail(JSON.stringify(event));
+    }
+  };
+  read().catch(fail);
+  const post = async (text: string, isRepeated: boolean) => {
+    const key = randomUUID();
+    const send = () => client.post('post', { room: 'lobby', text }, key);
+    const answer = await send();
+    if (answer.status !== 200) throw new Error(`${text} got ${JSON.stringify(answer)}`);
+    person.ack(text);
+    const again = isRepeated ? await send() : answer;
+    if (!isDeepStrictEqual(again, answer)) throw new Error(`${text} got ${JSON.stringify([answer, again])}`);
+  };
+  let last = Promise.resolve();
+  return (text) => {
+    const isRepeated = person.posts % REPEATED_POSTS === 0;
+    last = last.then(() => post(text, isRepeated)).catch(fail);
+  };
 }
 
 /**

@@ -7,6 +7,8 @@ import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
 import { Cluster } from './cluster';
 import { FAULTS, type Fault } from './faults';
 import { type HistoryEvent, toJsonLines, violationsOf } from './history';
+import { Programs } from './http';
+import { Lockers } from './lockers';
 import { Network } from './network';
 import { People, withoutPadding } from './people';
 import { aim, episodesOf } from './plan';
@@ -25,6 +27,7 @@ export interface RunSettings {
 /** Faults of one episode begin within this time, so that one meets the recovery from another. */
 const STAGGER_MS = 1500;
 const SHOWN_VIOLATIONS = 20;
+const LOCKERS = ['locker1', 'locker2', 'locker3'];
 
 const { minutes, servers, seed, faults, folder, lacks }: RunSettings = JSON.parse(process.argv[2] ?? '');
 const history: HistoryEvent[] = [];
@@ -34,6 +37,7 @@ let fail: (why: string) => void;
 const failed = new Promise<never>((_, reject) => {
   fail = (why) => reject(new Error(why));
 });
+const lockers = new Lockers((why) => fail(why));
 
 // The input ends if main.ts was killed. The first process of a namespace cannot kill itself.
 process.stdin.resume().once('end', () => {
@@ -56,6 +60,7 @@ async function main(): Promise<number> {
     return EXIT.failure;
   } finally {
     writeFileSync(path.join(folder, 'history.jsonl'), toJsonLines(history));
+    writeFileSync(path.join(folder, 'locks.jsonl'), toJsonLines(lockers.history));
     console.log(`\n${tableOf(episodes)}\n`);
   }
 }
@@ -63,7 +68,12 @@ async function main(): Promise<number> {
 async function talk(cluster: Cluster): Promise<void> {
   const people = new People(history, fail);
   await cluster.create(servers);
-  await people.start(cluster);
+  const programs = new Programs(cluster);
+  await people.start(cluster, programs);
+  for (const [at, nick] of LOCKERS.entries()) {
+    lockers.add(nick, (await programs.add(nick, 'locks')).client, seededRandom(seed + 1 + at));
+  }
+  programs.allAdded();
   const random = seededRandom(seed);
   const chosen = FAULTS.filter(({ name }) => faults.includes(name));
   const endMs = performance.now() + 60_000 * minutes;
@@ -78,7 +88,8 @@ async function talk(cluster: Cluster): Promise<void> {
     if (performance.now() > endMs) break;
   }
   people.stop();
-  await people.untilServed();
+  await Promise.all([people.untilServed(), lockers.stop()]);
+  note(`HTTP: ${programs.summary()}`);
 }
 
 /** @returns the row of the table that it counts for */
@@ -106,7 +117,10 @@ async function check(cluster: Cluster): Promise<void> {
     throw new Error([`${violations.length} violations`, ...violations.slice(0, SHOWN_VIOLATIONS)].join('\n'));
   }
   note(`checker: no violation in ${history.filter(({ type }) => type === 'ack').length} acknowledged posts`);
-  if (!lacks.porcupine) note(`Porcupine: ${await run(path.join(folder, 'porcupine'), [], toJsonLines(history))}`);
+  for (const [what, events] of lacks.porcupine ? [] : Object.entries({ posts: history, locks: lockers.history })) {
+    note(`Porcupine, ${what}: ${await run(path.join(folder, 'porcupine'), [what], toJsonLines(events))}`);
+  }
+  note(`locks: ${lockers.summary()}`);
   await Promise.all(cluster.servers.map((server) => cluster.shutDown(server)));
   note(`synod verify: ${(await cluster.synod('verify')).split('\n').at(-1)}`);
 }

@@ -126,6 +126,13 @@ export class JsonClient {
     return this.next((event) => event.id === id && event.type !== 'sent', `an answer to ${text}`);
   }
 
+  /** Adds a bot or a hook to a room that this client is in. @returns the token of a bot, or the address of a hook */
+  async add(role: 'bot' | 'hook', nick: string, room = 'lobby'): Promise<string> {
+    const answer = await this.command(`/${role} add ${nick}`, room);
+    if (answer.type !== 'invited') throw new Error(`no ${role} ${nick}: ${JSON.stringify(answer)}`);
+    return String(answer.token ?? answer.link);
+  }
+
   /** Every post handed over so far is acknowledged. */
   async allAcked(): Promise<void> {
     const acked = new Set(this.acked);

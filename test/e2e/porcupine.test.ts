@@ -3,7 +3,15 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { historyOf, longHistory, NOT_LINEARIZABLE, RIGHT } from '../chaos/examples';
+import {
+  historyOf,
+  lockHistoryOf,
+  longHistory,
+  NOT_LINEARIZABLE,
+  RIGHT,
+  RIGHT_LOCKS,
+  WRONG_LOCKS,
+} from '../chaos/examples';
 import { type History, toJsonLines, violationsOf } from '../chaos/history';
 import { buildGo } from '../chaos/tools';
 
@@ -15,8 +23,8 @@ if (lack) {
   removeFolder();
 }
 
-function statusOf(history: History): number | null {
-  return spawnSync(path.join(folder, 'porcupine'), { input: toJsonLines(history) }).status;
+function statusOf(history: readonly object[], what = 'posts'): number | null {
+  return spawnSync(path.join(folder, 'porcupine'), [what], { input: toJsonLines(history) }).status;
 }
 
 (lack ? describe.skip : describe)('Porcupine', () => {
@@ -28,7 +36,11 @@ function statusOf(history: History): number | null {
     expect(statusOf(historyOf(steps, kept))).toBe(1);
   });
 
-  test('refuses an empty history', () => expect(statusOf([])).toBe(2));
+  test.each(RIGHT_LOCKS)('accepts %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(0));
+
+  test.each(WRONG_LOCKS)('finds %s', (_, steps) => expect(statusOf(lockHistoryOf(steps), 'locks')).toBe(1));
+
+  test.each(['posts', 'locks'])('refuses an empty history of %s', (what) => expect(statusOf([], what)).toBe(2));
 
   test("agrees with our checker on an hour's history, also with two lines swapped where a part ends", () => {
     const verdicts = (history: History) => [statusOf(history), violationsOf(history).length];

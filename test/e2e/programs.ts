@@ -1,4 +1,4 @@
-/** Programs of other people that tests drive: IRC clients and a browser. A test is skipped, and says why, if one is not installed. */
+/** Programs of other people that tests drive: IRC clients, a browser and senders of webhooks. A test is skipped, and says why, if one is not installed. */
 import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,6 +12,12 @@ const INSTALLED = {
   'weechat-headless': findProgram('weechat-headless'),
   openssl: findProgram('openssl'),
   promtool: findProgram('promtool'),
+  git: findProgram('git'),
+  curl: findProgram('curl'),
+  python3: findProgram('python3'),
+  alertmanager: findProgram('alertmanager'),
+  apprise: findProgram('apprise'),
+  schemathesis: findProgram('schemathesis'),
   chromium: CHROMIUM,
   'a checkout of gamja in $GAMJA': process.env.GAMJA,
 };

@@ -178,7 +178,8 @@ export class Questions {
         const lines = found.sort((a, b) => a.index - b.index);
         this.out.emit({ type: 'thread', room, lines, more: !done, ...idOf(asking.origin) });
       };
-      this.ask({ type: 'history', room, before: next && next + 1, limit: 1 }, { ...asking, onAnswer });
+      const before = next && Math.min(next + 1, Number.MAX_SAFE_INTEGER);
+      this.ask({ type: 'history', room, before, limit: 1 }, { ...asking, onAnswer });
     };
     askFor(indexes.next().value as number);
   }

@@ -1,111 +1,35 @@
-// Command porcupine asks Porcupine whether a history (see ../history.ts) is linearizable: a room is a list, a post
-// appends to it, and the list is read once at the end.
+// Command porcupine asks Porcupine whether a history is linearizable: that of posts (../history.ts), or that of locks
+// (../lockers.ts).
 //
-//	porcupine < history.jsonl
+//	porcupine posts < history.jsonl
+//	porcupine locks < locks.jsonl
 //
 // It exits with 0 if the history is linearizable, with 1 if it is not, and with 2 if it cannot be read.
 package main
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
-
-	"github.com/anishathalye/porcupine"
 )
 
-// Porcupine's memory grows with the square of the operations, so it gets them in parts of about this many.
-const partSize = 2000
-
-// When a post without an outcome returns.
-const never = math.MaxInt64 - 1
-
-// The input of the last operation. That of all others is the text to append.
-type read struct{}
+var checks = map[string]func(io.Reader) (verdict string, isLinearizable bool, err error){
+	"posts": checkPosts,
+	"locks": checkLocks,
+}
 
 func main() {
-	operations, list, err := parse(os.Stdin)
+	if len(os.Args) != 2 || checks[os.Args[1]] == nil {
+		fmt.Fprintln(os.Stderr, "usage: porcupine posts|locks < FILE")
+		os.Exit(2)
+	}
+	verdict, isLinearizable, err := checks[os.Args[1]](os.Stdin)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "porcupine: cannot read the history:", err)
 		os.Exit(2)
 	}
-	for done := 0; done < len(operations); {
-		part := firstPart(operations[done:])
-		if !porcupine.CheckOperations(model(list, done), part) {
-			fmt.Printf("not linearizable: operations %d to %d\n", done+1, done+len(part))
-			os.Exit(1)
-		}
-		done += len(part)
+	fmt.Println(verdict)
+	if !isLinearizable {
+		os.Exit(1)
 	}
-	fmt.Printf("linearizable: %d operations\n", len(operations))
-}
-
-// A list that only grows can end as the one that was read only if it always is a prefix of it. So the state is a
-// length, and a wrong order fails at its first append and not an hour later.
-func model(list []string, firstLength int) porcupine.Model {
-	return porcupine.Model{
-		Init: func() any { return firstLength },
-		Step: func(state, input, _ any) (bool, any) {
-			length := state.(int)
-			if text, isAppend := input.(string); isAppend {
-				return length < len(list) && list[length] == text, length + 1
-			}
-			return length == len(list), length
-		},
-	}
-}
-
-// A part ends where no operation is under way: every linearization has all of it before all that follows.
-func firstPart(operations []porcupine.Operation) []porcupine.Operation {
-	var lastReturn int64
-	for at, operation := range operations {
-		if at >= partSize && operation.Call > lastReturn {
-			return operations[:at]
-		}
-		if operation.Return > lastReturn {
-			lastReturn = operation.Return
-		}
-	}
-	return operations
-}
-
-// Returns the operations in the order of their calls, and the list that was read. An event's time is its line number.
-func parse(input io.Reader) (operations []porcupine.Operation, list []string, err error) {
-	var posts []porcupine.Operation
-	acknowledged := map[string]int64{}
-	isKept := map[string]bool{}
-	decoder := json.NewDecoder(input)
-	for line := int64(1); ; line++ {
-		var event struct{ Type, Text string }
-		if err := decoder.Decode(&event); err == io.EOF {
-			break
-		} else if err != nil {
-			return nil, nil, fmt.Errorf("line %d: %w", line, err)
-		}
-		switch event.Type {
-		case "post":
-			posts = append(posts, porcupine.Operation{Input: event.Text, Call: line, Return: never})
-		case "ack":
-			acknowledged[event.Text] = line
-		case "kept":
-			list = append(list, event.Text)
-			isKept[event.Text] = true
-		}
-	}
-	if len(posts) == 0 {
-		return nil, nil, errors.New("it has no post")
-	}
-	for _, post := range posts {
-		text := post.Input.(string)
-		if line, has := acknowledged[text]; has {
-			post.Return = line
-		} else if !isKept[text] {
-			continue // A post without an outcome need not have happened.
-		}
-		operations = append(operations, post)
-	}
-	return append(operations, porcupine.Operation{Input: read{}, Call: never + 1, Return: never + 1}), list, nil
 }

@@ -21,6 +21,7 @@ import {
   record,
   SchemaError,
   text,
+  textLike,
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
@@ -91,7 +92,9 @@ function commandOf(form: Pick<JsonForm, 'action'>, values: Values): PlainCommand
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, room: text } };
+/** In `--json`, '' stands for the room that the client is in. A request has none. */
+const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
+const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 
 /** @param then adds to the result, which has the `position` of the command in the log */
 function command(
@@ -266,7 +269,6 @@ function question(type: string, summary: string, result: Fields, needed: Fields 
   return { method: 'GET', name: type, summary, fields: { ...form.fields, ...needed }, result: objectOf(result), run };
 }
 
-const ROOM = { room: text };
 const QUESTIONS = [
   question('history', 'lines before an index, or the latest ones', { lines: LINES, more: flag }, ROOM),
   question('thread', 'a line with all that it answers, and all answers to it', { lines: LINES, more: flag }, ROOM),
@@ -327,4 +329,4 @@ export const OPERATIONS: readonly Operation[] = [
 
 /** The queries of the two routes that are no operations, as one has a stream for its answer and the other for its body. */
 export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };
-export const UPLOAD_FIELDS = { room: text, name: text, text: optional(text), target: optional(count) };
+export const UPLOAD_FIELDS = { ...ROOM, name: text, text: optional(text), target: optional(count) };

@@ -30,7 +30,6 @@ async function upload(context: Context, api: Pick<ApiService, 'callerOf'>, url: 
     const refusal = await caller.servedWithin(HOLD_MS, UNAVAILABLE);
     if (refusal) return problem(refusal);
     const fields = fromQuery(UPLOAD_FIELDS, new URL(req.url).search) as ValuesOf<typeof UPLOAD_FIELDS>;
-    if (fields.room === '') return problem(badRequest('room has to name a room'));
     if (req.header('idempotency-key') !== undefined) return problem(badRequest('upload takes no Idempotency-Key'));
     const body = bodyOf(context);
     if (!body) return problem({ code: 'length-needed', message: NEEDS_LENGTH });

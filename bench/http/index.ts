@@ -1,0 +1,73 @@
+/** A bot that posts through a door, on many connections: how many posts, and how soon. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { BenchCluster } from '../lib/cluster';
+import { figure } from '../lib/figures';
+import { freePorts } from '../lib/ports';
+import { Tally } from '../lib/tally';
+import { cpuMsOf, familyOf } from '../lib/usage';
+import { linesOf } from '../lib/verify';
+import type { Figures, WorkloadSettings } from '../lib/workload';
+import { write } from './writers';
+
+const ROOM = 'bench';
+const LOOK_MS = 50;
+
+export async function http(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
+  const [url, token] = await Promise.all([openDoor(cluster), addBot(cluster)]);
+  const confirmed = new Tally();
+  const endpoint = {
+    url: new URL('/api/post', url),
+    headers: { Authorization: `Bearer ${token}` },
+    bodyOf: (post: number) => `{"room":"${ROOM}","text":"${String(post).padEnd(settings.size, 'x')}"}`,
+    onConfirmed: (post: number, answer: string) => confirmed.add(post, JSON.parse(answer).position),
+  };
+  // The peer has no door and no balancer, so all of them count.
+  const cpuMs = () => {
+    const { balancer, servers } = cluster.cpuMs();
+    return familyOf(cluster.pidOf('door')).reduce((sum, pid) => sum + cpuMsOf(pid), balancer + servers);
+  };
+  const ballots = await cluster.ballots();
+  const figures = await write(endpoint, cpuMs, settings);
+  const elections = figure([(await cluster.ballots()) - ballots]);
+  await cluster.signal('door', 'SIGTERM');
+  settings.progress('verifying');
+  return { ...figures, elections, verified: figure([await verified(cluster, confirmed)]) };
+}
+
+/** @returns its address, once it answers there */
+async function openDoor(cluster: BenchCluster): Promise<string> {
+  const port = await freePorts(1);
+  const url = `http://127.0.0.1:${port}`;
+  cluster.start('door', ['door', '--identity', `${cluster.file}.pem`, '--port', '0', '--web-port', String(port)]);
+  while (!(await fetch(url, { method: 'HEAD' }).catch(() => false))) await sleep(LOOK_MS);
+  return url;
+}
+
+/** @returns its token */
+function addBot(cluster: BenchCluster): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const owner = cluster.client('owner', (event) => {
+      if (event.type === 'error') reject(new Error(`cannot add a bot: ${event.message}`));
+      if (event.type !== 'invited') return;
+      resolve(event.token ?? '');
+      // Nobody reads the room, as nobody watches the peer's keys.
+      owner.dispose();
+    });
+    owner.post({ type: 'join', room: ROOM });
+    owner.invite({ type: 'add-bot', nick: 'writer', room: ROOM, renew: false });
+  });
+}
+
+/** @returns how many posts @throws unless the log has each confirmed post once, where it was said to be, and no other */
+async function verified(cluster: BenchCluster, { sum: confirmed }: Tally): Promise<number> {
+  await cluster.untilEqual();
+  const found = new Tally();
+  for await (const lines of linesOf(cluster, [ROOM])) {
+    for (const { text, position } of lines) found.add(Number.parseInt(text, 10), position);
+  }
+  const { count, digest } = found.sum;
+  if (count !== confirmed.count)
+    throw new Error(`${confirmed.count} posts were confirmed, and ${count} are in the log`);
+  if (digest !== confirmed.digest) throw new Error('the posts are not where they were said to be');
+  return count;
+}

@@ -1,0 +1,106 @@
+/**
+ * Connections that write by HTTP without pause, each with one request under way. They are bare sockets: Node's client for HTTP would
+ * need more of the processors than what is measured.
+ */
+import { connect } from 'node:net';
+import { steady } from '../lib/steady';
+import type { Figures, WorkloadSettings } from '../lib/workload';
+
+export interface Endpoint {
+  readonly url: URL;
+  readonly headers: Readonly<Record<string, string>>;
+  /** JSON in ASCII. Writes are numbered from 1. */
+  bodyOf(write: number): string;
+  /** Gets the body of each answer. */
+  onConfirmed?(write: number, answer: string): void;
+}
+
+const READ_BYTES = 16 * 1024;
+const END_OF_HEAD = '\r\n\r\n';
+
+/** Resolves when every write has its answer. @throws Error if one is not 200, or if a connection ends */
+export async function write(
+  endpoint: Endpoint,
+  serverCpuMs: () => number,
+  settings: WorkloadSettings,
+): Promise<Figures> {
+  const writers = new Writers(endpoint);
+  const ended = Promise.all(Array.from({ length: settings.clients }, () => writers.add()));
+  const measured = steady(
+    {
+      reset: () => {
+        writers.latenciesMs = [];
+      },
+      latenciesMs: () => writers.latenciesMs,
+      deliveries: () => 0,
+      serverCpuMs,
+    },
+    settings,
+  ).finally(() => writers.stop());
+  const [{ deliveriesPerSec: _, ...figures }] = await Promise.all([measured, ended]);
+  return figures;
+}
+
+class Writers {
+  latenciesMs: number[] = [];
+  private writes = 0;
+  private isStopped = false;
+  /** All of a request before the length of its body. */
+  private readonly head: string;
+  private readonly buffer = Buffer.alloc(READ_BYTES);
+
+  constructor(private readonly endpoint: Endpoint) {
+    const { url, headers } = endpoint;
+    const all = Object.entries({
+      Host: url.host,
+      'Content-Type': 'application/json',
+      ...headers,
+      'Content-Length': '',
+    });
+    this.head = [`POST ${url.pathname} HTTP/1.1`, ...all.map(([name, value]) => `${name}: ${value}`)].join('\r\n');
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** Opens a connection. Resolves when its last write is confirmed. */
+  add(): Promise<void> {
+    const { endpoint, buffer } = this;
+    return new Promise((resolve, reject) => {
+      let [write, sentAt, received] = [0, 0, ''];
+      const send = () => {
+        write = ++this.writes;
+        const body = endpoint.bodyOf(write);
+        sentAt = performance.now();
+        socket.write(`${this.head}${body.length}${END_OF_HEAD}${body}`, 'latin1');
+      };
+      const onBytes = (bytes: number) => {
+        received += buffer.toString('latin1', 0, bytes);
+        const answer = bodyOf(received);
+        if (answer instanceof Error) socket.destroy(answer);
+        if (typeof answer !== 'string') return true;
+        received = '';
+        this.latenciesMs.push(performance.now() - sentAt);
+        endpoint.onConfirmed?.(write, answer);
+        if (this.isStopped) socket.end(resolve);
+        else send();
+        return true;
+      };
+      const { hostname: host, port } = endpoint.url;
+      const socket = connect({ host, port: Number(port), noDelay: true, onread: { buffer, callback: onBytes } }, send);
+      socket.on('error', reject).on('close', () => reject(new Error(`${endpoint.url.host} has closed a connection`)));
+    });
+  }
+}
+
+/** @returns undefined: more has to come */
+function bodyOf(response: string): string | Error | undefined {
+  const headEnd = response.indexOf(END_OF_HEAD);
+  if (headEnd < 0) return undefined;
+  const [, length] = /^content-length: (\d+)\r$/im.exec(response) ?? [];
+  if (!response.startsWith('HTTP/1.1 200 ') || !length)
+    return new Error(`an answer is not 200 with a length: ${JSON.stringify(response)}`);
+  const body = response.slice(headEnd + END_OF_HEAD.length);
+  return body.length < Number(length) ? undefined : body;
+}

@@ -1,0 +1,114 @@
+/** Programs that compete for a lock through the door for HTTP, and the history of their requests (porcupine/locks.go). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Random, randomInt } from '../../src/lib/prng';
+import type { HttpClient } from './http';
+import { pick } from './plan';
+import { PATIENCE_S, untilNone } from './tools';
+
+/** A request, from before it was first sent until after its answer. */
+export interface LockRequest {
+  readonly type: 'lock' | 'renew' | 'unlock';
+  readonly who: string;
+  readonly lock: string;
+  readonly claim: string;
+  readonly leaseMs: number;
+  readonly callMs: number;
+  readonly returnMs: number;
+  /** Of `lock`: the fencing number if the claim holds the lock, and 0 if it waits. */
+  readonly fence: number;
+  /** Of `renew` and `unlock`: the claim was not there. */
+  readonly isGone: boolean;
+}
+
+type Claim = Pick<LockRequest, 'who' | 'lock' | 'claim' | 'leaseMs'>;
+
+/** Some faults outlast each of them. */
+const LEASES_MS = [1000, 2000, 4000];
+const MAX_PAUSE_MS = 700;
+/**
+ * What a program does with its claims, in turn. `vanish`: it holds the lock and says no more, as if it had died. `oversleep`: it holds the lock,
+ * and renews only when its lease is about to end, or has. `withdraw`: it does not wait.
+ */
+const PLANS = ['vanish', 'release', 'withdraw', 'release', 'oversleep', 'release'] as const;
+type Plan = (typeof PLANS)[number];
+/** Then they turn to another lock. Porcupine's memory grows with the square of the requests for one. */
+const ONE_LOCK_MS = 300_000;
+
+export class Lockers {
+  readonly history: LockRequest[] = [];
+  private readonly running = new Set<string>();
+  private readonly stopping = new AbortController();
+  private claims = 0;
+  private grants = 0;
+  /** Grants of a lock whose last holder had vanished, and the locks that wait for one. */
+  private takeovers = 0;
+  private readonly deserted = new Set<string>();
+
+  constructor(private readonly fail: (why: string) => void) {}
+
+  add(who: string, client: HttpClient, random: Random): void {
+    const compete = async () => {
+      for (let turn = 0; !this.stopping.signal.aborted; turn += 1) {
+        await this.takeTurn(who, client, PLANS[turn % PLANS.length] as Plan, random);
+      }
+      this.running.delete(who);
+    };
+    this.running.add(who);
+    compete().catch((error) => this.fail(`${who}: ${error.message}`));
+  }
+
+  /** Resolves when every request has its answer. */
+  async stop(): Promise<void> {
+    this.stopping.abort();
+    await untilNone(() => Array.from(this.running, (who) => `${who} has no answer`));
+  }
+
+  /** A lock that nobody ever gets is linearizable, too. @throws Error if it was like that */
+  summary(): string {
+    if (this.takeovers === 0) throw new Error('nobody got a lock whose holder had vanished');
+    const gone = this.history.filter(({ isGone }) => isGone).length;
+    return `${this.grants} grants, ${this.takeovers} of them after a holder had vanished; ${gone} claims were found to have run out`;
+  }
+
+  private async takeTurn(who: string, client: HttpClient, plan: Plan, random: Random): Promise<void> {
+    this.claims += 1;
+    const lock = `deploy-${Math.floor(performance.now() / ONE_LOCK_MS)}`;
+    const claim = { who, lock, claim: `claim-${this.claims}`, leaseMs: pick(random, LEASES_MS) };
+    const ask = (type: LockRequest['type']) => this.ask(client, type, claim);
+    const renewAfter = async (ms: number) => (await this.pause(ms)) && !(await ask('renew')).isGone;
+    const renewSoon = () => renewAfter(randomInt(random, 0, MAX_PAUSE_MS));
+    const deadlineMs = performance.now() + 1000 * PATIENCE_S;
+    while ((await ask('lock')).fence === 0) {
+      if (performance.now() > deadlineMs) throw new Error(`has waited ${PATIENCE_S} s for ${lock}`);
+      if (plan === 'withdraw') return void (await ask('unlock'));
+      if (!(await renewSoon())) return;
+    }
+    this.grants += 1;
+    if (this.deserted.delete(lock)) this.takeovers += 1;
+    if (plan === 'vanish') return void this.deserted.add(lock);
+    const isKept = await (plan === 'oversleep'
+      ? renewAfter(claim.leaseMs + randomInt(random, -100, 200))
+      : renewSoon());
+    if (!isKept) return;
+    // Its fencing number must still be the same.
+    await ask('lock');
+    await ask('unlock');
+  }
+
+  /** @returns false: it was cut short, as the run is over */
+  private pause(ms: number): Promise<boolean> {
+    return sleep(ms, true, { signal: this.stopping.signal }).catch(() => false);
+  }
+
+  private async ask(client: HttpClient, type: LockRequest['type'], claim: Claim): Promise<LockRequest> {
+    const fields = { name: claim.lock, claim: claim.claim, ...(type === 'lock' && { leaseMs: claim.leaseMs }) };
+    const callMs = performance.now();
+    const { status, body } = await client.post(type, fields);
+    const isGone = type !== 'lock' && body.code === 'no-claim';
+    if (status !== 200 && !isGone) throw new Error(`${type} got ${status}: ${JSON.stringify(body)}`);
+    const fence = body.holds ? Number(body.fence) : 0;
+    const request = { type, ...claim, callMs, returnMs: performance.now(), fence, isGone };
+    this.history.push(request);
+    return request;
+  }
+}

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"reflect"
+
+	"github.com/anishathalye/porcupine"
+)
+
+// A request and its answer, as ../lockers.ts records them. A client has one under way at a time.
+type request struct {
+	Type, Who, Lock, Claim    string
+	LeaseMs, CallMs, ReturnMs float64
+	// Of "lock": the fencing number if the claim holds the lock, and 0 if it waits.
+	Fence int64
+	// Of "renew" and "unlock": the claim was not there.
+	IsGone bool
+	// One bit, which stands for the client.
+	client uint64
+}
+
+// The door answers "lock" with what it reads afterwards. So that is two operations: "lock", and then this one.
+const look = "look"
+
+type claim struct {
+	id string
+	// Its client counts on it until then: the lease, from before the last request that began or renewed it.
+	safeUntilMs float64
+}
+
+type lock struct {
+	// The first one holds the lock.
+	claims []claim
+	// The greatest fencing number that was seen, and whether it is that of the present holder.
+	fence      int64
+	isOfHolder bool
+	// The clients whose "lock" has happened, and whose "look" has not.
+	looking uint64
+	// Nothing that follows can have happened before this time.
+	nowMs float64
+}
+
+// Nobody sees a lease end. So before each operation, any claim may have ended whose lease can be over by then.
+var lockModel = porcupine.NondeterministicModel{
+	Init: func() []any { return []any{lock{claims: []claim{}}} },
+	Step: func(state, input, _ any) (next []any) {
+		asked := input.(request)
+		before := state.(lock)
+		before.nowMs = math.Max(before.nowMs, asked.CallMs)
+		for _, one := range before.afterExpiries(0, asked.ReturnMs) {
+			if after, isPossible := one.after(asked); isPossible && after.nowMs <= asked.ReturnMs {
+				next = append(next, after)
+			}
+		}
+		return next
+	},
+	Equal: reflect.DeepEqual,
+}
+
+// All that the lock can be, if claims from this place on may run out until that time.
+func (l lock) afterExpiries(from int, untilMs float64) []lock {
+	all := []lock{l}
+	for at := from; at < len(l.claims); at++ {
+		if endMs := l.claims[at].safeUntilMs; endMs <= untilMs {
+			rest := l.without(at)
+			rest.nowMs = math.Max(rest.nowMs, endMs)
+			all = append(all, rest.afterExpiries(at, untilMs)...)
+		}
+	}
+	return all
+}
+
+// Returns the lock after a request, and whether that can have got its answer.
+func (l lock) after(asked request) (lock, bool) {
+	at := l.placeOf(asked.Claim)
+	fresh := claim{asked.Claim, asked.CallMs + asked.LeaseMs}
+	switch {
+	case asked.Type == "lock":
+		l.looking |= asked.client
+		if at < 0 {
+			l.claims = append(l.copyOfClaims(), fresh)
+		}
+		return l, true
+	case asked.Type == look:
+		isDue := l.looking&asked.client != 0
+		l.looking &^= asked.client
+		if at != 0 {
+			return l, isDue && asked.Fence == 0
+		}
+		isRight := (l.isOfHolder && asked.Fence == l.fence) || (!l.isOfHolder && asked.Fence > l.fence)
+		l.fence, l.isOfHolder = asked.Fence, true
+		return l, isDue && isRight
+	case at < 0:
+		return l, asked.IsGone
+	case asked.Type == "renew":
+		l.claims = l.copyOfClaims()
+		l.claims[at] = fresh
+		return l, !asked.IsGone
+	default:
+		return l.without(at), !asked.IsGone
+	}
+}
+
+func (l lock) placeOf(id string) int {
+	for at, one := range l.claims {
+		if one.id == id {
+			return at
+		}
+	}
+	return -1
+}
+
+func (l lock) copyOfClaims() []claim {
+	return append([]claim{}, l.claims...)
+}
+
+func (l lock) without(at int) lock {
+	l.claims = append(l.copyOfClaims()[:at], l.claims[at+1:]...)
+	l.isOfHolder = l.isOfHolder && at > 0
+	return l
+}
+
+// Locks have nothing to do with each other, so each is checked alone.
+func checkLocks(input io.Reader) (verdict string, isLinearizable bool, err error) {
+	byLock, count, err := parseLocks(input)
+	if err != nil {
+		return "", false, err
+	}
+	for name, operations := range byLock {
+		if !porcupine.CheckOperations(lockModel.ToModel(), operations) {
+			return "not linearizable: the lock " + name, false, nil
+		}
+	}
+	return fmt.Sprintf("linearizable: %d requests", count), true, nil
+}
+
+func parseLocks(input io.Reader) (byLock map[string][]porcupine.Operation, count int, err error) {
+	byLock = map[string][]porcupine.Operation{}
+	clients := map[string]uint64{}
+	add := func(asked request) {
+		operation := porcupine.Operation{Input: asked, Call: int64(1000 * asked.CallMs), Return: int64(1000 * asked.ReturnMs)}
+		byLock[asked.Lock] = append(byLock[asked.Lock], operation)
+	}
+	for decoder := json.NewDecoder(input); ; count++ {
+		var asked request
+		if err := decoder.Decode(&asked); err == io.EOF {
+			break
+		} else if err != nil {
+			return nil, 0, fmt.Errorf("line %d: %w", count+1, err)
+		}
+		if clients[asked.Who] == 0 {
+			clients[asked.Who] = 1 << len(clients)
+		}
+		if asked.client = clients[asked.Who]; asked.client == 0 {
+			return nil, 0, errors.New("it has more than 64 clients")
+		}
+		add(asked)
+		if asked.Type == "lock" {
+			asked.Type = look
+			add(asked)
+		}
+	}
+	if count == 0 {
+		return nil, 0, errors.New("it has no request")
+	}
+	return byLock, count, nil
+}

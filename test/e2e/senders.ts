@@ -1,0 +1,224 @@
+/** Real programs of other people at the door for HTTP, and the examples that are written for them. All share one cluster. */
+import { type ChildProcess, type ExecFileOptions, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect, createServer, type Socket } from 'node:net';
+import path from 'node:path';
+import { pipeline } from 'node:stream';
+import { promisify } from 'node:util';
+import { freePorts } from '../../bench/lib/ports';
+import { until } from '../transport/until';
+import { Cluster } from './cluster';
+import type { JsonClient } from './json-client';
+import { closeAll, closedLater, testWith } from './programs';
+
+const EXAMPLES = path.resolve(__dirname, '../../examples');
+
+let cluster: Cluster;
+let alice: JsonClient;
+let port: number;
+let url: string;
+
+beforeAll(async () => {
+  cluster = await Cluster.start();
+  port = await freePorts(1);
+  url = `http://127.0.0.1:${port}`;
+  alice = cluster.client('alice');
+  await Promise.all([cluster.startDoor('--web-port', String(port)), alice.joined()]);
+});
+afterEach(closeAll);
+afterAll(async () => {
+  // Its worker would wait some seconds for servers that are gone.
+  await cluster.signal('door', 'SIGTERM');
+  await cluster.stop();
+});
+
+testWith(['git', 'curl'], 'the hook for Git tells what was pushed', async () => {
+  const [shared, own] = [path.join(cluster.folder, 'shop.git'), path.join(cluster.folder, 'own')];
+  const env = { PATH: process.env.PATH, HOME: cluster.folder };
+  const git = (folder: string, ...words: string[]) =>
+    run('git', ['-C', folder, '-c', 'user.name=Zoë', '-c', 'user.email=zoe@example.org', ...words], { env });
+  await git(cluster.folder, 'init', '--bare', shared);
+  await git(cluster.folder, 'init', own);
+  await git(shared, 'config', 'synod.hook', url + (await addHook('git')));
+  copyFileSync(path.join(EXAMPLES, 'post-receive'), path.join(shared, 'hooks/post-receive'));
+  const commit = async (title: string) => {
+    await git(own, 'commit', '--allow-empty', '-m', title);
+    return git(own, 'rev-parse', '--short', 'HEAD');
+  };
+
+  const first = await commit('Begin');
+  await git(own, 'push', shared, 'HEAD:refs/heads/fix/cart');
+  const [second, third] = [await commit('Take 10% off <b> & "c"'), await commit('payload=a+b')];
+  await git(own, 'push', shared, 'HEAD:refs/heads/fix/cart');
+  await git(own, 'push', shared, ':fix/cart');
+
+  expect(await textsOf('git')).toEqual([
+    `shop: fix/cart is new, at ${first} Begin (Zoë)`,
+    `shop: fix/cart has moved to ${third}\n${third} payload=a+b (Zoë)\n${second} Take 10% off <b> & "c" (Zoë)`,
+    'shop: fix/cart was deleted',
+  ]);
+});
+
+testWith(
+  ['python3'],
+  'the bot in Python answers each person once: after its death, twice running, and with a new worker',
+  async () => {
+    const env = { ...process.env, SYNOD_TOKEN: await alice.add('bot', 'pinger') };
+    const startBot = async () => {
+      const bot = start('python3', [path.join(EXAMPLES, 'bot.py'), url], env);
+      await until('the bot reads', () => bot.output().includes('reads on'));
+      return bot.child;
+    };
+    const ping = (id: string) => {
+      alice.post(id, '!ping');
+      return alice.allAcked();
+    };
+    const answered = () => alice.transcript().flatMap(({ nick, target }) => (nick === 'pinger' ? [target] : []));
+    const untilAnswered = (count: number) => until(`${count} answers`, () => answered().length >= count);
+
+    const first = await startBot();
+    await alice.command('/notice #lobby !ping');
+    await fetch(url + (await addHook('robot')), { method: 'POST', body: '!ping' });
+    await ping('first');
+    await untilAnswered(1);
+
+    await kill(first);
+    await ping('while it is dead');
+    await Promise.all([startBot(), startBot()]);
+    await ping('to both');
+    await untilAnswered(3);
+
+    await cluster.replaceWorker('killed', () => ping('while the door has no worker'));
+    await untilAnswered(4);
+    await ping('last');
+    await untilAnswered(5);
+
+    const pings = alice.transcript().filter(({ text }) => text === '!ping');
+    expect(pings.slice(0, 2)).toMatchObject([{ notice: true }, { nick: 'robot', bot: true }]);
+    expect(answered()).toEqual(pings.slice(2).map(({ index }) => index));
+  },
+);
+
+testWith(
+  ['alertmanager', 'apprise'],
+  'Alertmanager and apprise post through a killed leader, each alert once',
+  async () => {
+    const [gate, alertsPort] = [await openGate(), await freePorts(1)];
+    const config = path.join(cluster.folder, 'alertmanager.yml');
+    const example = readFileSync(path.join(EXAMPLES, 'alertmanager.yml'), 'utf8');
+    writeFileSync(config, example.replace(/https:\S+SECRET/, `http://${gate.host}${await addHook('alerts')}`));
+    start('alertmanager', [
+      `--config.file=${config}`,
+      `--storage.path=${path.join(cluster.folder, 'alerts')}`,
+      `--web.listen-address=127.0.0.1:${alertsPort}`,
+      '--cluster.listen-address=',
+    ]);
+    const ask = (what: string, request?: RequestInit) =>
+      fetch(`http://127.0.0.1:${alertsPort}/${what}`, request).then(
+        (response) => response.text(),
+        () => '',
+      );
+    await until('Alertmanager is ready', async () => (await ask('-/ready')) === 'OK');
+
+    // An alert that is older than `group_wait` is sent at once.
+    const startsAt = new Date(Date.now() - 60_000);
+    const summaries = ['db1', 'db2', 'db3'].map((host) => `${host} has 3% left & falling`);
+    const alerts = summaries.map((summary, at) => ({
+      labels: { alertname: `Disk${at}` },
+      annotations: { summary },
+      startsAt,
+    }));
+    await ask('api/v2/alerts', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(alerts),
+    });
+    await until('Alertmanager sends', () => gate.waiting.length === alerts.length);
+    const { leader } = await cluster.untilServing();
+    // On a busy machine its own 4 s may be too few to hear the answer.
+    const address = `mmost://${gate.host}${(await addHook('backup')).replace('/hooks', '')}?rto=60`;
+    const apprise = run('apprise', ['--title', 'Backup failed', '--body', '2 <warnings> & 1 error', address]);
+    await Promise.race([apprise, until('apprise sends', () => gate.waiting.length > alerts.length)]);
+
+    await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), gate.open(), apprise]);
+    const metric = async (name: string) =>
+      Number(new RegExp(`^alertmanager_${name}{integration="slack"} (\\d+)`, 'm').exec(await ask('metrics'))?.[1]);
+    await until('Alertmanager is done', async () => (await metric('notification_requests_total')) >= alerts.length);
+
+    expect(await metric('notification_requests_failed_total')).toBe(0);
+    expect((await textsOf('alerts')).sort()).toEqual(
+      summaries.map((summary) => expect.stringContaining(`firing: ${summary}`)),
+    );
+    expect(await textsOf('backup')).toEqual(['Backup failed\n2 <warnings> & 1 error']);
+  },
+);
+
+testWith(['schemathesis'], 'the API does what its document says', async () => {
+  const token = await alice.add('bot', 'fuzzer');
+  const options = ['--seed=1', '--max-examples=3', '--phases=fuzzing', '--generation-database=none', '--no-color'];
+  const config = `--config-file=${path.join(__dirname, 'schemathesis.toml')}`;
+  const words = [config, 'run', `${url}/api/openapi.json`, `--header=Authorization: Bearer ${token}`, ...options];
+  await run('schemathesis', words, { cwd: cluster.folder });
+});
+
+test('a thread at the greatest index is not found, and does not keep its request waiting', async () => {
+  const headers = { authorization: `Bearer ${await alice.add('bot', 'asker')}` };
+  const response = await fetch(`${url}/api/thread?room=lobby&index=${Number.MAX_SAFE_INTEGER}`, { headers });
+  expect(await response.json()).toMatchObject({ status: 404, code: 'no-such-line' });
+});
+
+/** @returns the path of its address */
+async function addHook(nick: string): Promise<string> {
+  return new URL(await alice.add('hook', nick)).pathname;
+}
+
+/** All that somebody has posted so far. */
+async function textsOf(nick: string): Promise<string[]> {
+  const mark = `all of ${nick}`;
+  alice.post(mark, mark);
+  await alice.sees([mark]);
+  return alice.transcript().flatMap((line) => (line.nick === nick ? [line.text] : []));
+}
+
+/** A port that keeps connections waiting until it opens, so that their requests reach the door at a chosen moment. */
+async function openGate(): Promise<{ host: string; waiting: readonly Socket[]; open(): void }> {
+  const waiting: Socket[] = [];
+  const pass = (socket: Socket) => pipeline(socket, connect(port, '127.0.0.1'), socket, () => {});
+  let onSocket = (socket: Socket): unknown => waiting.push(socket);
+  const own = await freePorts(1);
+  const server = closedLater(createServer((socket) => onSocket(socket)));
+  await once(server.listen(own, '127.0.0.1'), 'listening');
+  const open = () => {
+    onSocket = pass;
+    waiting.forEach(pass);
+  };
+  return { host: `127.0.0.1:${own}`, waiting, open };
+}
+
+/** @returns what it printed. @throws Error with that, unless it ends with 0 */
+async function run(program: string, words: readonly string[], options: ExecFileOptions = {}): Promise<string> {
+  const running = promisify(execFile)(program, words, { ...options, encoding: 'utf8' });
+  closedLater({ close: () => running.child.kill('SIGKILL') });
+  const { stdout } = await running.catch((error) => {
+    throw new Error(`${error.message}${error.stdout}`);
+  });
+  return stdout.trim();
+}
+
+/** It runs until the test ends. */
+function start(program: string, words: readonly string[], env = process.env) {
+  const child = spawn(program, words, { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  closedLater({ close: () => kill(child) });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on('data', (bytes) => {
+      output += bytes;
+    });
+  }
+  return { child, output: () => output };
+}
+
+async function kill(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await once(child, 'exit');
+}
