@@ -4,6 +4,7 @@ const { readdirSync, readFileSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { brotliCompressSync, gzipSync } = require('node:zlib');
 const esbuild = require('esbuild');
+const ts = require('typescript');
 
 const page = path.join(__dirname, '../src/page');
 const filesIn = (folder) => readdirSync(folder).map((name) => path.join(folder, name));
@@ -29,12 +30,34 @@ const withoutUnused = {
   },
 };
 
+/** The page needs the fields and words of the features. Only servers carry out commands and answer queries, so that code is left out. */
+const withoutRules = {
+  name: 'without the rules of the chat',
+  setup: (build) =>
+    build.onLoad({ filter: /src\/chat\/features\/[\w-]+\.ts$/ }, ({ path: file }) => {
+      let contents = readFileSync(file, 'utf8');
+      const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
+      for (const { pos, end } of rules.reverse()) contents = `${contents.slice(0, pos)}undefined${contents.slice(end)}`;
+      return { contents, loader: 'ts' };
+    }),
+};
+
+/** The `apply` of each command and the `answer` of each query, in the order of the text. */
+function rulesIn(node) {
+  const called = ts.isCallExpression(node) && node.expression.text;
+  if (called === 'command' || called === 'operatorCommand') return [node.arguments[2]];
+  if (called === 'query') return [node.arguments[2].properties.find(({ name }) => name.text === 'answer').initializer];
+  const found = [];
+  node.forEachChild((child) => void found.push(...rulesIn(child)));
+  return found;
+}
+
 async function buildPage(outdir) {
   const { metafile } = await esbuild.build({
     entryPoints: [path.join(page, 'main.tsx'), ...filesIn(path.join(page, 'static'))],
     entryNames: '[name]',
     loader: { '.html': 'copy', '.svg': 'copy', '.json': 'copy' },
-    plugins: [withoutNode, withoutUnused],
+    plugins: [withoutNode, withoutUnused, withoutRules],
     bundle: true,
     metafile: true,
     minify: true,

@@ -162,12 +162,6 @@ testWith(['schemathesis'], 'the API does what its document says', async () => {
   await run('schemathesis', words, { cwd: cluster.folder });
 });
 
-test('a thread at the greatest index is not found, and does not keep its request waiting', async () => {
-  const headers = { authorization: `Bearer ${await alice.add('bot', 'asker')}` };
-  const response = await fetch(`${url}/api/thread?room=lobby&index=${Number.MAX_SAFE_INTEGER}`, { headers });
-  expect(await response.json()).toMatchObject({ status: 404, code: 'no-such-line' });
-});
-
 /** @returns the path of its address */
 async function addHook(nick: string): Promise<string> {
   return new URL(await alice.add('hook', nick)).pathname;

@@ -247,6 +247,7 @@ describe('bad input', () => {
         [401, fetch(`${url}/api/me`)],
         [404, fetch(`${url}/hooks/${'a'.repeat(24)}`, { method: 'POST', body: 'x' })],
         [404, request('nothing')],
+        [404, request(`thread?room=${room}&index=${Number.MAX_SAFE_INTEGER}`)],
         [405, request('post')],
         [400, post('{"room":')],
         [400, post(Uint8Array.of(0x22, 0xff, 0x22))],
