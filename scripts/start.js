@@ -10,8 +10,9 @@ const folder = `${__dirname}/program`;
 const bytecode = `${__dirname}/bytecode/${process.version}-${process.platform}-${process.arch}`;
 const modules = new Map();
 
-// V8 would refuse the bytecode if it has other flags, and only Node's own loader reads source maps.
-if (process.execArgv.length > 0 || process.sourceMapsEnabled || !existsSync(bytecode)) require('./program/main');
+// V8 would refuse the bytecode if it has other flags. Only Node's own loader reads source maps, and shares what was preloaded.
+const hasOptions = process.execArgv.length > 0 || Boolean(process.env.NODE_OPTIONS);
+if (hasOptions || process.sourceMapsEnabled || !existsSync(bytecode)) require('./program/main');
 else load('./main.js');
 
 /** `require` for the files of the program. They name each other as `./name.js`, and never in a circle. */

@@ -1,13 +1,6 @@
 /** Loaded before a window (`node --require`), it appends each line that the window is given to the file `lines` in its home. */
-const { appendFileSync, readdirSync, readFileSync } = require('node:fs');
-const path = require('node:path');
-
-// The program is bundled, and the names of its files change.
-const folder = path.join(__dirname, '../../dist/program');
-const files = readdirSync(folder).map((name) => path.join(folder, name));
-const session = require(
-  files.find((file) => file.endsWith('.js') && /\bClient = class\b/.test(readFileSync(file, 'utf8'))),
-);
+const { appendFileSync } = require('node:fs');
+const session = require('../bundled').fileWith('Client');
 
 session.Client = class extends session.Client {
   constructor(options) {

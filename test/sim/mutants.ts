@@ -232,7 +232,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('resumes-from-the-position-of-the-server', {
     path: 'src/client/session/session.ts',
-    from: 'if (!readsOn) this.reader.restart(position);',
+    from: 'if (!readsOn) this.reader.restart(Math.min(position, this.after));',
     to: 'this.reader.restart(position);',
   }),
   mutant('takes-the-lines-of-others-for-its-own', {
@@ -392,7 +392,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('anybody-reads-a-private-room', {
     path: 'src/chat/state.ts',
-    from: 'return this.people.get(person)?.rooms.has(room) ?? false;',
+    from: "return reader !== undefined && reader.role !== 'hook' && reader.rooms.has(room);",
     to: 'return true;',
   }),
   // These were real, until the simulator found them.
