@@ -1,6 +1,8 @@
 /** Who gets in. Opens sessions: for devices that the log knows, for those with a code, and in an open cluster for new people. */
+
 import type { AccessRules } from './access';
 import type { Application } from './apply';
+import { isExempt, payerOf, sessionsInPool, treeHasTooMuch } from './budgets';
 import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
 import type { Refusal } from './events';
@@ -79,7 +81,8 @@ function isOwn(session: Session | undefined, { key }: Open): session is Session 
   return session?.device === key;
 }
 
-function refuseOpen({ state, steady }: Application, open: Open): Refusal | undefined {
+function refuseOpen(application: Application, open: Open): Refusal | undefined {
+  const { state, steady } = application;
   const { session: id, key, code, resume } = open;
   const session = state.sessions.get(id);
   const known = state.people.get(state.personOf(key));
@@ -94,7 +97,7 @@ function refuseOpen({ state, steady }: Application, open: Open): Refusal | undef
   if (session ? !isOwn(session, open) : resume || state.hasEnded(id)) return SESSION_GONE;
   if (session) return undefined;
   const person = invited ?? known;
-  const full = refuseSession(state, open, person);
+  const full = refuseSession(application, open, person);
   if (full || (!person && onlyReads(state, open))) return full;
   if (!person) {
     const crowded =
@@ -155,7 +158,8 @@ function isDoor({ access }: ChatState, { visit, key }: Open): boolean {
 }
 
 /** Refuses another session if the cluster or the person has as many as allowed. */
-function refuseSession(state: ChatState, open: Open, person: Person | undefined): Refusal | undefined {
+function refuseSession(application: Application, open: Open, person: Person | undefined): Refusal | undefined {
+  const { state } = application;
   const { sessions, limits } = state;
   const key = person?.key ?? open.key;
   // Anybody can be many guests or readers, so they get no session once half of all are taken.
@@ -167,23 +171,34 @@ function refuseSession(state: ChatState, open: Open, person: Person | undefined)
     };
   }
   // Operators can always get in, even if somebody fills the cluster.
-  const isSpared = person?.role === 'operator' || state.isFirstOperator(open.key) || state.isUnlimited(key);
+  const isSpared = person?.role === 'operator' || state.isFirstOperator(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isSpared) {
     return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
   }
-  if (!isFull(state, key) || longestOffline(state, key)) return undefined;
-  const message = `you have ${limits.sessionsPerPerson} sessions, the most allowed; close one first`;
+  if (!isFull(state, key)) {
+    const usedBy = (account: PersonKey) => state.sessionsOf(account).length;
+    const message = treeHasTooMuch(application, key, 'sessions', {
+      capacity: limits.sessions,
+      used: sessions.size,
+      usedBy,
+    });
+    return message === undefined ? undefined : { code: 'too-many-sessions', message };
+  }
+  if (longestOffline(state, key)) return undefined;
+  const who =
+    state.isLegacy || payerOf(state, key) === key ? 'you' : `the bots of ${state.nickOf(payerOf(state, key))}`;
+  const message = `${who} have ${limits.sessionsPerPerson} sessions, the most allowed; close one first`;
   return { code: 'too-many-sessions', message };
 }
 
-/** Whether the person has as many sessions as allowed. */
+/** Whether the person, or a bot together with the other bots of its budget, has as many sessions as allowed. */
 function isFull(state: ChatState, person: PersonKey): boolean {
-  return !state.isUnlimited(person) && state.sessionsOf(person).length >= state.limits.sessionsPerPerson;
+  return !isExempt(state, person) && sessionsInPool(state, person).length >= state.limits.sessionsPerPerson;
 }
 
-/** The person's session that has been offline for longest; undefined: all are online. */
+/** The session of the person's pool that has been offline for longest; undefined: all are online. */
 function longestOffline(state: ChatState, person: PersonKey): Session | undefined {
-  const offline = state.sessionsOf(person).filter(({ online }) => !online);
+  const offline = sessionsInPool(state, person).filter(({ online }) => !online);
   return offline.reduce<Session | undefined>((found, session) => {
     return found && found.lastActive <= session.lastActive ? found : session;
   }, undefined);

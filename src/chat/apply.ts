@@ -5,6 +5,7 @@ import type { Fields } from '../lib/schema';
 import { applyAccess, applyOpen, NOBODY } from './apply-open';
 import { keyOfFile } from './attachments';
 import { isBorn } from './birth';
+import { isExempt, payerOf, sessionsInPool } from './budgets';
 import { roomOfKey } from './checks';
 import { withChange, withVersion } from './cluster';
 import {
@@ -97,7 +98,7 @@ export class Application implements Applied {
     /** Time on the log's steady clock, which measures durations. */
     readonly steady: number,
   ) {
-    this.work = new Work(state.limits.roundWork);
+    this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
   }
 
   /** Adds an event to a room. It gets the next position, and the next index if it is a line. */
@@ -419,8 +420,8 @@ function mayBeOlder(session: Session | undefined, seq: number, round: number): b
 function limitOutcomes(application: Application, { person, outcomes }: Session): void {
   const { state } = application;
   const { outcomesPerPerson, sessionsPerPerson } = state.limits;
-  if (outcomes.size * sessionsPerPerson <= outcomesPerPerson || state.isUnlimited(person)) return;
-  const sessions = state.sessionsOf(person);
+  if (outcomes.size * sessionsPerPerson <= outcomesPerPerson || isExempt(state, person)) return;
+  const sessions = sessionsInPool(state, person);
   if (sessions.reduce((sum, one) => sum + one.outcomes.size, 0) <= outcomesPerPerson) return;
   const fullest = sessions.reduce((found, one) => (one.outcomes.size > found.outcomes.size ? one : found));
   application.end(state.edit(fullest.id));

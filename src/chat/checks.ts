@@ -1,5 +1,7 @@
 /** What many commands check first: whether somebody is in a room, may enter or found it, and may post there. */
+
 import type { Application } from './apply';
+import { accountsOf, isExempt, payerOf, totalOf, treeHasTooMuch } from './budgets';
 import type { Refusal } from './events';
 import type { Asking } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
@@ -8,11 +10,14 @@ import { isBot, type Person } from './people';
 import { type EditableRoom, newRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
 import { excerpt } from './text';
+import { mayRead } from './visibility';
 
 /** How many recent posters a slow room remembers, at most. The earliest are forgotten first and may post again. */
 const MAX_RECENT_POSTS = 10_000;
 /** How many operators a refusal names, at most. */
 const MAX_NAMED = 4;
+/** The bots of one budget may together be in as many rooms as so many people. */
+const BOT_MEMBERSHIP_FACTOR = 4;
 
 /** The room with this name, if the person is in it. For a hook, any name means its room. */
 export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
@@ -41,7 +46,7 @@ export function noSuchLine({ lines }: Pick<Room, 'lines'>, name: string, index: 
 /** The room that a query names, if whoever asks may read it. */
 export function readableRoom({ state, person, name }: Asking): Room | undefined {
   const key = state.resolveRoom(person, name);
-  return key !== undefined && state.canRead(person, key) ? state.roomsByKey.get(key) : undefined;
+  return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
 }
 
 export function noSuchRoom(name: string): string {
@@ -76,19 +81,44 @@ export function roomOfKey(state: ChatState, key: string, name: string, founder?:
 }
 
 /** Refuses a new room or conversation if its founder has used up their share, or the cluster is full. */
-export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
+export function refuseRoom(application: Application, key: string, founder: Person): Refusal | undefined {
+  const { state } = application;
   const { roomsByKey, limits } = state;
   if (roomsByKey.has(key)) return undefined;
   const raise = 'an operator can raise limits.rooms';
-  if (state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson && !state.isUnlimited(founder.key)) {
-    const who = shareOf(founder, key) === founder.key ? 'you' : 'guests';
+  const share = shareOf(founder, key);
+  const usedBy = (account: PersonKey) => state.foundedBy(account);
+  if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
+    const who = share === founder.key ? budgetName(state, share) : 'guests';
     const message = `${who} have begun ${limits.foundedPerPerson} rooms and conversations, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
   // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
   const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size < most || state.isOperator(founder.key)) return undefined;
-  return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
+  const message =
+    roomsByKey.size < most || state.isOperator(founder.key)
+      ? treeHasTooMuch(application, founder.key, 'rooms', { capacity: limits.rooms, used: roomsByKey.size, usedBy })
+      : `the cluster is full: it has ${most} rooms and conversations; ${raise}`;
+  return message === undefined ? undefined : { code: 'too-many-rooms', message };
+}
+
+/** How a refusal calls the accounts that share a budget with the one that is refused. */
+export function budgetName(state: ChatState, key: PersonKey): string {
+  if (accountsOf(state, key).length === 1) return 'you';
+  const payer = payerOf(state, key);
+  return payer === key ? 'you and your bots' : `${state.nickOf(payer)} and their bots`;
+}
+
+/** Refuses a bot one more room if the bots of its budget are in too many together. @param key of the bot, or of the owner of a new one */
+export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal | undefined {
+  const max = BOT_MEMBERSHIP_FACTOR * state.limits.roomsPerPerson;
+  const memberships = totalOf(accountsOf(state, key).slice(1), (bot) => state.people.get(bot)?.rooms.size ?? 0);
+  if (memberships < max || isExempt(state, key)) return undefined;
+  const whose = `the bots and webhooks of ${state.nickOf(payerOf(state, key))}`;
+  return {
+    code: 'too-many-rooms',
+    message: `${whose} are in ${max} rooms together, the most allowed; an admin can give one a budget of its own`,
+  };
 }
 
 /** Who is not in an invite-only room, and may join it: its operators, then whoever is invited. */

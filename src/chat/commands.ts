@@ -151,6 +151,15 @@ export function linesAskedBy({ commands }: Group): readonly { readonly room: str
   return commands.flatMap(carriedBy).flatMap((one) => (ABOUT_LINE.has(one.type) && 'index' in one ? [one] : []));
 }
 
+const SINCE = new Map<string, number | undefined>(
+  GroupCommand.members.map((one) => [one.type, 'since' in one ? one.since : undefined]),
+);
+
+/** The protocol version that the log must have switched on for this group; 0 for any. */
+export function versionNeededBy({ commands }: Group): number {
+  return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
+}
+
 /** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
 const CheckedLine = record({ room: text, index: count, position: count, author: count, isText: flag, isDeleted: flag });
 export type CheckedLine = Of<typeof CheckedLine>;

@@ -3,15 +3,12 @@
  * it to the history, which hides it from readers until the volumes are written again.
  */
 
+import { MAX_UNERASED } from './limits';
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { changeLines, type EventRun, sliceRun } from './events';
 import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
 import { Texts } from './text';
-
-/** How many deleted lines may wait for the next erasure: of those that one person deleted, and in all. */
-export const MAX_UNERASED_OF_ONE = 2048;
-export const MAX_UNERASED = 65_536;
 
 /** The last event that a room has deleted, and the index of the last line up to there. */
 const Floor = record({ position: count, index: count });
@@ -56,7 +53,7 @@ export class Erasure {
   /** By room and index. */
   private readonly linesByRoom = new Map<string, Map<number, DeletedLine>>();
   private readonly countsByDeleter = new Map<number, number>();
-  private lineCount = 0;
+  lineCount = 0;
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
   private readonly filesByKey = new Map<string, DeletedFile>();
@@ -101,9 +98,9 @@ export class Erasure {
     return this.lineCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies;
   }
 
-  /** @param by the number of a person */
-  hasRoomFor(by: number): boolean {
-    return this.lineCount < MAX_UNERASED && (this.countsByDeleter.get(by) ?? 0) < MAX_UNERASED_OF_ONE;
+  /** How many of the lines a person has deleted. @param by their number */
+  countOf(by: number): number {
+    return this.countsByDeleter.get(by) ?? 0;
   }
 
   addLine(line: DeletedLine): void {

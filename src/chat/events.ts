@@ -99,8 +99,15 @@ export const RefusalCode = oneOf([
   'no-claim',
   'other-lease',
   'nick-needed',
+  'too-many-keys',
+  'needs-confirmation',
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
+
+/** Whether a command was refused only because it lacks `confirmed`. The message then says what it would do. */
+export function asksForConfirmation(code: string): boolean {
+  return code === 'deletes-lines' || code === 'needs-confirmation';
+}
 
 export const Refusal = record({ code: RefusalCode, message: text });
 export type Refusal = Of<typeof Refusal>;

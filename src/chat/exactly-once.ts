@@ -2,14 +2,17 @@
  * Two commands that carry others, for programs that keep nothing themselves (ADR 44). A session already makes each command count once.
  * These do the same across sessions: `once` by a key, and `advance` by the position of a consumer.
  */
+import { addCount } from '../lib/multimap';
 import { count, countFrom, listOf, type Of, optional, record, type Schema, textLike, typed } from '../lib/schema';
-import type { Request } from './apply';
+import type { Application, Request } from './apply';
+import { accountsOf, payerOf, totalOf, treeHasTooMuch } from './budgets';
 import type { CommandOf, PlainCommand } from './commands';
 import type { Refusal } from './events';
 import type { Result } from './feature';
 import { PersonKey } from './ids';
 import { MAX_ANSWERS, MAX_KEEP_MS } from './limits';
-import { ConsumerName, ownerKeyOf } from './people';
+import { ConsumerName } from './people';
+import type { ChatState } from './state';
 
 /** Made with a secret of the sender, so that it lets nobody guess a text that was erased. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
@@ -48,12 +51,33 @@ export function applyOnce(
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
     return used.request === request ? used.position : KEY_REUSED;
   }
+  const evicted = state.isLegacy ? undefined : accountToEvictFrom(state, person.key);
   const before = state.position;
-  const refusal = run(command);
+  const refusal = (state.isLegacy || evicted ? undefined : refuseKey(application, person.key)) ?? run(command);
   if (refusal) return refusal;
   const position = Math.min(state.position, before + 1);
   const until = application.steady + keepMs;
-  state.useKey({ person: person.key, owner: ownerKeyOf(person), key, request, position, until });
+  const entry = { person: person.key, owner: payerOf(state, person.key), key, request, position, until };
+  state.useKey(entry, state.isLegacy ? state.usedKeys.legacyEviction(entry) : evicted);
+}
+
+/** If an account's budget has all the keys that it may keep: which of its accounts has the most, and so gives up its oldest. */
+function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undefined {
+  const { usedKeys } = state;
+  if (usedKeys.size < MAX_KEYS_OF_PERSON) return undefined;
+  const accounts = accountsOf(state, key);
+  if (totalOf(accounts, usedKeys.countOf) < MAX_KEYS_OF_PERSON) return undefined;
+  return accounts.reduce((a, b) => ((usedKeys.countOf(a) - usedKeys.countOf(b) || (a < b ? 1 : -1)) > 0 ? a : b));
+}
+
+/** A key that cannot be remembered for its whole time is refused, and its command is not carried out. */
+function refuseKey(application: Application, key: PersonKey): Result {
+  const { size, countOf } = application.state.usedKeys;
+  const message =
+    size < MAX_USED_KEYS
+      ? treeHasTooMuch(application, key, 'idempotency keys', { capacity: MAX_USED_KEYS, used: size, usedBy: countOf })
+      : `the cluster remembers ${MAX_USED_KEYS} idempotency keys, the most allowed; try again later, or without a key`;
+  return message === undefined ? undefined : { code: 'too-many-keys', message };
 }
 
 /** Anybody can be many guests, and their keys would stay long after they are forgotten. */
@@ -89,7 +113,7 @@ export function applyAdvance(
 
 // ---- The keys that were used --------------------------------------------------------------------------------------
 
-/** `owner`: whose share it counts against. `position`: that of the command's outcome. `until`: on the log's steady clock. */
+/** `owner`: the payer when it was used. `position`: that of the command's outcome. `until`: on the log's steady clock. */
 export const UsedKey = record({
   person: PersonKey,
   owner: PersonKey,
@@ -100,12 +124,12 @@ export const UsedKey = record({
 });
 export type UsedKey = Of<typeof UsedKey>;
 
-/** The most keys of one person. One more replaces their oldest. */
+/** The most keys of one person and their bots. One more replaces an old one of theirs. */
 export const MAX_KEYS_OF_PERSON = 10_000;
-/** While there are so many in all, or of one owner and their bots, these people get no more than they have, or than their share. */
-export const MANY_KEYS = 100_000;
-export const MANY_KEYS_OF_OWNER = 30_000;
-export const SHARE_OF_KEYS = 100;
+/** The most keys of the cluster. */
+export const MAX_USED_KEYS = 100_000;
+/** The limits of `legacyEviction`. */
+const LEGACY = { ofOwner: 30_000, share: 100 };
 /** Expired keys wait so long for a sweep, so that sweeps are rare. Near a limit they do not wait. */
 const SWEEP_AFTER_MS = 3_600_000;
 
@@ -128,18 +152,29 @@ export class UsedKeys {
     return used && used.until >= steady ? used : undefined;
   }
 
-  add(used: UsedKey): void {
-    const own = this.byPerson.get(used.person) ?? new Map<string, UsedKey>();
-    const areMany = this.size >= MANY_KEYS || this.countOf(used.owner) >= MANY_KEYS_OF_OWNER;
-    const most = areMany ? SHARE_OF_KEYS : MAX_KEYS_OF_PERSON;
-    const replaced = own.get(used.key) ?? (own.size >= most ? own.values().next().value : undefined);
+  readonly countOf = (person: PersonKey): number => this.byPerson.get(person)?.size ?? 0;
+
+  /** @param evictFrom the account whose oldest key it replaces, unless it replaces an expired copy of itself */
+  add(used: UsedKey, evictFrom: PersonKey | undefined): void {
+    const [oldest] = this.byPerson.get(evictFrom ?? '')?.values() ?? [];
+    const replaced = this.byPerson.get(used.person)?.get(used.key) ?? oldest;
     if (replaced) this.drop(replaced);
     this.keep(used);
   }
 
+  /** Whose key a new one replaces by the rules of 0.2.0, where a crowded table left everybody only a small share. */
+  legacyEviction({ person, owner }: UsedKey): PersonKey | undefined {
+    const isCrowded = this.size >= MAX_USED_KEYS || this.countOfOwner(owner) >= LEGACY.ofOwner;
+    return this.countOf(person) >= (isCrowded ? LEGACY.share : MAX_KEYS_OF_PERSON) ? person : undefined;
+  }
+
+  dropAll(person: PersonKey): void {
+    for (const used of this.byPerson.get(person)?.values() ?? []) this.drop(used);
+  }
+
   isSweepDue(steady: number): boolean {
     const isNearLimit = (owner: PersonKey) =>
-      2 * this.size >= MANY_KEYS || 2 * this.countOf(owner) >= MAX_KEYS_OF_PERSON;
+      2 * this.size >= MAX_USED_KEYS || 2 * this.countOfOwner(owner) >= MAX_KEYS_OF_PERSON;
     for (const keys of this.byPerson.values()) {
       for (const { owner, until } of keys.values())
         if (until < steady && (until < steady - SWEEP_AFTER_MS || isNearLimit(owner))) return true;
@@ -165,14 +200,12 @@ export class UsedKeys {
     this.count(owner, -1);
   }
 
-  private countOf(owner: PersonKey): number {
+  private countOfOwner(owner: PersonKey): number {
     return this.countByOwner.get(owner) ?? 0;
   }
 
   private count(owner: PersonKey, change: number): void {
-    const count = this.countOf(owner) + change;
-    if (count > 0) this.countByOwner.set(owner, count);
-    else this.countByOwner.delete(owner);
+    addCount(this.countByOwner, owner, change);
     this.size += change;
   }
 }

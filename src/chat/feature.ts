@@ -45,6 +45,8 @@ export interface CommandDescription<Type extends string, Described extends Field
   readonly isPublic: IsPublic;
   /** Whether the server looks up the line that its `room` and `index` name. */
   readonly isAboutLine?: true;
+  /** The protocol version that introduced it. */
+  readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
 }
 
@@ -69,6 +71,14 @@ export function aboutLine<Type extends string, Described extends Fields>(
   described: CommandDescription<Type, Described, true>,
 ): CommandDescription<Type, Described, true> {
   return { ...described, isAboutLine: true };
+}
+
+/** A command that older servers cannot decode. No server proposes it until the log has switched this version on (ADR 26). */
+export function since<Type extends string, Described extends Fields>(
+  version: number,
+  described: CommandDescription<Type, Described, true>,
+): CommandDescription<Type, Described, true> {
+  return { ...described, since: version };
 }
 
 // ---- Events -------------------------------------------------------------------------------------------------------

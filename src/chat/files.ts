@@ -2,6 +2,7 @@
  * The files of the chat: whose each is, how much of it has come, and which line has it. Their bytes are in the history, in pieces
  * (ADR 39). The quotas bound this table, as even the smallest file counts for `LEAST_BYTES`.
  */
+import { addCount } from '../lib/multimap';
 import { count, countFrom, type Of, record, text } from '../lib/schema';
 import { FileId } from './attachments';
 
@@ -14,7 +15,7 @@ export const StoredFile = record({
   number: count,
   /** The number of whoever sent it. */
   author: count,
-  /** Whose quota it counts against: the key of a person, or `guests`. */
+  /** The key of the account that sent it, or `guests`. It counts against that account's budget. */
   share: text,
   bytes: count,
   /** Of a small picture of it, which is one more piece after the others; 0: there is none. */
@@ -113,9 +114,7 @@ export class Files {
   }
 
   private charge(share: string, bytes: number): void {
-    const used = this.usedBy(share) + bytes;
     this.used += bytes;
-    if (used > 0) this.usedByShare.set(share, used);
-    else this.usedByShare.delete(share);
+    addCount(this.usedByShare, share, bytes);
   }
 }

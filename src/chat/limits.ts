@@ -19,8 +19,14 @@ export const MAX_GROUP_COMMANDS = 4096;
 export const PEOPLE_ROWS = 1000;
 /** How many people a session may watch. */
 export const MAX_WATCHED = 100;
+/** How many deleted lines may wait for the next erasure: of those that one person and their bots deleted, and in all. */
+export const MAX_UNERASED_OF_ONE = 2048;
+export const MAX_UNERASED = 65_536;
 /** Sessions in one `touch`. */
 export const MAX_TOUCH_SESSIONS = 4096;
+
+/** The protocol version that introduced shared budgets (ADR 48). Earlier rounds are applied by the rules of 0.2.0. */
+export const BUDGETS_VERSION = 18;
 
 const DAY_MS = 24 * 3600 * 1000;
 
@@ -52,7 +58,7 @@ export const CHAT_BOUNDS = {
   foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
-  /** How many people a member may have invited, whether they have joined or not. */
+  /** How many people a member may have invited, also through others, whether they have joined or not (budgets.ts). */
   invitedPerPerson: [0, 10_000_000],
   /** All people, including those who are invited or were removed. Operators can always add more. */
   people: [1, 10_000_000],
@@ -60,7 +66,7 @@ export const CHAT_BOUNDS = {
   sessionWindow: [2048, 65_536],
   /** How many outcomes the sessions of one person may keep together. Beyond that, the one that keeps most is ended. */
   outcomesPerPerson: [64, 10_000_000],
-  /** Bytes of one file; of all files of one person; and of all files. */
+  /** Bytes of one file; of all files of one person and their bots; and of all files. */
   fileBytes: [0, 2 ** 32],
   fileQuotaPerPerson: [0, 2 ** 38],
   fileQuota: [0, 2 ** 38],

@@ -15,7 +15,7 @@ export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ an
 /** Somebody holds a lock, or waits for it. */
 export const Claim = record({
   person: PersonKey,
-  /** Whose share it counts against (`ownerKeyOf`). */
+  /** Whose share it counts against (`payerOf`). */
   owner: PersonKey,
   id: ClaimId,
   /** The key of the room in which it was asked for; '' after that room has ended. */
@@ -62,6 +62,11 @@ export class Locks {
   /** Those with a claim of this person, or of one of their bots. */
   ofPerson(key: PersonKey): readonly Lock[] {
     return this.named(this.byPerson.get(key));
+  }
+
+  /** How many locks this account holds itself. */
+  heldBy(key: PersonKey): number {
+    return [...(this.byPerson.get(key) ?? [])].filter((name) => this.table.get(name)?.claims[0]?.person === key).length;
   }
 
   ofRoom(key: string): readonly Lock[] {

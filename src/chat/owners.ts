@@ -2,18 +2,24 @@
  * Whoever has the token of a bot reads what it reads. So a bot with a token is in a private room only while its owner is in it, too, or is an
  * operator of the cluster. A hook reads nothing. It stays when its owner leaves, so that no alert is lost.
  */
-import type { Application } from './apply';
-import { endMembership, isBot, type Person } from './people';
+import { pushTo } from '../lib/multimap';
+import type { Application, Author } from './apply';
+import { type PersonKey, withoutCommand } from './ids';
+import type { Happening } from './kinds';
+import { type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Room } from './rooms';
 import type { ChatState } from './state';
+import { mayOwnerRead, mayRead } from './visibility';
 
 /** For how many bots one command adds an event. The others leave without one. */
 export const MAX_TOLD_BOTS = 512;
+/** How many rooms one command tells that bots have stopped, and how many bots it describes in each. */
+const MAX_ANNOUNCED_ROOMS = 1024;
+const MAX_ANNOUNCED_BOTS = 4;
 
 /** Whether this bot would let its owner read a private room that they may not enter. */
-export function isStray(state: ChatState, { role, devices, inviter }: Person, { key, rules }: Room): boolean {
-  if (role !== 'bot' || devices.length === 0 || !rules.includes('invite-only')) return false;
-  return !state.isOperator(inviter) && !state.people.get(inviter)?.rooms.has(key);
+export function isStray(state: ChatState, bot: Person, room: Room): boolean {
+  return bot.role === 'bot' && bot.devices.length > 0 && !mayOwnerRead(state, bot, room);
 }
 
 /** To be called when a room becomes private, somebody leaves it, or the owner of a bot in it changes or loses their role. */
@@ -23,37 +29,99 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
   removeBots(application, closed, (bot, room) => isStray(state, bot, room));
 }
 
+/**
+ * A bot without a token stays in its rooms, so that an admin can take it over. Its owner must not replay what happened there
+ * meanwhile. So when it gets a token again, it forgets its past in all rooms that its owner cannot read.
+ */
+export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
+  if (!state.isOperator(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));
+}
+
 /** Somebody who is kicked takes their bots and hooks along. */
 export function removeBotsOf(application: Application, owner: Person, { key }: Room): void {
   removeBots(application, [key], ({ inviter }) => inviter === owner.key);
 }
 
-/** The keys of the rooms that somebody's bots are in. Sorted, so that a restored state has the same order. */
-export function roomsOfBots(state: ChatState, { key }: Person): readonly string[] {
-  const bots = Array.from(state.inviteesOf(key), (one) => state.people.get(one) as Person).filter(isBot);
-  return [...new Set(bots.flatMap(({ rooms }) => [...rooms.keys()]))].sort();
+/** Somebody's bots and webhooks that are not removed. Sorted, so that a restored state has the same order. */
+export function ownedBy(state: ChatState, owner: PersonKey): readonly Person[] {
+  const all = [...state.botsOf(owner)].sort().map((key) => state.people.get(key) as Person);
+  return all.filter((bot) => bot.state !== 'removed');
 }
 
-/** Goes through the members of each room once, however many leave. */
+/** Those of `ownedBy` that have a token. */
+export function workingBotsOf(state: ChatState, owner: PersonKey): readonly Person[] {
+  return ownedBy(state, owner).filter(({ devices }) => devices.length > 0);
+}
+
+/** The keys of the rooms that these people are in, sorted. */
+export function roomsOfAll(people: readonly Person[]): readonly string[] {
+  return [...new Set(people.flatMap(({ rooms }) => [...rooms.keys()]))].sort();
+}
+
+/**
+ * Posts one notice in each room of these bots and webhooks, which says that they have stopped working. Otherwise a room would take
+ * missing alerts for good news.
+ * @param why completes `The webhook pager has stopped working: …`
+ * @param only the key of the one room in which they have stopped; by default all
+ */
+export function announceStopped(
+  application: Application,
+  by: Author,
+  bots: readonly Person[],
+  why: (bot: Person) => string,
+  only?: string,
+): void {
+  const { state } = application;
+  if (state.isLegacy) return;
+  const byRoom = new Map<string, Person[]>();
+  for (const bot of bots) for (const room of bot.rooms.keys()) if (room === (only ?? room)) pushTo(byRoom, room, bot);
+  for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
+    const sentences = stopped
+      .slice(0, MAX_ANNOUNCED_BOTS)
+      .map((bot) => `The ${kindOfBot(bot)} ${bot.nick} has stopped working: ${why(bot)}.`);
+    if (stopped.length > sentences.length) sentences.push(`So have ${stopped.length - sentences.length} more.`);
+    const notice = { kind: 'notice', text: sentences.join('\n') } as const;
+    application.addEvent(state.editRoom(room), withoutCommand(by.nick, by.number), notice);
+  }
+}
+
+/** What people call a bot or a webhook. */
+export function kindOfBot({ role }: Pick<Person, 'role'>): 'bot' | 'webhook' {
+  return role === 'hook' ? 'webhook' : 'bot';
+}
+
 function removeBots(
   application: Application,
   rooms: readonly string[],
   mustLeave: (bot: Person, room: Room) => boolean,
 ): void {
+  const eventOf = ({ inviter }: Person) =>
+    ({ kind: 'leave', text: `its owner, ${application.state.nickOf(inviter)}, is not in this room` }) as const;
+  removeMembers(application, rooms, (one, room) => isBot(one) && mustLeave(one, room), eventOf, MAX_TOLD_BOTS);
+}
+
+/**
+ * Takes people out of rooms. It goes through the members of each room once, however many leave.
+ * @param maxEvents for how many of them an event is added. The others leave without one
+ */
+export function removeMembers(
+  application: Application,
+  rooms: readonly string[],
+  mustLeave: (member: Person, room: Room) => boolean,
+  eventOf: (member: Person) => Happening,
+  maxEvents: number,
+): void {
   const { state } = application;
-  let told = 0;
+  let events = 0;
   for (const key of rooms) {
     const room = state.editRoom(key);
-    const leaving = room.members
-      .map((one) => state.people.get(one) as Person)
-      .filter((one) => isBot(one) && mustLeave(one, room));
-    for (const bot of leaving) {
-      const text = `its owner, ${state.nickOf(bot.inviter)}, is not in this room`;
-      if (told < MAX_TOLD_BOTS) application.addAbout(room, bot, { kind: 'leave', text });
-      told += 1;
+    const leaving = room.members.map((one) => state.people.get(one) as Person).filter((one) => mustLeave(one, room));
+    for (const member of leaving) {
+      if (events < maxEvents) application.addAbout(room, member, eventOf(member));
+      events += 1;
     }
     // Each is in the audience of all these events, so its membership ends after the last one.
-    for (const bot of leaving) endMembership(state.editPerson(bot.key), key, state.position);
+    for (const member of leaving) endMembership(state.editPerson(member.key), key, state.position);
     if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
   }
 }

@@ -169,11 +169,6 @@ export function isBot({ role }: Pick<Person, 'role'>): boolean {
   return role === 'bot' || role === 'hook';
 }
 
-/** Whose share a person's locks and keys count against: for a bot its owner's, or else their own. */
-export function ownerKeyOf(person: Person): PersonKey {
-  return (isBot(person) && person.inviter) || person.key;
-}
-
 /** Whether the person was in the room at this position. */
 export function wasMember({ rooms, past }: Person, room: string, position: number): boolean {
   if (position >= (rooms.get(room) ?? ONGOING)) return true;

@@ -1,7 +1,7 @@
 /**
  * Snapshots of the chat. A snapshot is a list of chunks, which the caller packs one at a time while the service
- * continues: a head, then people, sessions, rooms, read markers, files, used keys, locks and subscribers in the order in which the state has
- * them, then an end.
+ * continues: a head, then people, sessions, rooms, read markers, files, used keys, locks, subscribers and own budgets in the order in which
+ * the state has them, then an end.
  */
 
 import { count, fromRow, listOf, type Of, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
@@ -30,6 +30,8 @@ const VALUE_BYTES = 8;
 
 /** How far one person has read in each room. */
 const MarkersOf = record({ key: PersonKey, markers: listOf(ReadMarker) });
+
+const OwnBudget = record({ key: PersonKey });
 
 /** All of the state that is no long list. */
 export const ChatFacts = record({
@@ -62,6 +64,7 @@ export interface ChatImage extends ChatFacts {
   readonly usedKeys: readonly UsedKey[];
   readonly locks: readonly Lock[];
   readonly subscribers: readonly Subscriber[];
+  readonly ownBudgets: readonly Of<typeof OwnBudget>[];
 }
 
 /** The lists of an image, in the order in which chunks have them. */
@@ -74,9 +77,12 @@ export const LISTS = {
   usedKeys: UsedKey,
   locks: Lock,
   subscribers: Subscriber,
+  ownBudgets: OwnBudget,
 } as const;
 const NAMES = Object.keys(LISTS) as readonly ListName[];
 type ListName = keyof typeof LISTS;
+/** How many lists 0.2.0 has. Later ones are not counted in the head while they are empty, so both versions write the same bytes. */
+const FIRST_LISTS = 8;
 
 /**
  * `[0, version, head, how many items each list has]`, then `[number, list, items]` for some items each, then
@@ -106,6 +112,7 @@ export class SnapshotWalk {
     this.chunks += 1;
     if (number === 0) {
       const counts = NAMES.map((name) => this.image[name].length);
+      while (counts.length > FIRST_LISTS && counts.at(-1) === 0) counts.pop();
       return [number, VERSION, toRow(ChatFacts, this.image), counts];
     }
     for (let name = NAMES[this.list]; name; name = NAMES[this.list]) {
@@ -153,7 +160,7 @@ type Items = { readonly [Name in ListName]: Of<(typeof LISTS)[Name]> };
 type Lists = { readonly [Name in ListName]: Items[Name][] };
 
 export function emptyLists(): Lists {
-  return { people: [], sessions: [], rooms: [], markers: [], files: [], usedKeys: [], locks: [], subscribers: [] };
+  return Object.fromEntries(NAMES.map((name) => [name, []])) as unknown as Lists;
 }
 
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
@@ -188,7 +195,7 @@ export class SnapshotReader {
   end(): ChatFacts {
     if (!this.head || !this.ended) throw new SchemaError('the snapshot has no end');
     for (const [at, name] of NAMES.entries()) {
-      const [found, expected] = [this.found[at], this.expected[at]];
+      const [found, expected] = [this.found[at], this.expected[at] ?? 0];
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
     }
     this.consistency.end();
@@ -277,6 +284,11 @@ class Consistency {
     this.once('subscriber', person);
     if (!this.isPerson(person)) throw new SchemaError('a subscription belongs to nobody');
     for (const { number } of subscriptions) this.once('subscription', String(number));
+  }
+
+  ownBudgets({ key }: Items['ownBudgets']): void {
+    this.once('budget', key);
+    if (!this.isPerson(key)) throw new SchemaError('a budget belongs to nobody');
   }
 
   end(): void {

@@ -4,7 +4,7 @@
  */
 
 import { invariant } from '../lib/assert';
-import { addTo, removeFrom } from '../lib/multimap';
+import { addCount, addTo, removeFrom } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { type AccessRules, OPEN_TO_ALL } from './access';
 import { applyBatch } from './apply';
@@ -19,7 +19,7 @@ import { Files, type StoredFile } from './files';
 import { isOverdue } from './forgetting';
 import type { PersonKey, SessionId } from './ids';
 import { LINES } from './kinds';
-import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
+import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
 import { Claim, type Lock, Locks } from './locks';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from './names';
 import { Nicks } from './nicks';
@@ -36,7 +36,6 @@ import {
   PersonFacts,
   type Role,
   unusedPasswordKey,
-  wasMember,
 } from './people';
 import { Pushes } from './pushes';
 import { type ReadMarker, ReadMarkers } from './read-markers';
@@ -117,6 +116,9 @@ export class ChatState {
   private readonly linkTable = new Map<PersonKey, Set<PersonKey>>();
   /** Whom each person has invited. */
   private readonly inviteeTable = new Map<PersonKey, Set<PersonKey>>();
+  /** The bots and webhooks of each owner. */
+  private readonly botTable = new Map<PersonKey, Set<PersonKey>>();
+  private readonly ownBudgetTable = new Set<PersonKey>();
   private readonly numberTable = new Map<number, PersonKey>();
   /** The operators who have joined. */
   private readonly operatorTable = new Set<PersonKey>();
@@ -145,6 +147,8 @@ export class ChatState {
   readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable;
   /** By key, in the order of creation. */
   readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
+  /** The bots and webhooks that do not use their owner's budget. */
+  readonly ownBudgets: ReadonlySet<PersonKey> = this.ownBudgetTable;
 
   /** How many batches were applied here. */
   private edition = 0;
@@ -175,6 +179,7 @@ export class ChatState {
     this.access = image.access;
     for (const person of image.people) this.addPerson(person);
     for (const session of image.sessions) this.addSession(session);
+    for (const { key } of image.ownBudgets) this.ownBudgetTable.add(key);
     for (const id of image.ended) this.endedTable.add(id);
     const members = membersOf(image.people);
     for (const room of image.rooms) this.addRoom({ ...room, members: members.get(room.key) ?? [] });
@@ -211,6 +216,7 @@ export class ChatState {
       locks: [...this.locks.byName.values()],
       pushSender: this.pushes.sender,
       subscribers: [...this.pushes.byPerson.values()],
+      ownBudgets: Array.from(this.ownBudgetTable, (key) => ({ key })),
     };
   }
 
@@ -278,7 +284,7 @@ export class ChatState {
     this.nicks.add(person);
     for (const device of keysOf(person)) this.deviceTable.set(device, key);
     if (code !== '') this.setCode(added, code, person.codeUntil, codeBy);
-    if (inviter !== '') addTo(this.inviteeTable, inviter, key);
+    if (inviter !== '') addTo(this.indexByInviter(person), inviter, key);
     this.onRights(person);
     this.edited.people.push(added);
     return added;
@@ -298,7 +304,7 @@ export class ChatState {
     this.nicks.remove(person.nick);
     this.personTable.delete(key);
     this.numberTable.delete(person.number);
-    removeFrom(this.inviteeTable, person.inviter, key);
+    removeFrom(this.indexByInviter(person), person.inviter, key);
     this.markers.removeAll(key);
     this.pushes.end(key, () => true);
     this.unlimited = undefined;
@@ -327,9 +333,19 @@ export class ChatState {
   }
 
   setInviter(person: EditablePerson, inviter: PersonKey): void {
-    removeFrom(this.inviteeTable, person.inviter, person.key);
+    removeFrom(this.indexByInviter(person), person.inviter, person.key);
     person.inviter = inviter;
-    addTo(this.inviteeTable, inviter, person.key);
+    addTo(this.indexByInviter(person), inviter, person.key);
+  }
+
+  private indexByInviter(person: Person): Map<PersonKey, Set<PersonKey>> {
+    return isBot(person) ? this.botTable : this.inviteeTable;
+  }
+
+  setOwnBudget(bot: PersonKey, on: boolean): void {
+    if (on) this.ownBudgetTable.add(bot);
+    else this.ownBudgetTable.delete(bot);
+    this.edited.notes.push(`budget ${bot} ${on}`);
   }
 
   /** With their first device, somebody who was invited has joined. */
@@ -423,9 +439,16 @@ export class ChatState {
     this.edited.notes.push(...consumers.map(({ name, position }) => `consumer ${name} ${position}`));
   }
 
-  useKey(used: UsedKey): void {
-    this.usedKeys.add(used);
+  /** @see UsedKeys.add */
+  useKey(used: UsedKey, evictFrom: PersonKey | undefined): void {
+    this.usedKeys.add(used, evictFrom);
     this.edited.notes.push(`key ${used.key} ${this.usedKeys.size}`);
+  }
+
+  /** Forgets all idempotency keys of an account. */
+  dropKeysOf(key: PersonKey): void {
+    this.usedKeys.dropAll(key);
+    this.edited.notes.push(`keys ${this.usedKeys.size}`);
   }
 
   /** Adds or replaces a lock. One without claims ends. */
@@ -456,7 +479,7 @@ export class ChatState {
     const added = editableRoom(room, this.edition);
     this.roomTable.set(room.key, added);
     this.edited.rooms.push(added);
-    this.countFounded(room.founder, 1);
+    addCount(this.foundedTable, room.founder, 1);
     this.indexRoom(room);
     if (!isConversation(room.key)) return;
     addTo(this.numberedTable, conversationNumber(room.key), room.key);
@@ -475,7 +498,7 @@ export class ChatState {
     this.edited.notes.push(`no room ${key}`);
     this.dropFiles(this.files.inRoom(key));
     this.detachClaims(key);
-    this.countFounded(room.founder, -1);
+    addCount(this.foundedTable, room.founder, -1);
     this.unindexRoom(room);
     if (!isConversation(key)) return;
     removeFrom(this.numberedTable, conversationNumber(key), key);
@@ -570,13 +593,12 @@ export class ChatState {
     this.autoJoinTable.delete(room.key);
   }
 
-  private countFounded(founder: PersonKey, change: number): void {
-    const founded = this.foundedBy(founder) + change;
-    if (founded > 0) this.foundedTable.set(founder, founded);
-    else this.foundedTable.delete(founder);
-  }
-
   // ---- Queries ------------------------------------------------------------------------------------------------------
+
+  /** Whether rounds are still applied by the rules of 0.2.0, so that its servers and its journals give the same result (ADR 26). */
+  get isLegacy(): boolean {
+    return this.cluster.version < BUDGETS_VERSION;
+  }
 
   /** The person who has, or had, the device with this key; without one, the key names a person itself. */
   personOf(key: PersonKey): PersonKey {
@@ -605,6 +627,11 @@ export class ChatState {
   /** Whom a person has invited, in any order. */
   inviteesOf(inviter: PersonKey): ReadonlySet<PersonKey> {
     return this.inviteeTable.get(inviter) ?? new Set();
+  }
+
+  /** The bots and webhooks that a person owns, including removed ones, in any order. */
+  botsOf(owner: PersonKey): ReadonlySet<PersonKey> {
+    return this.botTable.get(owner) ?? new Set();
   }
 
   isHook(key: PersonKey): boolean {
@@ -662,14 +689,6 @@ export class ChatState {
     return false;
   }
 
-  /** Whether the person was in the room at this position, so that they may see the event there if that is still kept. */
-  wasMember(key: PersonKey, room: string, position: number): boolean {
-    if (position <= this.floorOf(room)) return false;
-    if (isConversation(room)) return conversationOf(room).includes(key);
-    const person = this.people.get(key);
-    return person !== undefined && wasMember(person, room, position);
-  }
-
   /** How many of the rooms and conversations that there are a person has founded. */
   foundedBy(person: PersonKey): number {
     return this.foundedTable.get(person) ?? 0;
@@ -688,17 +707,6 @@ export class ChatState {
     return [...present, ...past, ...always];
   }
 
-  /** The ranges of events after a position that the person may read: they were in the room, and the events are still kept. */
-  readableRanges(person: PersonKey, after: number): readonly Membership[] {
-    if (this.isHook(person)) return [];
-    return this.memberships(person).flatMap(({ room: key, from, to }) => {
-      const room = this.roomsByKey.get(key);
-      if (!room || to <= after || room.lastPosition <= after) return [];
-      const kept = Math.max(from, this.floorOf(key) + 1);
-      return kept <= Math.min(to, room.lastPosition) ? [{ room: key, from: kept, to }] : [];
-    });
-  }
-
   /** Nobody reads a room's events up to this position: they are deleted, or those of an earlier room with its name. */
   floorOf(key: string): number {
     const room = this.roomsByKey.get(key);
@@ -711,20 +719,6 @@ export class ChatState {
     if (!floor || position <= this.floorOf(room)) return false;
     // Other events have the index of the line before them.
     return LINES.has(kind) ? index > floor.index : index >= floor.index;
-  }
-
-  /**
-   * Everybody can read a room, unless it is invite-only: then only its members can. Only its people can read a conversation, and
-   * only operators the audit room. A bot reads only the rooms that it is in, and a hook none.
-   */
-  canRead(person: PersonKey, room: string): boolean {
-    if (room === AUDIT_ROOM) return this.isOperator(person);
-    if (isConversation(room)) return conversationOf(room).includes(person);
-    const found = this.roomsByKey.get(room);
-    if (found?.isDeleted) return false;
-    const reader = this.people.get(person);
-    if (!found?.rules.includes('invite-only') && !(reader && isBot(reader))) return true;
-    return reader !== undefined && reader.role !== 'hook' && reader.rooms.has(room);
   }
 
   /**

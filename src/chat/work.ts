@@ -18,17 +18,22 @@ const TARGET_BYTES = 256;
 const OUTCOME_BYTES = 64;
 /** So many bytes cost a person's rate as much as one command. */
 export const COMMAND_BYTES = 2048;
+/** What looking at one entry of a table counts. */
+const SCAN_BYTES = 16;
 /** So many people's fan-out fits into one round. */
 const SHARES = 64;
 
 export class Work {
   /** Of the round so far, bytes. */
   total = 0;
-  /** Each person's fan-out: the work of all events of a command but the first. Their rate pays for it afterwards. */
+  /** Each payer's fan-out: the work of all events of a command but the first. Their rate pays for it afterwards. */
   readonly fanOut = new Map<PersonKey, number>();
 
-  /** @param budget bytes */
-  constructor(private readonly budget: number) {}
+  /** @param budget bytes @param payerOf whose share of the round an account uses */
+  constructor(
+    private readonly budget: number,
+    private readonly payerOf: (account: PersonKey) => PersonKey,
+  ) {}
 
   get isSpent(): boolean {
     return this.total >= this.budget;
@@ -37,7 +42,7 @@ export class Work {
   /** Whether the round has room for one more command of this person. */
   admits(person: PersonKey): boolean {
     if (this.isSpent) return false;
-    return this.fanOut.size === 0 || SHARES * (this.fanOut.get(person) ?? 0) < this.budget;
+    return this.fanOut.size === 0 || SHARES * (this.fanOut.get(this.payerOf(person)) ?? 0) < this.budget;
   }
 
   addRun(run: EventRun): void {
@@ -61,8 +66,14 @@ export class Work {
     if (count > 0) this.owe(person, COMMAND_BYTES * count);
   }
 
+  /** Notes that a command had to look at so many entries of a table. */
+  chargeScan(person: PersonKey, entries: number): void {
+    if (entries > 0) this.owe(person, SCAN_BYTES * entries);
+  }
+
   private owe(person: PersonKey, bytes: number): void {
-    this.fanOut.set(person, (this.fanOut.get(person) ?? 0) + bytes);
+    const payer = this.payerOf(person);
+    this.fanOut.set(payer, (this.fanOut.get(payer) ?? 0) + bytes);
   }
 }
 

@@ -1,4 +1,4 @@
-/** Maps from a key to a set or a list of values. They keep no empty one. */
+/** Maps from a key to a set, a list or a count. They keep no empty one. */
 
 export function addTo<Key, Value>(map: Map<Key, Set<Value>>, key: Key, value: Value): void {
   map.set(key, (map.get(key) ?? new Set<Value>()).add(value));
@@ -11,4 +11,11 @@ export function pushTo<Key, Value>(map: Map<Key, Value[]>, key: Key, value: Valu
 export function removeFrom<Key, Value>(map: Map<Key, Set<Value>>, key: Key, value: Value): void {
   const values = map.get(key);
   if (values?.delete(value) && values.size === 0) map.delete(key);
+}
+
+/** @param change may be negative */
+export function addCount<Key>(map: Map<Key, number>, key: Key, change: number): void {
+  const count = (map.get(key) ?? 0) + change;
+  if (count > 0) map.set(key, count);
+  else map.delete(key);
 }

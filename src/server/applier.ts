@@ -20,6 +20,7 @@ import type { Bad } from '../wire/msgpack';
 import { type AttachedClient, address } from './clients/attached';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import type { PresenceNews } from './clients/presence-news';
+import { payerFor } from './clients/tree-rate';
 import type { Checkpoints } from './disk/checkpoints';
 import type { ServerParts } from './parts';
 import type { PushRequests } from './push/push-requests';
@@ -117,8 +118,9 @@ export class Applier {
 
   /** People pay for the fan-out of their commands. What was deferred is proposed again once they have. */
   private pay({ work, deferred }: Applied): void {
-    const { rateLimiter, pending, options } = this.parts;
-    for (const [person, bytes] of work.fanOut) rateLimiter.charge(person, bytes, options.clock.monotonicMs());
+    const { chat, rateLimiter, pending, options } = this.parts;
+    for (const [person, bytes] of work.fanOut)
+      rateLimiter.charge(payerFor(chat, person), bytes, options.clock.monotonicMs());
     for (const session of deferred) pending.defer(session);
   }
 

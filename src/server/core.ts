@@ -8,6 +8,7 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
+import { isExempt } from '../chat/budgets';
 import type { Rescue } from '../chat/commands';
 import type { Tip } from '../chat/epochs';
 import { auditedLines, refuseRescue } from '../chat/features/people';
@@ -35,6 +36,7 @@ import { Pending } from './clients/pending';
 import { PresenceNews } from './clients/presence-news';
 import { QuestionQueue } from './clients/question-queue';
 import { RateLimiter } from './clients/rate-limiter';
+import { payerFor } from './clients/tree-rate';
 import { TypingNews } from './clients/typing-news';
 import { Uploads } from './clients/uploads';
 import { Checkpoints } from './disk/checkpoints';
@@ -451,7 +453,7 @@ export class ServerCore {
     const payerOf = (id: string) => {
       const { chat } = this.parts;
       const person = chat.sessions.get(id)?.person ?? '';
-      return chat.isUnlimited(person) || maySend(chat, id) ? undefined : person;
+      return isExempt(chat, person) || maySend(chat, id) ? undefined : payerFor(chat, person);
     };
     return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.tellSlowed(session));
   }

@@ -18,7 +18,7 @@ import { failure, systemFailure } from './failures';
 import { StorageError, type StorageIdentity } from './storage';
 
 /** Raised when the layout of the folder changes, or of the values in the log. */
-export const FORMAT = 18;
+export const FORMAT = 19;
 /** Folders of every format from this one on open. One keeps its format until the log switches on what is new. */
 export const OLDEST_FORMAT = 18;
 

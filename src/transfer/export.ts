@@ -96,6 +96,7 @@ function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
       devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
+      ...(chat.ownBudgets.has(key) && { ownBudget: true }),
     };
   }
 }

@@ -65,6 +65,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
       .optional(),
     removedDevices: z.array(key).optional(),
     inviter: key.optional(),
+    ownBudget: z.boolean().optional(),
   }),
   z.strictObject({
     type: z.literal('room'),

@@ -1,5 +1,6 @@
 /** Conversations of three to eight, levels, and who will not read a mention. */
 
+import { mayRead } from '../../src/chat/visibility';
 import type { Command } from '../../src/chat/commands';
 import { levelRows } from '../../src/chat/features/attention';
 import { answerWords } from '../../src/chat/queries';
@@ -28,7 +29,7 @@ describe('a conversation of several', () => {
     ]);
     const people = [ALICE, BOB, CAROL, id(2)].map(keyFor);
     expect(people.map((one) => said[0]?.audiences[0]?.includes(one))).toEqual([true, true, true, false]);
-    expect(people.map((one) => restored(world.state).canRead(one, key))).toEqual([true, true, true, false]);
+    expect(people.map((one) => mayRead(restored(world.state), one, key))).toEqual([true, true, true, false]);
     expect(people.slice(0, 3).map((one) => world.state.nameFor(one, key))).toEqual([
       '@bob,carol',
       '@alice,carol',

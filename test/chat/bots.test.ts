@@ -1,4 +1,5 @@
 /** Bots and hooks: who may make them, what they may do and read, and what ends them. */
+import { mayRead, missedRanges } from '../../src/chat/visibility';
 import type { Command } from '../../src/chat/commands';
 import { AUDIT_ROOM } from '../../src/chat/names';
 import { MAX_TOLD_BOTS } from '../../src/chat/owners';
@@ -108,10 +109,10 @@ describe('a bot', () => {
     const { key } = named(world, 'robot');
     const readable = () =>
       [...world.state.roomsByKey.keys()]
-        .filter((room) => world.state.canRead(key, room))
+        .filter((room) => mayRead(world.state, key, room))
         .map((room) => world.state.nameFor(key, room));
     expect(readable()).toEqual(['lobby', '@bob']);
-    expect(world.state.canRead(key, AUDIT_ROOM)).toBe(false);
+    expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
     for (const what of ['names', 'rules', 'invited', 'absent'] as const)
       expect(ask(world.state, key, what, 'garden')).toBeUndefined();
     expect([ask(world.state, key, 'rooms', 'garden'), ask(world.state, key, 'similar', 'gardn')]).toEqual([[], []]);
@@ -203,7 +204,7 @@ describe('a bot', () => {
     });
     world.open(NEXT, '', { code: code('back') });
     expect(verdicts(world.does(NEXT, renew('robot', 'again')))).toEqual(['ok']);
-    expect(world.state.canRead(named(world, 'robot').key, 'lobby')).toBe(false);
+    expect(mayRead(world.state, named(world, 'robot').key, 'lobby')).toBe(false);
   });
 });
 
@@ -253,7 +254,7 @@ describe('a hook', () => {
   test('reads nothing, and nobody can write to it', () => {
     const world = scene();
     const { key } = named(world, 'alerts');
-    expect([world.state.canRead(key, 'lobby'), world.state.readableRanges(key, 0)]).toEqual([false, []]);
+    expect([mayRead(world.state, key, 'lobby'), missedRanges(world.state, key, 0)]).toEqual([false, []]);
     expect(verdicts(world.does(BOB, direct('alerts'), direct('carol,alerts')))).toEqual([
       'no-such-nick',
       'no-such-nick',

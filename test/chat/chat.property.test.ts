@@ -1,5 +1,6 @@
 /** Random logs, with repeated commands, gaps, reconnects and jumps in time. */
 
+import { isReplayed } from './queries';
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import { GUEST_MS } from '../../src/chat/forgetting';
@@ -308,7 +309,7 @@ test('a client that resumes gets the events that it would have received', () => 
           const now = state.roomsByKey.get(of);
           const isKept = position > (now?.since ?? 0) && (!now?.isDeleted || kind === 'room-deleted');
           const heard = isKept && (audiences[at] ?? []).includes(person);
-          expect([position, person, state.wasMember(person, of, position)]).toEqual([position, person, heard]);
+          expect([position, person, isReplayed(state, person, of, position)]).toEqual([position, person, heard]);
         });
       }
     }),

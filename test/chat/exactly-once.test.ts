@@ -1,4 +1,5 @@
 /** Idempotency keys and consumers: a command counts once, whichever session sends it. */
+import { missedRanges } from '../../src/chat/visibility';
 import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../src/chat/commands';
 import {
   MANY_KEYS,
@@ -205,7 +206,7 @@ describe('a consumer', () => {
     world.does(COPY, { type: 'close' });
     world.does(BOB, { type: 'leave', room: 'lobby', text: '' }, { type: 'close' });
     world.open(BOB, 'bob');
-    expect(world.state.readableRanges(keyFor(BOB), 2)).toEqual([{ room: 'lobby', from: 2, to: 5 }]);
+    expect(missedRanges(world.state, keyFor(BOB), 2)).toEqual([{ room: 'lobby', from: 2, to: 5 }]);
   });
 
   test('each answer is paid for like a command', () => {

@@ -1,5 +1,6 @@
 /** What is left of a guest who was forgotten. */
 
+import { missedRanges } from '../../src/chat/visibility';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { GUEST_MS, MAX_ORPHANED } from '../../src/chat/forgetting';
@@ -49,7 +50,7 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
 
   world.open(GUEST, 'gus', { guest });
   const now = state.personOf(keyFor(GUEST));
-  expect([state.conversations(now), state.readableRanges(now, 0)]).toEqual([[], []]);
+  expect([state.conversations(now), missedRanges(state, now, 0)]).toEqual([[], []]);
   expect(verdicts(world.join(GUEST, room))).toEqual(['invite-only']);
   // Bob can still read what was written to him.
   expect(ask(state, keyFor(BOB), 'conversations')).toEqual([{ name: `@${state.nickOf(before)}`, lines: 1 }]);

@@ -1,5 +1,6 @@
 /** Who has a nick, who may connect, and what operators can do. */
 
+import { mayRead } from '../../src/chat/visibility';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
@@ -303,7 +304,7 @@ describe('operators', () => {
     const { state } = world;
     const [alice, bob] = [keyFor(ALICE), keyFor(BOB)];
     expect(state.resolveRoom(alice, AUDIT)).toBe(AUDIT);
-    expect([state.canRead(alice, AUDIT), state.canRead(bob, AUDIT)]).toEqual([true, false]);
+    expect([mayRead(state, alice, AUDIT), mayRead(state, bob, AUDIT)]).toEqual([true, false]);
     expect(listRooms(state, bob).map(({ name }) => name)).toEqual(['lobby']);
     expect(verdicts(world.join(BOB, AUDIT))).toEqual(['bad-room']);
   });

@@ -1,5 +1,6 @@
 /** Asks a state what clients can ask. */
 
+import { missedRanges } from '../../src/chat/visibility';
 import { invitedTo } from '../../src/chat/checks';
 import type { PersonKey } from '../../src/chat/ids';
 import { answerQuery, answerWords, type QueryKind, type RowOf } from '../../src/chat/queries';
@@ -26,3 +27,7 @@ export const listInvited = (state: ChatState, room: string) =>
   invitedTo(state, state.roomsByKey.get(room) as Room).map((key) => ({ name: state.nickOf(key) }));
 export const listRooms = (state: ChatState, person: PersonKey, name = '') => ask(state, person, 'rooms', name) ?? [];
 export const listDevices = (state: ChatState, person: PersonKey) => ask(state, person, 'devices') ?? [];
+
+/** Whether a client of this person that catches up gets the event at this position. */
+export const isReplayed = (state: ChatState, person: PersonKey, room: string, position: number) =>
+  missedRanges(state, person, position - 1).some((range) => range.room === room && range.from <= position);

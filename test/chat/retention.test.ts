@@ -1,3 +1,5 @@
+import { isReplayed } from './queries';
+import { missedRanges } from '../../src/chat/visibility';
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import type { ChatEvent } from '../../src/chat/events';
@@ -296,14 +298,14 @@ test('nobody can read deleted events', () => {
   const { floor, lastPosition } = roomOf(world);
   expect(floor.position).toBeGreaterThan(0);
   const bob = keyFor(BOB);
-  expect(world.state.wasMember(bob, 'lobby', floor.position)).toBe(false);
-  expect(world.state.wasMember(bob, 'lobby', floor.position + 1)).toBe(true);
-  const [place] = world.state.readableRanges(bob, 0);
+  expect(isReplayed(world.state, bob, 'lobby', floor.position)).toBe(false);
+  expect(isReplayed(world.state, bob, 'lobby', floor.position + 1)).toBe(true);
+  const [place] = missedRanges(world.state, bob, 0);
   expect(place).toEqual({ room: 'lobby', from: floor.position + 1, to: Number.MAX_SAFE_INTEGER });
-  expect(world.state.readableRanges(bob, lastPosition).map(({ room }) => room)).toEqual(['garden']);
+  expect(missedRanges(world.state, bob, lastPosition).map(({ room }) => room)).toEqual(['garden']);
   world.does(ALICE, retain('lobby', { ageMs: 1 }));
   world.sweep(2);
-  expect(world.state.readableRanges(bob, 0).map(({ room }) => room)).toEqual(['garden']);
+  expect(missedRanges(world.state, bob, 0).map(({ room }) => room)).toEqual(['garden']);
 });
 
 describe('readable ranges', () => {
@@ -314,15 +316,15 @@ describe('readable ranges', () => {
     world.does(ALICE, say('lobby', 'unheard'), { type: 'direct', nick: 'bob', text: 'x', kind: 'message' });
     world.join(BOB, 'garden');
     const [bob, conversation] = [keyFor(BOB), conversationKey(keyFor(ALICE), keyFor(BOB))];
-    const all = world.state.readableRanges(bob, 0);
+    const all = missedRanges(world.state, bob, 0);
     expect(all.map(({ room, to }) => [room, to])).toEqual([
       ['garden', Number.MAX_SAFE_INTEGER],
       ['lobby', left],
       [conversation, Number.MAX_SAFE_INTEGER],
     ]);
-    expect(world.state.readableRanges(bob, left).map(({ room }) => room)).toEqual(['garden', conversation]);
-    expect(world.state.readableRanges(bob, world.state.position)).toEqual([]);
-    expect(world.state.readableRanges(keyFor(id(77)), 0)).toEqual([]);
+    expect(missedRanges(world.state, bob, left).map(({ room }) => room)).toEqual(['garden', conversation]);
+    expect(missedRanges(world.state, bob, world.state.position)).toEqual([]);
+    expect(missedRanges(world.state, keyFor(id(77)), 0)).toEqual([]);
   });
 });
 

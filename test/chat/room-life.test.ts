@@ -1,4 +1,5 @@
 /** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
+import { mayRead, missedRanges } from '../../src/chat/visibility';
 import type { Command } from '../../src/chat/commands';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomRule } from '../../src/chat/rooms';
 import { keyFor } from '../people';
@@ -101,7 +102,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
   ];
   expect(verdicts(world.does(ALICE, ...posts))).toEqual(posts.map(() => 'archived'));
   const lists = () => (['rooms', 'archived'] as const).map((what) => namesOf(ask(world.state, keyFor(BOB), what)));
-  expect([lists(), world.state.canRead(keyFor(CAROL), 'lobby')]).toEqual([[[], ['lobby']], true]);
+  expect([lists(), mayRead(world.state, keyFor(CAROL), 'lobby')]).toEqual([[[], ['lobby']], true]);
   world.open(CAROL, 'carol');
   expect(verdicts(world.join(CAROL, 'lobby'))).toEqual(['ok']);
   world.does(ALICE, rule('lobby', 'archived', false));
@@ -134,10 +135,10 @@ describe('a deleted room', () => {
     expect([audiences[0], audited(world)]).toEqual([[ALICE, BOB].map(keyFor), ['alice deleted #lobby with 1 line']]);
     const left = world.history.filter((event) => event.room === 'lobby' && state.keeps(event));
     expect(left.map(({ kind }) => kind)).toEqual(['room-deleted']);
-    expect(state.readableRanges(keyFor(BOB), 0)).toEqual([
+    expect(missedRanges(state, keyFor(BOB), 0)).toEqual([
       { room: 'lobby', from: left[0]?.position, to: left[0]?.position },
     ]);
-    expect([state.canRead(keyFor(ALICE), 'lobby'), listRooms(state, keyFor(ALICE))]).toEqual([false, []]);
+    expect([mayRead(state, keyFor(ALICE), 'lobby'), listRooms(state, keyFor(ALICE))]).toEqual([false, []]);
     expect(state.roomsByKey.get('lobby')?.topic).toBe('');
     expect(verdicts(world.does(BOB, say('lobby', 'x'), join('lobby', false)))).toEqual(['not-in-room', 'no-such-room']);
   });

@@ -1,4 +1,5 @@
 /** What operators of a room may do there, and others may not. */
+import { mayRead, missedRanges } from '../../src/chat/visibility';
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
@@ -104,7 +105,7 @@ test('a private room lets in only whoever was there or is invited, and hides its
   const seenBy = (session: string) => {
     const key = keyFor(session);
     const rooms = ask(world.state, key, 'whois', 'alice')?.[0]?.rooms.join();
-    return [listRooms(world.state, key).length, rooms, world.state.canRead(key, 'lobby')];
+    return [listRooms(world.state, key).length, rooms, mayRead(world.state, key, 'lobby')];
   };
   expect(verdicts(world.does(BOB, isPrivate(true)))).toEqual(['not-operator']);
   expect(told(world.does(ALICE, isPrivate(true), isPrivate(true)))).toEqual(['rule lobby alice: invite-only']);
@@ -176,8 +177,8 @@ describe('a private room', () => {
           const listed = listMembers(state, 'lobby').map(({ name }) => name);
           for (const key of isClosed() ? people.map(keyFor) : []) {
             const isListed = listed.includes(state.nickOf(key));
-            const isFollowed = state.readableRanges(key, 0).some(({ room, to }) => room === 'lobby' && to === ONGOING);
-            const ways = [state.canRead(key, 'lobby'), listRooms(state, key, 'lobby').length > 0, isFollowed];
+            const isFollowed = missedRanges(state, key, 0).some(({ room, to }) => room === 'lobby' && to === ONGOING);
+            const ways = [mayRead(state, key, 'lobby'), listRooms(state, key, 'lobby').length > 0, isFollowed];
             expect(ways).toEqual([isListed, isListed, isListed]);
           }
         }

@@ -1,3 +1,5 @@
+import { isReplayed } from './queries';
+import { mayRead } from '../../src/chat/visibility';
 import type { Command } from '../../src/chat/commands';
 import { keyFor } from '../people';
 import { ask, askInWords, listMembers, listRooms } from './queries';
@@ -172,8 +174,8 @@ describe('a conversation', () => {
     const people = [ALICE, BOB, id(1)].map(keyFor);
     const [alice = '', bob = '', carol = ''] = people;
     expect(first.audiences).toEqual([[alice, bob]]);
-    expect(people.map((key) => world.state.canRead(key, room as string))).toEqual([true, true, false]);
-    expect(people.map((key) => world.state.wasMember(key, room as string, 3))).toEqual([true, true, false]);
+    expect(people.map((key) => mayRead(world.state, key, room as string))).toEqual([true, true, false]);
+    expect(people.map((key) => isReplayed(world.state, key, room as string, 3))).toEqual([true, true, false]);
     expect(world.state.resolveRoom(alice, '@bob')).toBe(room);
     expect(world.state.resolveRoom(bob, '@Alice')).toBe(room);
     expect(world.state.resolveRoom(carol, '@bob')).toBeUndefined();

@@ -1,3 +1,5 @@
+import { isReplayed } from './queries';
+import { missedRanges } from '../../src/chat/visibility';
 import fc from 'fast-check';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
@@ -128,7 +130,7 @@ test('the readable ranges after a position are those where the person was a memb
       const batches = batchesOf(log);
       const events = batches.flatMap((batch, round) => eventsOf(state.apply(round, batch).runs));
       for (const who of state.people.keys()) {
-        const places = state.readableRanges(who, after);
+        const places = missedRanges(state, who, after);
         const read = events.filter(({ room, position }) =>
           places.some(
             (place) => place.room === room && position > after && position >= place.from && position <= place.to,
@@ -140,7 +142,7 @@ test('the readable ranges after a position are those where the person was a memb
             position > after &&
             state.roomsByKey.has(room) &&
             !state.isHook(who) &&
-            state.wasMember(who, room, position),
+            isReplayed(state, who, room, position),
         );
         expect(read).toEqual(missed);
         for (const place of places) {

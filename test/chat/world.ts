@@ -1,5 +1,6 @@
 /** A chat state for tests. Each call applies one round and returns its results. */
 
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, type Seen, toGroupCommands } from '../../src/chat/commands';
 import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
@@ -82,9 +83,10 @@ export class World {
   /** A client whose session has ended opens another one. Tests go on calling it by the id of the first. */
   private readonly successors = new Map<SessionId, SessionId>();
 
-  constructor(limits: Partial<ChatLimits> = {}) {
+  /** @param version of the protocol whose rules apply */
+  constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
     this.state = new ChatState();
-    this.apply({ type: 'birth', id: id(0xfff) }, { type: 'limits', limits: { ...LIMITS, ...limits } });
+    this.apply({ type: 'birth', id: id(0xfff) }, { type: 'version', version }, { type: 'limits', limits: { ...LIMITS, ...limits } });
   }
 
   /** Alice and Bob, both in the lobby. */

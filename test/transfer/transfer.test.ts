@@ -1,3 +1,4 @@
+import { mayRead } from '../../src/chat/visibility';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
@@ -56,7 +57,7 @@ describe('JSON Lines', () => {
     ]);
     expect(told).toEqual([]);
     expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
-    expect(chat.canRead(keyFor(id(4)), 'secret')).toBe(false);
+    expect(mayRead(chat, keyFor(id(4)), 'secret')).toBe(false);
     expect([...chat.people.values()].map(({ nick, role, state, muted }) => [nick, role, state, muted])).toEqual([
       ['alice', 'operator', 'active', ''],
       ['robert', 'member', 'active', 'alice: loud'],
@@ -141,7 +142,7 @@ describe('JSON Lines', () => {
     expect(told).toEqual([]);
     const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;
     expect(chat.nickOf(chat.personOf(phone.key))).toBe('bob');
-    expect([chat.canRead(chat.personOf(laptop.key), 'staff'), chat.canRead(me.key, 'staff')]).toEqual([true, false]);
+    expect([mayRead(chat, chat.personOf(laptop.key), 'staff'), mayRead(chat, me.key, 'staff')]).toEqual([true, false]);
   });
 
   test('an event finds its line, though files are merged and a long text becomes several lines', async () => {

@@ -1,4 +1,5 @@
 /** Who is here, and who is away. That is no event of a room: servers tell it as news (server/clients/presence-news.ts). */
+
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
 import { refuseMuted } from '../checks';
@@ -8,6 +9,7 @@ import { MAX_NAME_UNITS } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { excerpt, refuseNote, withReason } from '../text';
+import { mayRead } from '../visibility';
 import { PERSON_ROW, personRow, personWords } from './membership';
 
 /** With an empty text the person is back. */
@@ -42,7 +44,7 @@ const whois = query(
       if (!person) return `nobody is called ${excerpt(name)}`;
       if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
       const { key } = person;
-      const rooms = [...person.rooms.keys()].filter((room) => state.canRead(asker, room));
+      const rooms = [...person.rooms.keys()].filter((room) => mayRead(state, asker, room));
       const runs = rooms.filter((room) => state.roomsByKey.get(room)?.operators.includes(key));
       return [
         {

@@ -3,20 +3,23 @@
  * only the rooms that it was let into. A hook only posts into its one room, and reads nothing.
  */
 import { counted } from '../../lib/format';
-import { count, flag, listOf, text, withDefault } from '../../lib/schema';
+import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
-import { mayRun, notInRoom, refuseCode, refuseMuted, requireOperator, roomOf } from '../checks';
+import { mayRun, notInRoom, refuseBotMembership, refuseCode, refuseMuted, requireOperator, roomOf } from '../checks';
 import type { Refusal } from '../events';
-import { command, feature, internal, listed, query, type Result } from '../feature';
+import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
 import { madeUpKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
 import { nickName } from '../names';
-import { refuseNick } from '../nicks';
-import { removeStrayBots } from '../owners';
+import { findPerson, noSuchPerson, refuseNick } from '../nicks';
+import { announceStopped, forgetHiddenPast, kindOfBot, ownedBy, removeStrayBots } from '../owners';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
-import { refuseOneMore } from './invitations';
+import { mayRead } from '../visibility';
+import { refuseBotName, refuseOneMore } from './invitations';
+import { type Done, operatorCommand } from './moderation';
 import { lockOut, remove } from './people';
 
 /** How many earlier tokens of a bot the state remembers. */
@@ -39,7 +42,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
     const isRoomWanted = !renew && (name !== '' || role === 'hook');
     const refusal =
       refuseOwner(state, owner) ??
-      (renew ? refuseRenewal(own, role, nick) : refuseNew(state, owner, own, nick)) ??
+      (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : notInRoom(name)) : undefined) ??
       // An import keeps the keys of people, and counts rounds anew.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
@@ -54,13 +57,62 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
 }
 
 /** Whoever has the token can act as the bot, so whoever makes the token becomes its owner. */
-function giveToken({ application, state, person: owner }: Request, bot: EditablePerson, code: string): void {
+function giveToken({ application, state, person: owner, author }: Request, bot: EditablePerson, code: string): void {
+  const hadToken = bot.devices.length > 0;
+  if (hadToken && bot.inviter !== owner.key)
+    announceStopped(
+      application,
+      author,
+      [bot],
+      () => `${owner.nick} renewed it, and its sender needs the new ${secretOf(bot)}`,
+    );
   lockOut(application, bot, { code: 'device-removed', message: `${owner.nick} has given ${bot.nick} a new token` });
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
   // An owner who was removed and recovered may not be back in all rooms.
   removeStrayBots(application, bot.rooms.keys());
+  if (!hadToken && !state.isLegacy) forgetHiddenPast(state, bot);
+}
+
+function secretOf({ role }: Person): string {
+  return role === 'hook' ? 'URL' : 'token';
+}
+
+/** An admin becomes its owner, and its URL or token stays the same. One that ended with its owner's devices works again. */
+const takeOver = operatorCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
+  const found = findBot(state, nick);
+  if (!('key' in found)) return found;
+  const bot = state.editPerson(found.key);
+  if (bot.devices.length === 0) {
+    const key = bot.revoked.at(-1);
+    if (key === undefined)
+      return {
+        code: 'no-such-device',
+        message: `${bot.nick} has never had a ${secretOf(bot)} here; /${bot.role} renew gives it one`,
+      };
+    state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
+  }
+  state.setInviter(bot, person.key);
+  return `took over the ${kindOfBot(bot)} ${bot.nick}`;
+});
+
+/** With `own`, a bot or webhook has the rates and quotas of one person for itself. Without, it shares those of its owner. */
+const setBudget = operatorCommand(
+  'set-bot-budget',
+  { nick: text, own: withDefault(flag, true) },
+  ({ state }, { nick, own }): Done => {
+    const bot = findBot(state, nick);
+    if (!('key' in bot)) return bot;
+    state.setOwnBudget(bot.key, own);
+    return `gave the ${kindOfBot(bot)} ${bot.nick} ${own ? 'a budget of its own' : 'the budget of its owner'}`;
+  },
+);
+
+function findBot(state: ChatState, nick: string): Person | Refusal {
+  const found = findPerson(state, nick);
+  if (found && isBot(found) && found.state !== 'removed') return found;
+  return { code: 'no-such-person', message: `there is no bot or webhook ${excerpt(nick)}; /bot and /hook list them` };
 }
 
 /** Its token stops working, and it leaves its rooms. Its lines stay. */
@@ -77,8 +129,10 @@ function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
   return refuseMuted(state, owner.key);
 }
 
-function refuseNew(state: ChatState, owner: Person, own: Person | undefined, nick: string): Refusal | undefined {
-  return own?.state === 'removed' ? undefined : (refuseNick(state, nick, '') ?? refuseOneMore(state, owner));
+function refuseNew(request: Request, own: Person | undefined, nick: string): Refusal | undefined {
+  const { state, person } = request;
+  if (own?.state === 'removed') return state.isLegacy ? undefined : refuseOneMore(request);
+  return refuseNick(state, nick, '') ?? refuseOneMore(request) ?? refuseBotName(state, person);
 }
 
 function refuseRenewal(own: Person | undefined, role: string, nick: string): Refusal | undefined {
@@ -86,7 +140,11 @@ function refuseRenewal(own: Person | undefined, role: string, nick: string): Ref
 }
 
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {
-  return room.rules.includes('invite-only') ? requireOperator(state, room, key, 'let bots and hooks in') : undefined;
+  const isPrivate = room.rules.includes('invite-only');
+  return (
+    (isPrivate ? requireOperator(state, room, key, 'let bots and hooks in') : undefined) ??
+    refuseBotMembership(state, key)
+  );
 }
 
 function notYours(what: string, nick: string): Refusal {
@@ -107,44 +165,94 @@ const BOT_ROW = {
   lastUse: count,
 };
 
+type BotRow = ValuesOf<typeof BOT_ROW>;
+
+function botRow({ state, person }: Asking, { key, nick: name, inviter, rooms, devices: [token] }: Person): BotRow {
+  const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => mayRead(state, person, room));
+  return {
+    name,
+    owner: inviter && state.nickOf(inviter),
+    rooms: named.map((room) => state.nameOf(room)),
+    moreRooms: rooms.size - named.length,
+    hasToken: token !== undefined,
+    online: state.isOnline(key),
+    lastUse: token?.lastUse ?? 0,
+  };
+}
+
+/** The rooms of a row, as `#lobby, #ops, 3 other rooms`. */
+export function formatRooms({ rooms, moreRooms }: BotRow, separator = ', '): string {
+  const all = [...rooms.map((room) => `#${room}`), ...(moreRooms > 0 ? [counted(moreRooms, 'other room')] : [])];
+  return all.join(separator) || 'no room';
+}
+
+function formatUse({ hasToken, online, lastUse }: BotRow, dateOf: DateOf): string {
+  if (!hasToken) return 'needs a new token';
+  return online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`;
+}
+
+const byAge = (a: Person, b: Person) => a.number - b.number;
+
 /** One's own; for operators, all. */
 function list<const What extends string>(what: What, role: 'bot' | 'hook') {
   return query(what, BOT_ROW, {
-    answer: ({ state, person, limit }) =>
-      [...(state.isOperator(person) ? state.people.keys() : state.inviteesOf(person))]
-        .flatMap((key) => state.people.get(key) ?? [])
+    answer: (asking) => {
+      const { state, person, limit } = asking;
+      return (state.isOperator(person) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
-        .sort((a, b) => a.number - b.number)
+        .sort(byAge)
         .slice(0, limit)
-        .map(({ key, nick: name, inviter, rooms, devices: [token] }) => {
-          const named = [...rooms.keys()].slice(0, NAMED_ROOMS).filter((room) => state.canRead(person, room));
-          return {
-            name,
-            owner: inviter && state.nickOf(inviter),
-            rooms: named.map((room) => state.nameOf(room)),
-            moreRooms: rooms.size - named.length,
-            hasToken: token !== undefined,
-            online: state.isOnline(key),
-            lastUse: token?.lastUse ?? 0,
-          };
-        }),
+        .map((bot) => botRow(asking, bot));
+    },
     scans: ({ state, person }) => (state.isOperator(person) ? state.people.size : 0),
     words: (rows, _, dateOf) =>
       listed(
         what,
-        rows.map(({ name, owner, rooms, moreRooms, hasToken, online, lastUse }) => {
-          const use = online ? 'in use now' : lastUse === 0 ? 'never used' : `last used ${dateOf(lastUse)}`;
-          const where = [
-            ...rooms.map((room) => `#${room}`),
-            ...(moreRooms > 0 ? [counted(moreRooms, 'other room')] : []),
-          ];
-          return `${name}: in ${where.join(' ') || 'no room'}, owned by ${owner || 'nobody'}, ${hasToken ? use : 'needs a new token'}`;
-        }),
+        rows.map(
+          (row) =>
+            `${row.name}: in ${formatRooms(row, ' ')}, owned by ${row.owner || 'nobody'}, ${formatUse(row, dateOf)}`,
+        ),
       ),
   });
 }
 
+/** The bots and webhooks of the person with this nick, the oldest first. Only admins may name somebody else. */
+const owned = query(
+  'owned-bots',
+  { ...BOT_ROW, role: oneOf(['bot', 'hook']), ownBudget: flag },
+  {
+    answer: (asking) => {
+      const { state, person, name, limit } = asking;
+      const owner = name === '' ? state.people.get(person) : findPerson(state, name);
+      if (owner?.key !== person && !state.isOperator(person)) return 'only admins may list the bots of somebody else';
+      if (!owner) return noSuchPerson(name).message;
+      return ownedBy(state, owner.key)
+        .toSorted(byAge)
+        .slice(0, limit)
+        .map((bot) => ({
+          ...botRow(asking, bot),
+          role: bot.role as 'bot' | 'hook',
+          ownBudget: state.ownBudgets.has(bot.key),
+        }));
+    },
+    words: (rows, name, dateOf) =>
+      listed(
+        `webhooks and bots of ${name || 'yours'}`,
+        rows.map(
+          (row) =>
+            `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,
+        ),
+      ),
+  },
+);
+
 export const bots = feature({
-  commands: [internal(add('add-bot', 'bot')), internal(add('add-hook', 'hook')), removeBot],
-  queries: [list('bots', 'bot'), list('hooks', 'hook')],
+  commands: [
+    internal(add('add-bot', 'bot')),
+    internal(add('add-hook', 'hook')),
+    removeBot,
+    since(BUDGETS_VERSION, takeOver),
+    since(BUDGETS_VERSION, setBudget),
+  ],
+  queries: [list('bots', 'bot'), list('hooks', 'hook'), owned],
 });

@@ -1,13 +1,18 @@
 /** What happens to a line after it was posted: it is answered, edited or deleted (ADR 37). */
+
 import { count, text } from '../../lib/schema';
 import type { Request } from '../apply';
+import { accountsOf, totalOf, treeHasTooMuch } from '../budgets';
 import { lineIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
 import type { CheckedLine } from '../commands';
+import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import type { Refusal } from '../events';
 import { aboutLine, command, event, feature, type Happened, line, type Result } from '../feature';
+import type { PersonKey } from '../ids';
 import { AUDIT_ROOM, isConversation } from '../names';
 import type { Room } from '../rooms';
 import { excerpt, refuseText } from '../text';
+import { mayRead } from '../visibility';
 
 /** Of how many replies a line knows: the latest. */
 const MAX_REPLIES = 256;
@@ -35,7 +40,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
 const deleteLine = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
   const { state, person } = request;
   const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
-  if (!room || !state.canRead(person.key, room.key)) return notInRoom(name);
+  if (!room || !mayRead(state, person.key, room.key)) return notInRoom(name);
   const found = checkedLine(request, room, name, index);
   if ('code' in found) return found;
   if (found.author !== person.number) {
@@ -43,7 +48,7 @@ const deleteLine = command('delete', { room: text, index: count }, (request, { r
     const refusal = requireOwner(state, room, person.key, "delete other people's lines");
     if (refusal) return refusal;
   }
-  if (!state.unerased.hasRoomFor(person.number)) {
+  if (!hasRoomToDelete(request)) {
     return { code: 'list-full', message: 'too many deleted lines wait to be erased; try again in a minute' };
   }
   state.unerased.addLine({ room: room.key, index: found.index, position: found.position, by: person.number });
@@ -51,6 +56,18 @@ const deleteLine = command('delete', { room: text, index: count }, (request, { r
   if (file) state.dropFiles([file]);
   return request.emit(room, { kind: 'delete', target: found.index });
 });
+
+/** Whether one more line of this person's may wait for the next erasure. */
+function hasRoomToDelete({ application, state, person }: Request): boolean {
+  const { unerased, people } = state;
+  const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
+  const table = { capacity: MAX_UNERASED, used: unerased.lineCount, usedBy };
+  return (
+    table.used < table.capacity &&
+    totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE &&
+    !treeHasTooMuch(application, person.key, 'deletions', table)
+  );
+}
 
 /** The line that a command names, as the server of its session has found it. */
 function checkedLine({ state, checked }: Request, room: Room, name: string, index: number): CheckedLine | Refusal {

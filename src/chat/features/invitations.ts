@@ -2,8 +2,11 @@
  * Invitations. Whoever is invited is a person at once, with a nick but without a device. The link has the code with which their
  * first device joins, as any other device would (apply-open.ts). If none does in time, the person is forgotten (forgetting.ts).
  */
+
 import { firstOf } from '../../lib/first-of';
 import { count, text } from '../../lib/schema';
+import type { Request } from '../apply';
+import { invitationsLeft, pathToRoot, treeHasTooMuch } from '../budgets';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
 import type { Refusal } from '../events';
 import { command, feature, internal, listed, query, type Result } from '../feature';
@@ -17,6 +20,8 @@ import { excerpt } from '../text';
 
 /** How long a link is valid. */
 export const LINK_MS = 7 * 24 * 3600 * 1000;
+/** A removed bot keeps its name for good. So a member's bots, with the removed ones, are limited to this many times `invitedPerPerson`. */
+const BOT_NAMES_FACTOR = 4;
 
 /** Makes a person for whoever knows the code, of which this is the hash. For somebody who has not joined yet, it replaces the link. */
 const invitePerson = command('invite-person', { nick: text, code: text }, (request, { nick, code }): Result => {
@@ -25,7 +30,9 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
   const key = known?.key ?? madeUpKey('link', author.session, application.round, author.seq);
   const refusal =
     refuseInviter(state, inviter) ??
-    (known ? refuseAgain(state, inviter, known) : (refuseOneMore(state, inviter) ?? refuseNick(state, nick, ''))) ??
+    (known
+      ? refuseAgain(state, inviter, known)
+      : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
     // An import keeps the keys of people, and counts rounds anew.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
@@ -111,12 +118,43 @@ function refuseAgain(
   return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };
 }
 
-/** Operators can always invite. */
-export function refuseOneMore(state: ChatState, { key }: Person): Refusal | undefined {
+/** Refuses a member one more invitee or bot. Those who were removed do not count. Operators can always add one. */
+export function refuseOneMore({ application, state, person: { key } }: Request): Refusal | undefined {
   if (state.isOperator(key)) return undefined;
-  const most = state.limits.invitedPerPerson;
-  if (state.inviteesOf(key).size < most || state.isUnlimited(key)) return refuseNewPerson(state, false);
-  const why =
-    most === 0 ? 'only operators may invite people' : `you have invited ${most} people and bots, the most allowed`;
-  return { code: 'too-many-people', message: `${why}; ask an operator` };
+  if (state.isUnlimited(key)) return refuseNewPerson(state, false);
+  const { people, limits } = state;
+  const most = limits.invitedPerPerson;
+  const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
+    (one) => state.isLegacy || people.get(one)?.state !== 'removed',
+  );
+  if (counted.length >= most) {
+    const why =
+      most === 0 ? 'only operators may invite people' : `you have invited ${most} people and bots, the most allowed`;
+    return tooManyPeople(`${why}; ask an operator`);
+  }
+  const table = { capacity: limits.people, used: people.size, usedBy: () => 1 };
+  return refuseNewPerson(state, false) ?? tooManyPeople(treeHasTooMuch(application, key, 'accounts', table));
+}
+
+/** Refuses a member a bot with a new name. */
+export function refuseBotName(state: ChatState, { key }: Person): Refusal | undefined {
+  const max = BOT_NAMES_FACTOR * state.limits.invitedPerPerson;
+  if (state.botsOf(key).size < max || state.isOperator(key) || state.isUnlimited(key)) return undefined;
+  return tooManyPeople(
+    `you have made ${max} bots and webhooks, the most allowed; use the name of one that you removed`,
+  );
+}
+
+/** Invitations count against everybody above the inviter in their invitation tree, too. */
+function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
+  if (state.isLegacy || state.isOperator(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
+    return undefined;
+  const root = pathToRoot(state, key).at(-1) ?? key;
+  const who =
+    root === key ? 'you and the people whom you invited' : `${state.nickOf(root)} and the people whom they invited`;
+  return tooManyPeople(`${who} have no invitations left for you to use; ask an admin to invite this person`);
+}
+
+function tooManyPeople(message: string | undefined): Refusal | undefined {
+  return message === undefined ? undefined : { code: 'too-many-people', message };
 }

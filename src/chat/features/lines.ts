@@ -40,13 +40,13 @@ export type Lines = Of<typeof Lines>;
 
 /** A message to one person, or to several: `bob,carol`. They need not be here. */
 const direct = command('direct', { nick: text, text, kind: LineKind, tags, target }, (request, sent): Result => {
-  const { state, person } = request;
+  const { application, state, person } = request;
   const refusal =
     refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
   const key = conversationFor(state, person, sent.nick);
   if (typeof key !== 'string') return key;
-  const other = refuseRoom(state, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
+  const other = refuseRoom(application, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
   if (other) return other;
   state.edit(request.author.session).lines += 1;
   const room = roomOfKey(state, key, key, person);
@@ -60,7 +60,7 @@ const sendTags = command('tags', { room: text, text }, (request, { room: name, t
   const key = isDirect ? conversationFor(state, person, name.slice(1)) : undefined;
   if (typeof key === 'object') return key;
   const refusal =
-    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
+    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(application, key, person));
   if (refusal) return refusal;
   const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
   if (!room) return notInRoom(name);

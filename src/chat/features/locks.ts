@@ -2,8 +2,10 @@
  * Locks that the room can see (ADR 45). The order of the log picks the holder, and the others wait in line. A person's claim lasts until
  * it is given up. That of a program is a lease: the leader ends it when it was not renewed in time (server/leases.ts).
  */
+import { addCount } from '../../lib/multimap';
 import { count, countTo, flag, oneOf, text, withDefault } from '../../lib/schema';
 import type { Application, Request } from '../apply';
+import { payerOf, treeHasTooMuch, type UsedBy } from '../budgets';
 import { notInRoom, refuseInRoom, refuseMuted, requireOwner, requireVoice, roomOf } from '../checks';
 import type { Expire } from '../commands';
 import type { Refusal } from '../events';
@@ -13,10 +15,11 @@ import type { Happening } from '../kinds';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
 import { type Claim, ClaimId, LOCK_NAME, type Lock, MAX_QUEUE } from '../locks';
 import { findPerson, noSuchPerson } from '../nicks';
-import { ownerKeyOf, type Person } from '../people';
+import { isBot, type Person } from '../people';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
+import { mayRead } from '../visibility';
 
 /** How many claims a person and their bots may have together: in all, and to one lock. */
 export const MAX_CLAIMS = 100;
@@ -54,12 +57,12 @@ const lock = command(
     if (!room) return notInRoom(where);
     const refusal =
       refuseLease(id, leaseMs) ??
-      refuseClaim(state, person, { name, claims }) ??
+      refuseClaim(request, { name, claims }) ??
       refuseNote(why, state.limits) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
     const { time: since, round } = application;
-    const whose = { person: person.key, owner: ownerKeyOf(person), id };
+    const whose = { person: person.key, owner: payerOf(state, person.key), id };
     const claim = { ...whose, room: room.key, why, since, fence: 0, leaseMs, round, isRevoked: false };
     const next = { name, claims: [...claims, claim] };
     if (holder)
@@ -122,7 +125,7 @@ function end(request: Request, found: Lock, claim: Claim): Result {
 
 function endAll(request: Request, { key, nick }: Person): Result {
   const isMeant = (claim: Claim) => (claim.person === key || claim.owner === key) && mayEnd(request, claim);
-  if (revokeAll(request.application, key, isMeant, request.person.nick) > 0) return undefined;
+  if (revokeAll(request.application, [key], isMeant, request.person.nick) > 0) return undefined;
   return { code: 'no-claim', message: `${nick} has no claim that you may end` };
 }
 
@@ -134,16 +137,22 @@ export function applyExpire(application: Application, { lock: name, person, clai
   if (claim?.round === round && claim.leaseMs > 0) drop(application, found, claim, 'expired');
 }
 
-/** Somebody is removed from the chat. */
-export function endClaimsOf(application: Application, key: PersonKey): void {
-  revokeAll(application, key, ({ person }) => person === key, '');
+/** Ends all claims of accounts that are removed from the chat, or whose owner is. */
+export function endClaimsOf(application: Application, accounts: ReadonlySet<PersonKey>): void {
+  revokeAll(application, [...accounts], ({ person }) => accounts.has(person), '');
 }
 
-/** Ends claims in the locks of a person. @returns how many */
-function revokeAll(application: Application, key: PersonKey, isMeant: (claim: Claim) => boolean, by: string): number {
+/** Ends claims in the locks of some people. @returns how many */
+function revokeAll(
+  application: Application,
+  keys: readonly PersonKey[],
+  isMeant: (claim: Claim) => boolean,
+  by: string,
+): number {
   const { state } = application;
+  const locks = new Set(keys.flatMap((key) => state.locks.ofPerson(key)));
   // From the end of each line, so that none of them gets the lock on its way out.
-  const meant = state.locks.ofPerson(key).flatMap(({ name, claims }) =>
+  const meant = [...locks].flatMap(({ name, claims }) =>
     claims
       .filter(isMeant)
       .reverse()
@@ -245,7 +254,7 @@ function refuseLease(id: string, leaseMs: number): Result {
     : undefined;
 }
 
-function refuseClaim(state: ChatState, person: Person, { name, claims }: Lock): Result {
+function refuseClaim({ application, state, person }: Request, { name, claims }: Lock): Result {
   const { key, role } = person;
   const full = (message: string): Refusal => ({ code: 'list-full', message });
   if (role === 'guest') return { code: 'not-allowed', message: 'a guest cannot take locks' };
@@ -255,21 +264,42 @@ function refuseClaim(state: ChatState, person: Person, { name, claims }: Lock): 
       message: `${excerpt(name)} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,
     };
   if (claims.length >= MAX_QUEUE) return full(`${MAX_QUEUE - 1} wait for ${name} already, the most allowed`);
-  const owner = ownerKeyOf(person);
+  const owner = payerOf(state, key);
   const countIn = (line: readonly Claim[]) => line.filter((one) => one.owner === owner).length;
   const who = owner === key ? 'you and your bots' : `${state.nickOf(owner)} and their bots`;
   if (countIn(claims) >= SHARE_OF_QUEUE)
     return full(`${who} have ${SHARE_OF_QUEUE} claims to ${name}, the most allowed; /unlock one first`);
   if (state.locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
     return full(`${who} have ${MAX_CLAIMS} claims to locks, the most allowed; /unlock one first`);
-  const isFull = claims.length === 0 && state.locks.byName.size >= MAX_LOCKS && !state.isOperator(key);
-  return isFull ? full(`there are ${MAX_LOCKS} locks, the most allowed; an operator can /unlock some`) : undefined;
+  const { locks } = state;
+  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isOperator(key))
+    return full(`there are ${MAX_LOCKS} locks, the most allowed; an operator can /unlock some`);
+  const message =
+    claims.length === 0
+      ? treeHasTooMuch(application, key, 'locks', {
+          capacity: MAX_LOCKS,
+          used: locks.byName.size,
+          usedBy: (one) => locks.heldBy(one),
+        })
+      : treeHasTooMuch(application, key, `queue for ${name}`, {
+          capacity: MAX_QUEUE,
+          used: claims.length,
+          usedBy: claimsBy(claims),
+        });
+  return message === undefined ? undefined : full(message);
+}
+
+function claimsBy(claims: readonly Claim[]): UsedBy {
+  const counts = new Map<PersonKey, number>();
+  for (const { person } of claims) addCount(counts, person, 1);
+  return (account) => counts.get(account) ?? 0;
 }
 
 /** A claim can be ended by its person, by the owner of that bot, and by operators of its room or of the cluster. */
 function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   const claimant = state.people.get(claim.person);
-  if (claim.person === key || (claimant && ownerKeyOf(claimant) === key) || state.isOperator(key)) return true;
+  if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isOperator(key))
+    return true;
   const room = state.roomsByKey.get(claim.room);
   return room !== undefined && !requireOwner(state, room, key, '');
 }
@@ -291,7 +321,7 @@ const CLAIM_ROW = {
 const list = query('locks', CLAIM_ROW, {
   answer: ({ state, person, name, limit }) => {
     const isSeen = (claim: Claim) =>
-      claim.person === person || (claim.room !== '' && state.canRead(person, claim.room));
+      claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
     const isListed = ({ claims }: Lock) => state.isOperator(person) || claims.some(isSeen);
     const all = name === '' ? [...state.locks.byName.values()].filter(isListed) : [lockNamed(state, name)];
     return all

@@ -26,6 +26,7 @@ import { isBot, type Person } from '../people';
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { refuseNote, withReason } from '../text';
+import { mayRead } from '../visibility';
 
 /** A room's list should show everybody who reads it. So many rows fit in a message, with the longest nicks and away texts. */
 const MAX_MEMBER_ROWS = 7000;
@@ -60,7 +61,8 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   }
   const key = known?.key ?? newRoomKey(state, name);
   const refusal =
-    (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ?? refuseRoom(state, key, person);
+    (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ??
+    refuseRoom(application, key, person);
   if (refusal) return refusal;
   state.releaseName(name);
   return application.enter(person, roomOfKey(state, key, name, person), author);
@@ -148,7 +150,7 @@ const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
 /** Those of these rooms that the person may see. */
 function roomRows({ state, person, limit }: Asking, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
   return all
-    .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && state.canRead(person, key))
+    .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, person, key))
     .slice(0, limit)
     .map(roomRow);
 }
@@ -197,7 +199,7 @@ const roomDirectory = query(
       const named = state.roomNamed(part);
       const rank = (room: Room) => (room === named ? 0 : isArchived(room) ? 2 : 1);
       const found = firstOf(
-        state.roomsNamedWith(part).filter(({ key }) => state.canRead(person, key)),
+        state.roomsNamedWith(part).filter(({ key }) => mayRead(state, person, key)),
         limit,
         (a, b) => rank(a) - rank(b) || b.members.length - a.members.length || (a.name < b.name ? -1 : 1),
       );

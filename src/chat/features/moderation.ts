@@ -6,7 +6,7 @@ import type { Refusal } from '../events';
 import { command, event, feature, line, type Result } from '../feature';
 import { MAX_PAUSE_MS } from '../limits';
 import { findPerson, findPresent } from '../nicks';
-import { removeBotsOf } from '../owners';
+import { announceStopped, removeBotsOf, workingBotsOf } from '../owners';
 import type { EditableRoom } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
@@ -81,6 +81,13 @@ const mute = operatorCommand(
     if (!on && muted === '') return { code: 'no-such-person', message: `${nick} is not muted` };
     state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);
+    if (on)
+      announceStopped(
+        application,
+        author,
+        workingBotsOf(state, key),
+        () => `${author.nick} muted ${nick}, who owns it`,
+      );
     return `${on ? 'muted' : 'unmuted'} ${nick}`;
   },
 );

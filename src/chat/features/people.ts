@@ -3,16 +3,17 @@ import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, record, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Application, Author, Request } from '../apply';
+import { treeOf } from '../budgets';
 import { refuseCode, roomOfKey } from '../checks';
 import type { Rescue } from '../commands';
 import { HAS_OPERATOR, type Refusal } from '../events';
-import { type Asking, event, feature, internal, listed, query } from '../feature';
+import { type Asking, event, feature, internal, listed, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
-import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
-import { PEOPLE_ROWS } from '../limits';
+import { madeUpKey, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
+import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
-import { removeStrayBots, roomsOfBots } from '../owners';
+import { announceStopped, ownedBy, removeMembers, removeStrayBots, roomsOfAll, workingBotsOf } from '../owners';
 import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
@@ -24,6 +25,9 @@ import { type Done, operatorCommand, reason } from './moderation';
 
 /** How many rooms and conversations get an event when somebody is erased. */
 const MAX_TOLD_ROOMS = 768;
+/** How many `quit` events the removal of an invitation tree adds at most, and how many nicks its confirmation names. */
+const MAX_QUIT_EVENTS = 4096;
+const MAX_NAMED = 8;
 
 const setRole = operatorCommand(
   'role',
@@ -39,7 +43,7 @@ const setRole = operatorCommand(
     if (role === 'member' && found.role === 'operator') endLinksOf(application, found.key);
     state.setRights(state.editPerson(found.key), role);
     if (role === 'operator') state.editPerson(found.key).muted = '';
-    else removeStrayBots(application, roomsOfBots(state, found));
+    else removeStrayBots(application, roomsOfAll(ownedBy(state, found.key)));
     return `made ${found.nick} ${role === 'operator' ? 'an operator' : 'a member'}`;
   },
 );
@@ -67,21 +71,106 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
   return refuseLast(state, found) ?? remove(request, state.editPerson(found.key), text);
 });
 
+/**
+ * Removes somebody, everybody whom they invited, directly or through others, and all their bots and webhooks. Admins and their
+ * invitees stay. It also works if the person was removed before. Without `confirmed` it is refused, and says whom it would remove.
+ */
+const removeWithInvitees = operatorCommand(
+  'remove-with-invitees',
+  { who: text, text: reason, confirmed: withDefault(flag, false) },
+  (request, { who, text, confirmed }): Done => {
+    const { state } = request;
+    const root = findPerson(state, who) ?? unknown(who);
+    if (!('key' in root)) return root;
+    if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
+    const tree = treeOf(state, root.key, ({ role }) => role !== 'operator').toSorted();
+    const present = tree.map((key) => state.people.get(key) as Person).filter((one) => one.state !== 'removed');
+    const bots = tree.flatMap((key) => ownedBy(state, key));
+    const invitees = present
+      .filter(({ key }) => key !== root.key)
+      .map(({ nick }) => nick)
+      .sort();
+    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(bots.filter(({ role }) => role === 'bot').length, 'bot')} and ${counted(bots.filter(({ role }) => role === 'hook').length, 'webhook')}`;
+    if (confirmed) {
+      removeAll(request, [...bots, ...present], text);
+      return `removed ${what}`;
+    }
+    const named = [...invitees, ...bots.map(({ nick }) => nick)];
+    const list = [...named.slice(0, MAX_NAMED), ...(named.length > MAX_NAMED ? ['…'] : [])].join(', ');
+    return { code: 'needs-confirmation', message: withReason(`this would remove ${what}`, list) };
+  },
+);
+
+/** Like `remove` for each of them, but with a bounded number of events, and one pass over each room. */
+function removeAll(request: Request, people: readonly Person[], text: string): void {
+  const { application, state, author } = request;
+  const working = people.filter((one) => isBot(one) && one.devices.length > 0);
+  announceStopped(application, author, working, () => `${author.nick} removed it together with its owner`);
+  const formerRooms = new Map(people.map((one) => [one.key, formerRoomsOf(state, one)]));
+  const quit = { kind: 'quit', text: `was removed by ${author.nick}` } as const;
+  removeMembers(
+    application,
+    roomsOfAll(people),
+    ({ key }) => formerRooms.has(key),
+    () => quit,
+    MAX_QUIT_EVENTS,
+  );
+  release(request, new Set(formerRooms.keys()));
+  for (const [key, rooms] of formerRooms) {
+    // Somebody with an unused invitation is forgotten together with their inviter.
+    if (state.people.has(key)) expel(request, state.editPerson(key), text, rooms);
+  }
+}
+
 /** @returns what was done, in words */
-export function remove({ application, state, author }: Request, person: EditablePerson, text: string): string {
+export function remove(request: Request, person: EditablePerson, text: string): string {
+  const { application, state, author } = request;
+  if (isBot(person) && person.devices.length > 0 && person.inviter !== request.person.key)
+    announceStopped(application, author, [person], () => `${author.nick} removed it`);
+  announceOwnerGone(application, author, person, 'was removed');
+  const bots = ownedBy(state, person.key).map(({ key }) => key);
+  if (!state.isLegacy) release(request, new Set([person.key, ...bots]));
+  expel(request, person, text, formerRoomsOf(state, person));
+  return `removed ${person.nick}`;
+}
+
+function expel(
+  { application, state, author }: Request,
+  person: EditablePerson,
+  text: string,
+  formerRooms: Person['formerRooms'],
+): void {
   const told: Refusal = { code: 'removed', message: withReason(`${author.nick} has removed you from this chat`, text) };
   const why = `was removed by ${author.nick}`;
-  if (person.until > 0) forget(application, person, why, told);
-  else {
-    lockOut(application, person, told);
-    person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
-    person.away = '';
-    state.setConsumers(person, []);
-    endClaimsOf(application, person.key);
-    application.removeEverywhere(person, why, 'quit');
-    state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
-  }
-  return `removed ${person.nick}`;
+  if (person.until > 0) return forget(application, person, why, told);
+  lockOut(application, person, told);
+  person.formerRooms = formerRooms;
+  person.away = '';
+  state.setConsumers(person, []);
+  if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
+  application.removeEverywhere(person, why, 'quit');
+  state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+  if (state.ownBudgets.has(person.key)) state.setOwnBudget(person.key, false);
+}
+
+/** Frees what these accounts have taken of the cluster's tables: claims to locks, idempotency keys and unfinished uploads. */
+function release({ application, state, person }: Request, accounts: ReadonlySet<PersonKey>): void {
+  endClaimsOf(application, accounts);
+  for (const key of accounts) state.dropKeysOf(key);
+  if (![...accounts].some((key) => state.files.usedBy(key) > 0)) return;
+  application.work.chargeScan(person.key, state.files.size);
+  state.dropFiles(state.files.inRoom('', ({ share }) => accounts.has(share)));
+}
+
+function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms'] {
+  return Array.from(rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
+}
+
+/** To be called before `lockOut` ends the tokens of somebody's bots. @param what completes `its owner, cleo, …` */
+function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
+  const why = (bot: Person) =>
+    `its owner, ${nick}, ${what}. An admin can restore it with /${bot.role} take-over ${bot.nick}`;
+  announceStopped(application, by, workingBotsOf(application.state, key), why);
 }
 
 /** Removes somebody, and deletes all their lines, edits and reactions. Without `confirmed` it is refused, and says how many lines. */
@@ -159,6 +248,7 @@ function recoverPerson(
   const who = by?.nick ?? 'somebody with the key of a server';
   const { key, nick, state: before } = person;
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
+  announceOwnerGone(application, author, person, 'had their account recovered');
   lockOut(application, person, { code: 'device-removed', message });
   // A finder may have used up the number.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
@@ -194,13 +284,9 @@ export function lockOut(application: Application, person: EditablePerson, refusa
     person.devices.map(({ key }) => key),
   );
   endLinksOf(application, person.key);
-  // Sorted, so that a restored state has the same order.
-  for (const key of [...state.inviteesOf(person.key)].sort()) {
-    const { role, devices } = state.people.get(key) as Person;
-    const message = `this token has ended with the devices of its owner, ${person.nick}; an operator can renew it`;
-    if (isBot({ role }) && devices.length > 0)
-      lockOut(application, state.editPerson(key), { code: 'device-removed', message });
-  }
+  const message = `this token has ended with the devices of its owner, ${person.nick}; an operator can renew it`;
+  for (const { key } of workingBotsOf(state, person.key))
+    lockOut(application, state.editPerson(key), { code: 'device-removed', message });
 }
 
 function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
@@ -336,7 +422,7 @@ const account = query(
 );
 
 export const people = feature({
-  commands: [setRole, internal(recover), removePerson, erasePerson],
+  commands: [setRole, internal(recover), removePerson, erasePerson, since(BUDGETS_VERSION, removeWithInvitees)],
   events: [erased],
   queries: [accounts, account],
 });

@@ -1,9 +1,11 @@
 /** How far a person has read. All their devices share that, and others do not see it. */
+
 import { count, text } from '../../lib/schema';
 import { noSuchLine, notInRoom, roomOrConversation } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import type { ChatState } from '../state';
+import { mayRead } from '../visibility';
 
 /** How many conversations with unread lines are listed: the latest ones. */
 const MAX_UNREAD = 256;
@@ -24,7 +26,7 @@ const markers = query(
     answer: ({ state, person }) =>
       state.markers
         .of(person)
-        .filter(({ room }) => state.canRead(person, room))
+        .filter(({ room }) => mayRead(state, person, room))
         .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
     words: (rows) =>
       listed(

@@ -1,4 +1,5 @@
 /** Renaming and deleting a room, and what somebody may have meant by a name. Archiving is a rule (room-rules.ts). */
+
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
@@ -10,6 +11,7 @@ import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
 import { endOf } from '../retention';
 import { type EditableRoom, namesOf } from '../rooms';
+import { mayRead } from '../visibility';
 
 const MAX_SUGGESTED = 3;
 
@@ -77,7 +79,7 @@ const similar = query(
         .filter((one) => one.state !== 'removed' && one.key !== person && isLike(asked, fold(one.nick)))
         .map(({ nick }) => `@${nick}`);
       const rooms = [...state.roomsByKey.values()]
-        .filter((room) => namesOf(room).some((one) => isLike(asked, one)) && state.canRead(person, room.key))
+        .filter((room) => namesOf(room).some((one) => isLike(asked, one)) && mayRead(state, person, room.key))
         .map((room) => room.name);
       const isSame = (one: string) => Number(fold(one) === `@${asked}`);
       const best = [...rooms, ...people].sort((a, b) => isSame(b) - isSame(a));

@@ -13,6 +13,7 @@ import {
   noSuchRoom,
   notInRoom,
   readableRoom,
+  refuseBotMembership,
   refuseMuted,
   refuseRoom,
   requireClusterOperator,
@@ -28,7 +29,7 @@ import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
-import { isStray, removeStrayBots } from '../owners';
+import { announceStopped, isStray, removeStrayBots, workingBotsOf } from '../owners';
 import { isBot, type Person } from '../people';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
@@ -74,6 +75,14 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
       { kind: kinds[change.on ? 0 : 1], by: author.nick },
       author.number,
     );
+    if (type === 'silence' && change.on && !state.isOperator(key))
+      announceStopped(
+        application,
+        author,
+        workingBotsOf(state, key),
+        () => `${author.nick} muted ${state.nickOf(key)}, who owns it`,
+        room.key,
+      );
   });
 }
 
@@ -112,7 +121,7 @@ function refuseAutoJoin(state: ChatState, room: Room, rules: readonly RoomRule[]
 
 /** Invites somebody into a room. They read it in their conversation with whoever invites them. A bot is in the room at once. */
 const askIn = command('ask-in', { room: text, nick: text }, (request, { room: name, nick }): Result => {
-  const { state, person } = request;
+  const { application, state, person } = request;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
   const isClosed = room.rules.includes('invite-only');
@@ -128,7 +137,7 @@ const askIn = command('ask-in', { room: text, nick: text }, (request, { room: na
   }
   if (isBot(invited)) return letBotIn(request, invited, room);
   const conversation = conversationKey(person.key, key);
-  const full = refuseRoom(state, conversation, person);
+  const full = refuseRoom(application, conversation, person);
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
     dropForgotten(state, room.key);
@@ -154,7 +163,7 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
   }
   if (bot.rooms.size >= state.limits.roomsPerPerson)
     return { code: 'too-many-rooms', message: `${bot.nick} is in ${bot.rooms.size} rooms, the most allowed` };
-  return application.enter(state.editPerson(bot.key), state.editRoom(room.key));
+  return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
 }
 
 /** The rules of a room that are on. */

@@ -7,7 +7,17 @@ import { formatBytes } from '../../lib/format';
 import { count, countFrom, flag, optional, text, textTo } from '../../lib/schema';
 import type { Application, Request } from '../apply';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
-import { notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf, roomOfKey } from '../checks';
+import { accountsOf, isExempt, totalOf, treeHasTooMuch } from '../budgets';
+import {
+  budgetName,
+  notInRoom,
+  refuseInRoom,
+  refuseMuted,
+  refuseRoom,
+  requireVoice,
+  roomOf,
+  roomOfKey,
+} from '../checks';
 import type { Piece } from '../commands';
 import type { Refusal } from '../events';
 import { command, feature, internal, line, type Result } from '../feature';
@@ -37,7 +47,7 @@ const upload = command(
     if (state.files.get(id)) return undefined;
     const size = { bytes, previewBytes: previewBytes <= state.limits.filePieceBytes ? previewBytes : 0 };
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
-    const refusal = typeof where === 'object' ? where : refuseSize(state, person, size);
+    const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
     if (!state.unerased.hasRoomForFile)
       return { code: 'list-full', message: 'too many deleted files wait to be erased; try again in a minute' };
@@ -133,18 +143,19 @@ function shareOf(person: Person | undefined): string {
 }
 
 /** The key of the room or conversation, if the person may post there. A conversation need not have begun. */
-function destinationOf({ state, person }: Request, name: string): string | Refusal {
+function destinationOf({ application, state, person }: Request, name: string): string | Refusal {
   const muted = refuseMuted(state, person.key);
   if (muted) return muted;
   if (isConversation(name)) {
     const key = conversationFor(state, person, name.slice(1));
-    return typeof key === 'string' ? (refuseRoom(state, key, person) ?? key) : key;
+    return typeof key === 'string' ? (refuseRoom(application, key, person) ?? key) : key;
   }
   const room = roomOf(state, person, name);
   return room ? (requireVoice(state, room, person.key) ?? room.key) : notInRoom(name);
 }
 
-function refuseSize(state: ChatState, person: Person, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
+/** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */
+function refuseSize({ application, state, person }: Request, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
   const { files, limits } = state;
   if (size.bytes === 0) return { code: 'bad-file', message: 'the file is empty' };
   if (limits.fileBytes === 0) return { code: 'file-too-large', message: 'this cluster takes no files' };
@@ -156,10 +167,15 @@ function refuseSize(state: ChatState, person: Person, size: Pick<StoredFile, 'by
     const message = `${whose} take ${formatBytes(used)} of ${formatBytes(quota)}, and this one does not fit; ${advice}`;
     return used + chargeOf(size) > quota ? { code: 'over-quota', message } : undefined;
   };
-  const whose = person.role === 'guest' ? 'the files of guests' : 'your files';
-  const own = state.isUnlimited(person.key) ? 0 : files.usedBy(shareOf(person));
-  return (
+  const who = person.role === 'guest' ? 'guests' : budgetName(state, person.key);
+  const usedBy = (account: string) => files.usedBy(account);
+  const own = isExempt(state, person.key) ? 0 : totalOf(accountsOf(state, shareOf(person)), usedBy);
+  const whose = who === 'you' ? 'your files' : `the files of ${who}`;
+  const refusal =
     over(whose, own, limits.fileQuotaPerPerson, `delete some: /search has:file from:${person.nick}`) ??
-    over('the files of this cluster', files.used, limits.fileQuota, 'an operator can raise limits.fileQuota')
-  );
+    over('the files of this cluster', files.used, limits.fileQuota, 'an operator can raise limits.fileQuota');
+  if (refusal) return refusal;
+  const table = { capacity: limits.fileQuota, used: files.used, usedBy };
+  const message = treeHasTooMuch(application, person.key, 'file storage', table, chargeOf(size));
+  return message === undefined ? undefined : { code: 'over-quota', message };
 }

@@ -1,5 +1,7 @@
 /** `/people`: who is here, and all that `synod invite` and `synod people` do. */
+
 import { optional, text } from '../../lib/schema';
+import type { Question } from '../session/questions';
 import { type Action, ask, bareNick, invite, needs, post } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
@@ -21,8 +23,29 @@ export const PEOPLE_FOR_OPERATORS = [
   ['/people role NICK operator|member', 'give somebody that role'],
   ['/people recover NICK', 'end all their devices and passwords, and get a new link for them; undoes remove'],
   ['/people remove NICK [WHY]', 'put somebody out at once; their lines and their nick stay'],
+  [
+    '/people remove-with-invitees NICK [WHY]',
+    'also remove everybody whom they invited, and all their bots; asks first',
+  ],
   ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
+  ['/hook take-over NAME', 'become the owner of a webhook, with the same URL; /bot does so for a bot'],
+  ['/bot budget NAME own|owner', "give a bot rates and quotas of its own, or let it share its owner's; also /hook"],
 ] as const;
+
+/**
+ * What an admin is shown before an action that ends the tokens of somebody's webhooks and bots. They then enter it again.
+ * @returns undefined: the action ends none
+ */
+export function reviewBefore(action: Action): { readonly question: Question; readonly advice: string } | undefined {
+  const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;
+  const nick = sent?.type === 'remove-person' ? sent.who : sent?.type === 'recover' ? sent.nick : undefined;
+  if (nick === undefined) return undefined;
+  const keep = '/hook take-over NAME keeps one with the same URL, /hook renew NAME with a new one; /bot does the same';
+  return {
+    question: { type: 'query', what: 'owned-bots', name: nick },
+    advice: `Nothing was changed yet: enter it again to confirm. The webhooks and bots of ${nick} then stop working. ${keep}`,
+  };
+}
 
 /** Those that do not follow from a command of the chat. */
 export const PEOPLE_JSON: readonly JsonForm[] = [
@@ -48,6 +71,10 @@ function people(typed: string): Action {
       return withNick(invite({ type: 'recover', nick }));
     case 'remove':
       return nick === '' ? needs('people remove', 'NICK') : post({ type: 'remove-person', who: nick, text: rest });
+    case 'remove-with-invitees':
+      return nick === ''
+        ? needs('people remove-with-invitees', 'NICK')
+        : post({ type: 'remove-with-invitees', who: nick, text: rest, confirmed: true });
     case 'erase':
       return withNick(post({ type: 'erase-person', who: nick, confirmed: true }));
     case 'role':

@@ -1,6 +1,6 @@
 /** Commands for bots, webhooks and locks. */
 import { flag, text, withDefault } from '../../lib/schema';
-import { type Action, ask, bareNick, invite, ofRoom, post, problem } from './actions';
+import { type Action, ask, bareNick, invite, needs, ofRoom, post, problem } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 export const PROGRAMS: readonly CommandEntry[] = [
@@ -45,6 +45,12 @@ function entryOf(name: 'bot' | 'hook', help: string): CommandEntry {
       if (verb === 'add') return ofRoom(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
       if (verb === 'renew') return invite({ type, nick, room: '', renew: true });
       if (verb === 'remove') return post({ type: 'remove-bot', nick });
+      if (verb === 'take-over') return post({ type: 'take-over-bot', nick });
+    }
+    if (verb === 'budget') {
+      return more === 'own' || more === 'owner'
+        ? post({ type: 'set-bot-budget', nick, own: more === 'own' })
+        : needs(`${name} budget`, 'a NAME, and own or owner');
     }
     return problem(`/${name} takes add, renew or remove, and a NAME`);
   };

@@ -6,12 +6,14 @@ import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Command } from '../../chat/commands';
+import { asksForConfirmation } from '../../chat/events';
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
 import { type LinesAtHand, withLineMeant } from '../commands/line-meant';
+import { reviewBefore } from '../commands/people';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
 import { inertLine } from '../text/inert';
@@ -62,7 +64,7 @@ const RECENT_LINES = 1000;
 /** The question for the levels, which say when to call the person. Its answer is not printed. */
 const LEVELS: Origin = { id: 'levels', line: 0 };
 
-/** A command that deletes lines, which the person may have to confirm. */
+/** A command that the person may have to confirm. */
 interface TypedDeletion {
   readonly typed: string;
   readonly room: string;
@@ -139,6 +141,13 @@ class Headless {
     if (this.leaving || text.trim() === '') return;
     const { action, id } = this.read(text, line);
     const origin = { id, line };
+    const review = this.options.input.isTTY && this.deleting?.typed !== text ? reviewBefore(action) : undefined;
+    if (review) {
+      this.deleting = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
+      this.complain(review.advice);
+      return this.client.ask(review.question, origin);
+    }
+    if (action.type === 'invite') this.deleting = undefined;
     switch (action.type) {
       case 'command':
         return this.post(this.withConfirmation(action.command, text, line), origin);
@@ -251,7 +260,7 @@ class Headless {
 
   private onError(error: ErrorEvent): void {
     const { deleting } = this;
-    if (error.code === 'deletes-lines' && deleting && deleting.line === error.line) {
+    if (asksForConfirmation(error.code) && deleting && deleting.line === error.line) {
       this.deleting = { ...deleting, hasWarned: true };
       const message = `${error.message}. Nothing was changed: enter it again to confirm`;
       return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);

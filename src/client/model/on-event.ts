@@ -1,5 +1,6 @@
 /** What the session reports, and which part of the model takes it. Pure. */
 
+import { asksForConfirmation } from '../../chat/events';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
@@ -149,7 +150,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const asked = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
   if (asked) return asked;
   const request = model.deletion;
-  if (code === 'deletes-lines' && request?.id === id) {
+  if (asksForConfirmation(code) && request?.id === id) {
     const told = { ...model, deletion: { ...request, isTold: true } };
     return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }

@@ -6,6 +6,7 @@ import { utf8Length } from '../../chat/text';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';
 import { NO_LINE, UNCONFIRMED, withLineMeant } from '../commands/line-meant';
+import { reviewBefore } from '../commands/people';
 import type { LineCommand } from '../commands/table';
 import type { MessageEvent } from '../session/events';
 import type { Question } from '../session/questions';
@@ -35,7 +36,7 @@ export interface Posting {
   readonly posts: number;
   /** The longest message, in bytes of UTF-8. */
   readonly maxTextBytes: number;
-  /** The last command that may delete lines, until the person enters something else. */
+  /** The last command that has to be confirmed, until the person enters something else. */
   readonly deletion: Deletion | undefined;
   /** The room that the person asked to join last, with the id of that command. */
   readonly joining: { readonly room: string; readonly id: string } | undefined;
@@ -77,7 +78,7 @@ export function enter(model: ChatModel): Updated {
   if (problem !== '') return noEffects(errorNotice(model, problem));
   const next = setDraft(model, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
-  const done = deletes ? askFirst(next, deletes, draft) : run({ ...next, deletion: undefined }, action, draft);
+  const done = deletes ? askFirst(next, deletes, draft) : runAfterReview(next, action, draft);
   const last = (done.model.notices ?? done.model.current.lines).at(-1);
   const isRefused = last?.type === 'notice' && last.isError && last !== model.current.lines.at(-1);
   if (isRefused && done.model.current.key === model.current.key)
@@ -237,6 +238,14 @@ function askFirst(
     const deletion = confirmed ? undefined : { typed, room, id: String(next.posts), isTold: false };
     return noEffects({ ...next, deletion });
   });
+}
+
+/** Runs an action. One that needs a review first shows that, and runs when the person enters it again. */
+function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
+  const review = model.deletion?.typed === typed ? undefined : reviewBefore(action);
+  if (!review) return run({ ...model, deletion: undefined }, action, typed);
+  const deletion = { typed, room: model.current.name, id: '', isTold: true };
+  return { model: notice({ ...model, deletion }, review.advice), effects: [ask(review.question)] };
 }
 
 /** Closes a conversation, unless one of its posts has no outcome: nobody would see the outcome. */

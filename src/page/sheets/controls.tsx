@@ -2,6 +2,7 @@
 
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { asksForConfirmation } from '../../chat/events';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import { useScene } from './asking';
 import { useFirstFocus, What } from './layout';
@@ -18,8 +19,8 @@ interface Doubt {
   readonly hasWhy?: boolean | undefined;
 }
 
-/** @param verb what the button says that confirms @returns `note` belongs right after the control */
-function useDeed(verb: string) {
+/** @param verb what the button says that confirms @param details are shown with the question @returns `note` belongs right after the control */
+function useDeed(verb: string, details?: ComponentChildren) {
   const { chat, onDeed } = useScene();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
@@ -47,14 +48,14 @@ function useDeed(verb: string) {
     const outcome = await deed({ confirmed: doubt !== undefined, why });
     setBusy(false);
     if (outcome?.type !== 'error') onDeed(outcome?.type === 'invited' ? outcome : undefined);
-    else if (outcome.code === 'deletes-lines') return run(deed, { text: refusalWords(outcome.message) });
+    else if (asksForConfirmation(outcome.code)) return run(deed, { text: refusalWords(outcome.message) });
     else setRefusal(refusalWords(outcome.message));
     return outcome?.type !== 'error';
   }
 
   const note = (
     <>
-      {asked && <Confirmation verb={verb} {...asked} />}
+      {asked && <Confirmation {...{ verb, details }} {...asked} />}
       {refusal && (
         <p class="refusal" role="alert">
           {refusal}
@@ -70,10 +71,16 @@ function useDeed(verb: string) {
   return { run, isBusy, note };
 }
 
-function Confirmation({ text, hasWhy, verb, onAnswer }: Doubt & { verb: string; onAnswer(why?: string): void }) {
+function Confirmation({
+  text,
+  hasWhy,
+  details,
+  verb,
+  onAnswer,
+}: Doubt & { verb: string; details: ComponentChildren; onAnswer(why?: string): void }) {
   const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
   useLayoutEffect(() => {
-    box.current?.querySelector<HTMLElement>('input, button')?.focus();
+    box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
     box.current?.scrollIntoView({ block: 'nearest' });
   }, []);
   const agree = () => onAnswer(box.current?.querySelector('input')?.value ?? '');
@@ -89,6 +96,7 @@ function Confirmation({ text, hasWhy, verb, onAnswer }: Doubt & { verb: string; 
   return (
     <div class="confirmation" role="alertdialog" aria-labelledby={id} ref={box} onKeyDown={onKeyDown}>
       <p id={id}>{text}</p>
+      {details}
       {hasWhy && <Field label="Reason (optional)" name="why" autocapitalize="sentences" />}
       <button type="button" onClick={() => onAnswer()}>
         Cancel
@@ -108,11 +116,13 @@ interface ButtonProps {
   /** For what cannot be undone: what would happen. */
   readonly ask?: string | undefined;
   readonly hasWhy?: boolean;
+  /** What the person should look at before they confirm. */
+  readonly details?: ComponentChildren;
   readonly look?: 'primary' | 'danger' | 'plain' | undefined;
 }
 
-export function Button({ label, of, deed, ask, hasWhy, look }: ButtonProps) {
-  const { run, isBusy, note } = useDeed(label);
+export function Button({ label, of, deed, ask, hasWhy, details, look }: ButtonProps) {
+  const { run, isBusy, note } = useDeed(label, details);
   return (
     <>
       <button

@@ -10,6 +10,7 @@ import { Entry, Group, Missing, Portrait, Tile } from './layout';
 import { AskIn } from './members';
 import { about, goTo } from './people';
 import { ignore } from './profile';
+import { AffectedPrograms } from './programs';
 import { mayLetIn, useSettings } from './room';
 import { facts, lastUseWords, relative } from './words';
 
@@ -125,6 +126,10 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
   const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
   const [isPerson, isRemoved] = [role === 'member' || role === 'operator', state === 'removed'];
   const isProgram = role === 'bot' || role === 'hook';
+  const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
+    ({ name }) => name === who,
+  );
+  const affected = isPerson && <AffectedPrograms owner={who} />;
   return (
     <>
       <Group title="Account" hint="Only operators of the cluster see this.">
@@ -162,6 +167,14 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             set={(on) => requests.post({ type: 'role', who, role: on ? 'operator' : 'member' })}
           />
         )}
+        {program && (
+          <Switch
+            title="Own budget"
+            detail={`Has its own rates and quotas, and does not share those of ${inviter}`}
+            value={program.ownBudget}
+            set={(own) => requests.post({ type: 'set-bot-budget', nick: who, own })}
+          />
+        )}
         {role !== 'operator' && !isRemoved && (
           <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
             <Button
@@ -191,6 +204,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Recover"
               ask={devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined}
+              details={affected}
               deed={() => requests.invite({ type: 'recover', nick: who })}
             />
           </Entry>
@@ -202,7 +216,20 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               look="danger"
               ask={`${who} is disconnected at once, and leaves all rooms.`}
               hasWhy
+              details={affected}
               deed={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
+            />
+          </Entry>
+        )}
+        {!isSelf && invited.length > 0 && (
+          <Entry
+            title="Remove with invitees"
+            detail="Also everybody whom they invited, and all their bots and webhooks"
+          >
+            <Button
+              label="Remove all"
+              look="danger"
+              deed={({ confirmed }) => requests.post({ type: 'remove-with-invitees', who, text: '', confirmed })}
             />
           </Entry>
         )}
@@ -211,6 +238,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label="Erase"
               look="danger"
+              details={affected}
               deed={({ confirmed }) => requests.post({ type: 'erase-person', who, confirmed })}
             />
           </Entry>

@@ -1,7 +1,7 @@
 /** The person's webhooks and bots; for operators of the cluster, all. */
 
+import { formatRooms } from '../../chat/features/bots';
 import type { RowOf } from '../../chat/queries';
-import { counted } from '../../lib/format';
 import { useRows, useScene } from './asking';
 import { Button, Field, Form } from './controls';
 import { bare, Entry, List, Missing, Tile } from './layout';
@@ -70,22 +70,45 @@ function OfKind({ kind, room }: KindProps) {
   );
 }
 
+/** For an admin who is about to remove somebody or recover their account: the webhooks and bots that would stop working. */
+export function AffectedPrograms({ owner }: { owner: string }) {
+  const rows = useRows('owned-bots', owner).rows?.filter(({ hasToken }) => hasToken) ?? [];
+  if (rows.length === 0) return null;
+  return (
+    <div class="affected">
+      <p>These stop working, too, and their rooms are told. To keep one, take it over or renew it first.</p>
+      {rows.map((row) => (
+        <Program key={row.name} kind={row.role} room={undefined} row={row} />
+      ))}
+    </div>
+  );
+}
+
 function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { requests, model } = useScene().chat;
   const { name: nick, owner, rooms, moreRooms, hasToken } = row;
   const { secret } = KINDS[kind];
-  const where = [...rooms.map((one) => `#${one}`), ...(moreRooms > 0 ? [counted(moreRooms, 'other room')] : [])];
-  const mayEnter = kind === 'bot' ? !model.current.people.some((one) => one.nick === nick) : where.length === 0;
+  const mayEnter =
+    kind === 'bot' ? !model.current.people.some((one) => one.nick === nick) : rooms.length + moreRooms === 0;
+  const isAdmin = useScene().me?.operator;
   return (
     <Entry
       picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
       title={nick}
       detail={facts(
         hasToken ? lastUseWords(row, model.time) : `Needs a new ${secret}`,
-        `in ${where.join(', ') || 'no room'}`,
+        `in ${formatRooms(row)}`,
         owner !== model.nick && `owned by ${owner || 'nobody'}`,
       )}
     >
+      {isAdmin && (owner !== model.nick || !hasToken) && (
+        <Button
+          label="Take over"
+          of={nick}
+          ask={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Whoever knows it can still use it.`}
+          deed={() => requests.post({ type: 'take-over-bot', nick })}
+        />
+      )}
       {room !== undefined && mayEnter && (
         <Button label="Let in here" of={nick} deed={() => requests.post({ type: 'ask-in', room, nick })} />
       )}

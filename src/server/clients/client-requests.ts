@@ -3,7 +3,7 @@
  * Requests are already decoded and well-formed. This file checks whether they are allowed.
  */
 
-import { countOfAll, type Group } from '../../chat/commands';
+import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
 import { withoutErased } from '../../chat/erasure';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
 import { isWhole } from '../../chat/files';
@@ -14,6 +14,7 @@ import { maySend } from '../../chat/pushes';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
 import { utf8Length } from '../../chat/text';
+import { mayRead, missedRanges } from '../../chat/visibility';
 import type { History } from '../../history/history';
 import { firstLine, positionOf, type RoomSpan } from '../../history/places';
 import {
@@ -49,6 +50,7 @@ import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
 import { LineChecks } from './line-checks';
 import { Openings } from './openings';
+import { payerFor } from './tree-rate';
 import type { TypingNews } from './typing-news';
 import type { Uploads } from './uploads';
 
@@ -168,7 +170,7 @@ export class ClientRequests {
     const start = (done: Done) => (this.isOpen(client, session) ? this.onQuestion(client, request, done) : done(0));
     // These may wait for the log or the index, and must not hold up the session's reading.
     const line = request.type === 'piece' || request.type === 'search' ? `${request.type} ${session}` : session;
-    const isTaken = this.parts.questions.ask(line, start, person);
+    const isTaken = this.parts.questions.ask(line, start, payerFor(this.parts.chat, person));
     if (!isTaken) this.tellTooMany(client, 'id' in request ? request.id : 0);
   }
 
@@ -219,6 +221,12 @@ export class ClientRequests {
       this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'bad-request', message });
       return;
     }
+    if (versionNeededBy(group) > this.parts.chat.cluster.version) {
+      // The client sends the group again, so it is applied once the upgrade is complete.
+      const message = 'this command waits until all servers are upgraded; synod members shows their versions';
+      this.tell(client, { type: 'error', id: 0, seq: firstSeq, code: 'upgrading', message });
+      return;
+    }
     if (commands.some(({ type }) => type === 'lines' || type === 'direct')) this.typing.onSubmit(client);
     this.checks.add(client, group, request.group);
   }
@@ -244,7 +252,7 @@ export class ClientRequests {
     const size = { events: pageEvents, bytes: pageBytes };
     const reading = () => {
       const { chat, history } = this.parts;
-      return readMissed(history, chat.readableRanges(person, after), after, size);
+      return readMissed(history, missedRanges(chat, person, after), after, size);
     };
     this.read(
       client,
@@ -376,7 +384,7 @@ export class ClientRequests {
       if (room !== '' && this.readable(client, id, room) === undefined) return MATCHING_COST * found.bytes;
       const { chat } = this.parts;
       const isShown = (run: EventRun) =>
-        run.kind !== 'deleted' && chat.keeps(run) && chat.canRead(client.person, run.room);
+        run.kind !== 'deleted' && chat.keeps(run) && mayRead(chat, client.person, run.room);
       const runs = this.shown(found.runs).filter(isShown);
       this.tell(client, {
         type: 'found',
@@ -389,13 +397,18 @@ export class ClientRequests {
     });
   }
 
-  /** A door asks this for whoever has a link, without a session. All such clients together get as much as one person. */
+  /**
+   * Somebody with a session gets the file only if they may read its message. A door asks without a session, for whoever has the
+   * file's link, which only that message contains. All such clients together get as much as one person.
+   */
   private onContent(client: AttachedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;
     const { questions, options } = this.parts;
     const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
     const fileNow = () => {
-      const file = this.parts.chat.files.get(request.file);
+      const { chat } = this.parts;
+      const file = chat.files.get(request.file);
+      if (file?.room && client.person !== '' && !mayRead(chat, client.person, file.room)) return undefined;
       return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
     };
     const file = fileNow();
@@ -407,7 +420,8 @@ export class ClientRequests {
       return 0;
     };
     const start = (done: Done) => this.read(client, id, done, reading, answer);
-    if (!questions.ask(`content ${client.attachment}`, start, client.person || 'links')) this.tellTooMany(client, id);
+    const payer = payerFor(this.parts.chat, client.person || 'links');
+    if (!questions.ask(`content ${client.attachment}`, start, payer)) this.tellTooMany(client, id);
   }
 
   private onPlace(client: AttachedClient, request: RequestOf<'place'>, done: Done): void {
@@ -457,7 +471,7 @@ export class ClientRequests {
   private readable(client: AttachedClient, id: number, name: string): string | undefined {
     const { chat } = this.parts;
     const room = chat.resolveRoom(client.person, name);
-    if (room !== undefined && chat.canRead(client.person, room)) return room;
+    if (room !== undefined && mayRead(chat, client.person, room)) return room;
     const message = `there is no room or conversation ${name}`;
     this.tell(client, { type: 'error', id, seq: 0, code: 'no-such-room', message });
     return undefined;

@@ -9,6 +9,7 @@ import { LINES } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
+import { mayRead } from '../../chat/visibility';
 import type { AckRun, ServerMessage, WireRun } from '../../wire/client';
 import type { AttachedClient, AttachedClients } from './attached';
 
@@ -27,7 +28,7 @@ export function deliveriesOf(applied: Applied, chat: ChatState, clients: Attache
   const [audience] = audiences;
   if (!audience || clients.size === 0) return [];
   if (audiences.every((other) => other === audience) && !isConversation(runs[0]?.room ?? '')) {
-    const live = liveOf(audience, clients);
+    const live = readersOf(runs[0] as EventRun, audience, chat, clients);
     return live.length === 0 ? [] : [{ clients: live, runs: runs.map((run) => viewOf(run, '', chat)) }];
   }
   return grouped(applied, chat, clients);
@@ -66,8 +67,8 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Attache
   const stretchesFor = new Map<AttachedClient, number[]>();
   // If rooms alternate, the same audience has many stretches.
   const live = new Map<readonly PersonKey[], readonly AttachedClient[]>();
-  stretches.forEach(({ audience }, number) => {
-    const listeners = live.get(audience) ?? liveOf(audience, clients);
+  stretches.forEach(({ audience, from }, number) => {
+    const listeners = live.get(audience) ?? readersOf(runs[from] as EventRun, audience, chat, clients);
     live.set(audience, listeners);
     for (const client of listeners) {
       const numbers = stretchesFor.get(client);
@@ -120,6 +121,18 @@ function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
     else stretches.push({ audience, from: index, to: index + 1 });
   });
   return stretches;
+}
+
+/** The live clients that get an event. Somebody who was forgotten later in its round still does, as it may confirm their post. */
+function readersOf(
+  { room, position }: EventRun,
+  audience: readonly PersonKey[],
+  chat: ChatState,
+  clients: AttachedClients,
+): readonly AttachedClient[] {
+  return liveOf(audience, clients).filter(
+    ({ person }) => mayRead(chat, person, room, position) || !chat.people.has(person),
+  );
 }
 
 function liveOf(audience: readonly PersonKey[], clients: AttachedClients): readonly AttachedClient[] {

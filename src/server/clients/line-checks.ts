@@ -4,6 +4,7 @@
  *
  * Later groups of the session wait meanwhile, so that all stay in order.
  */
+
 import { type CheckedLine, type Group, linesAskedBy } from '../../chat/commands';
 import { withoutErased } from '../../chat/erasure';
 import type { ChatEvent } from '../../chat/events';
@@ -14,6 +15,7 @@ import { unlessDamaged, type Work } from '../../storage/work';
 import { encodeEntry } from '../../wire/batch';
 import type { ServerParts } from '../parts';
 import type { AttachedClient } from './attached';
+import { payerFor } from './tree-rate';
 
 interface Submitted {
   readonly group: Group;
@@ -70,7 +72,7 @@ export class LineChecks {
       giveUp();
     };
     this.waiting.set(client, waiting);
-    if (!questions.ask(`checks of ${session}`, start, person)) giveUp();
+    if (!questions.ask(`checks of ${session}`, start, payerFor(this.parts.chat, person))) giveUp();
   }
 
   private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedLine[]> {

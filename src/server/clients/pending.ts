@@ -10,12 +10,15 @@
  * Sessions take turns, one group at a time, as long as the Paxos replica has room. A session that posts too fast has to
  * wait (rate-limiter.ts).
  */
+
 import type { PersonKey, SessionId } from '../../chat/ids';
+import { addCount } from '../../lib/multimap';
 import type { RateLimiter } from './rate-limiter';
+import { type Payer, PEOPLE_OF_TREE } from './tree-rate';
 
 /** The pause before the next attempt doubles at most this often. */
 const MOST_DOUBLINGS = 4;
-/** All sessions of a person together may have as many bytes here as so many sessions. */
+/** All sessions of a person and their bots together may have as many bytes here as so many sessions. */
 const SESSIONS_OF_ONE = 2;
 
 /** Consecutive commands of one session, encoded as the client sent them. */
@@ -39,8 +42,8 @@ interface PendingGroup {
 export type GroupTimes = Pick<PendingGroup, 'takenAtMs' | 'proposedAtMs'>;
 
 interface PendingSession {
-  /** Its person; undefined: they are not limited. */
-  readonly payer: PersonKey | undefined;
+  /** undefined: it is not limited. */
+  readonly payer: Payer | undefined;
   /** In order, without gaps between them. They may overlap. */
   groups: PendingGroup[];
   commands: number;
@@ -74,6 +77,7 @@ export class Pending {
   /** The sessions that have something to propose, in the order of their turns. */
   private readonly turns = new Set<SessionId>();
   private readonly bytesByPayer = new Map<PersonKey, number>();
+  private readonly bytesByTree = new Map<PersonKey, number>();
   private bytesOfAll = 0;
   /** The bytes of groups that arrived while their session had to wait. */
   private slowedOfAll = 0;
@@ -102,7 +106,7 @@ export class Pending {
     const [mine, all] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
     if (waiting.bytes + bytes.length > mine || ofAll + bytes.length > all) return false;
-    if (this.bytesOf(waiting.payer) + bytes.length > SESSIONS_OF_ONE * pendingBytes) return false;
+    if (waiting.payer && !this.fits(waiting.payer, bytes.length)) return false;
     const [takenAtMs, proposedAtMs] = [nowMs, Number.NaN];
     waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed, takenAtMs, proposedAtMs });
     waiting.commands += count;
@@ -184,6 +188,7 @@ export class Pending {
     this.sessions.clear();
     this.turns.clear();
     this.bytesByPayer.clear();
+    this.bytesByTree.clear();
     this.bytesOfAll = 0;
     this.slowedOfAll = 0;
   }
@@ -247,17 +252,18 @@ export class Pending {
     return true;
   }
 
-  private bytesOf(payer: PersonKey | undefined): number {
-    return payer === undefined ? 0 : (this.bytesByPayer.get(payer) ?? 0);
+  /** However much the others of their invitation tree have here, a person may have one group. */
+  private fits({ key, root = '' }: Payer, bytes: number): boolean {
+    const max = SESSIONS_OF_ONE * this.limits.pendingBytes;
+    const [own, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
+    return own + bytes <= max && (own === 0 || ofTree + bytes <= PEOPLE_OF_TREE * max);
   }
 
   private count({ payer }: PendingSession, bytes: number, slowed: boolean): void {
     if (slowed) this.slowedOfAll += bytes;
     else this.bytesOfAll += bytes;
-    if (payer === undefined) return;
-    const left = this.bytesOf(payer) + bytes;
-    if (left > 0) this.bytesByPayer.set(payer, left);
-    else this.bytesByPayer.delete(payer);
+    if (payer) addCount(this.bytesByPayer, payer.key, bytes);
+    if (payer?.root) addCount(this.bytesByTree, payer.root, bytes);
   }
 
   /** Gives the session a turn, unless its next group is new and it has to wait. */
@@ -266,7 +272,7 @@ export class Pending {
   }
 }
 
-function newSession(payer: PersonKey | undefined): PendingSession {
+function newSession(payer: Payer | undefined): PendingSession {
   const never = Number.NEGATIVE_INFINITY;
   return {
     payer,

@@ -1,9 +1,11 @@
 /**
  * Limits the questions of clients that take some work, such as reading pages, searching and listing. Each session gets
- * one answer at a time. A few more questions may wait. All sessions of a person share a number of bytes per
- * second, including what is read to find the answers. If they ask for more, only they wait.
+ * one answer at a time. A few more questions may wait. All sessions of a person and their bots share a number of bytes per
+ * second, including what is read to find the answers, and so does their invitation tree. If they ask for more, only they wait.
  */
+
 import type { ServerLimits } from '../limits';
+import { type Payer, TreeRate } from './tree-rate';
 
 /** What a question costs, besides the bytes of its answer. */
 const QUESTION_BYTES = 16 * 1024;
@@ -19,6 +21,7 @@ interface Line {
 }
 
 interface Asker {
+  payer: Payer;
   /** By session. Who was answered last comes last. */
   readonly lines: Map<string, Line>;
   busy: number;
@@ -29,22 +32,31 @@ interface Asker {
 export class QuestionQueue {
   /** The people who asked recently. */
   private readonly askers = new Map<string, Asker>();
-  private filledAtMs = Number.POSITIVE_INFINITY;
+  private readonly trees: TreeRate;
+  /** The time of the last tick; undefined before the first. */
+  private nowMs: number | undefined;
 
   constructor(
     private readonly limits: Pick<ServerLimits, 'questionsOfClient' | 'answerBytesPerSec' | 'answerBytesAtOnce'>,
-  ) {}
+  ) {
+    this.trees = new TreeRate(limits.answerBytesPerSec, limits.answerBytesAtOnce);
+  }
 
   /**
    * @param session the session, or the attachment if the question needs no session
-   * @param person whose session it is
    * @returns false if too many questions wait already; then this one is ignored
    */
-  ask(session: string, start: Start, person = session): boolean {
-    const asker = this.askers.get(person) ?? { lines: new Map(), busy: 0, credit: this.limits.answerBytesAtOnce };
+  ask(session: string, start: Start, payer: Payer = { key: session }): boolean {
+    const asker = this.askers.get(payer.key) ?? {
+      payer,
+      lines: new Map(),
+      busy: 0,
+      credit: this.limits.answerBytesAtOnce,
+    };
+    asker.payer = payer;
     const line: Line = asker.lines.get(session) ?? { waiting: [], isBusy: false };
     if (line.waiting.length + (line.isBusy ? 1 : 0) >= this.limits.questionsOfClient) return false;
-    this.askers.set(person, asker);
+    this.askers.set(payer.key, asker);
     asker.lines.set(session, line);
     line.waiting.push(start);
     this.next(asker, session, line);
@@ -54,8 +66,9 @@ export class QuestionQueue {
   /** Adds to what each person may get, and starts questions that waited for it. */
   tick(nowMs: number): void {
     const { answerBytesPerSec, answerBytesAtOnce } = this.limits;
-    const more = (Math.max(0, nowMs - this.filledAtMs) * answerBytesPerSec) / 1000;
-    this.filledAtMs = nowMs;
+    const more = (Math.max(0, nowMs - (this.nowMs ?? nowMs)) * answerBytesPerSec) / 1000;
+    this.nowMs = nowMs;
+    this.trees.tidy(nowMs);
     for (const [person, asker] of this.askers) {
       asker.credit = Math.min(answerBytesAtOnce, asker.credit + more);
       for (const [session, line] of [...asker.lines]) this.next(asker, session, line);
@@ -65,11 +78,15 @@ export class QuestionQueue {
 
   private next(asker: Asker, session: string, line: Line): void {
     if (line.isBusy || asker.busy >= BUSY_OF_ONE || asker.credit <= 0) return;
+    if (this.trees.waitMs(asker.payer, this.nowMs ?? 0) > 0) return;
     const start = line.waiting.shift();
     if (!start) return;
     line.isBusy = true;
     asker.busy += 1;
+    // Charged in advance, so that the people of a tree cannot all start at once.
+    this.trees.charge(asker.payer, QUESTION_BYTES, this.nowMs ?? 0);
     start((bytes) => {
+      this.trees.charge(asker.payer, bytes, this.nowMs ?? 0);
       line.isBusy = false;
       asker.busy -= 1;
       asker.credit -= bytes + QUESTION_BYTES;

@@ -2,12 +2,14 @@
  * Limits how fast commands are proposed: a number per second, and a burst after a pause. Commands beyond that are not lost.
  * They wait in `pending.ts`. Some people are not limited.
  *
- * Each session has a rate, and all sessions of a person share a larger one. That one also pays for long commands, and
- * afterwards for the fan-out of commands (chat/work.ts).
+ * Each session has a rate, and all sessions of a person and their bots share a larger one. That one also pays for long commands, and
+ * afterwards for the fan-out of commands (chat/work.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
  */
+
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { COMMAND_BYTES } from '../../chat/work';
 import { TokenBucket } from '../../lib/rate';
+import { type Payer, TreeRate } from './tree-rate';
 
 export interface RateLimits {
   /** Commands of one session proposed per second, on average … */
@@ -32,23 +34,30 @@ export class RateLimiter {
   /** The sessions that have to wait, and until when. */
   private readonly waiting = new Map<SessionId, number>();
   private nextDueMs = Number.POSITIVE_INFINITY;
+  private readonly trees: TreeRate;
 
   constructor(
     private readonly limits: RateLimits,
-    /** The person of a session; undefined: they are not limited. */
-    readonly payerOf: (session: SessionId) => PersonKey | undefined,
+    /** Who pays for a session; undefined: it is not limited. */
+    readonly payerOf: (session: SessionId) => Payer | undefined,
     /** Called when a session has to wait. */
     private readonly onSlowed: (session: SessionId) => void,
-  ) {}
+  ) {
+    this.trees = new TreeRate(SESSIONS_AT_FULL_RATE * limits.postsPerSecond, SESSIONS_AT_FULL_RATE * limits.postBurst);
+  }
 
   /** Whether this many commands of the session, with so many bytes, may be proposed now. If not, the session has to wait. */
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
-    const person = this.payerOf(session);
-    if (person === undefined) return true;
-    const [own, account] = [this.bucketOf(session, nowMs), this.accountOf(person, nowMs)];
+    const payer = this.payerOf(session);
+    if (payer === undefined) return true;
+    const [own, account] = [this.bucketOf(session, nowMs), this.accountOf(payer.key, nowMs)];
     const cost = Math.max(count, bytes / COMMAND_BYTES);
-    const [ownMs, sharedMs] = [own.waitMs(count, nowMs), account.bucket.waitMs(cost, nowMs)];
-    if (ownMs === 0 && sharedMs === 0) return own.take(count, nowMs) && account.bucket.take(cost, nowMs);
+    const ownMs = own.waitMs(count, nowMs);
+    const sharedMs = Math.max(account.bucket.waitMs(cost, nowMs), this.trees.waitMs(payer, nowMs));
+    if (ownMs === 0 && sharedMs === 0) {
+      this.trees.charge(payer, cost, nowMs);
+      return own.take(count, nowMs) && account.bucket.take(cost, nowMs);
+    }
     let dueMs = nowMs + ownMs;
     if (sharedMs > 0) {
       const turnMs = (1000 * Math.max(1, cost)) / (SESSIONS_AT_FULL_RATE * this.limits.postsPerSecond);
@@ -62,8 +71,9 @@ export class RateLimiter {
   }
 
   /** A person pays for work that is done already. */
-  charge(person: PersonKey, bytes: number, nowMs: number): void {
-    this.accountOf(person, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
+  charge(payer: Payer, bytes: number, nowMs: number): void {
+    this.accountOf(payer.key, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
+    this.trees.charge(payer, bytes / COMMAND_BYTES, nowMs);
   }
 
   isWaiting(session: SessionId): boolean {
@@ -87,6 +97,7 @@ export class RateLimiter {
   tidy(nowMs: number): void {
     for (const [session, bucket] of this.buckets) if (bucket.isFull(nowMs)) this.buckets.delete(session);
     for (const [person, { bucket }] of this.accounts) if (bucket.isFull(nowMs)) this.accounts.delete(person);
+    this.trees.tidy(nowMs);
   }
 
   private bucketOf(session: SessionId, nowMs: number): TokenBucket {

@@ -2,6 +2,7 @@
  * Tells people who is typing in their rooms. That is a hint between clients: it passes the servers, is in no log, and is dropped
  * when there is too much of it.
  */
+import { payerOf } from '../../chat/budgets';
 import { refuseMuted, requireVoice, roomOrConversation } from '../../chat/checks';
 import type { PersonKey } from '../../chat/ids';
 import { listenersOf } from '../../chat/rooms';
@@ -16,7 +17,7 @@ const MOST_IN_ROOM = 2;
 const MOST_LISTENERS = 500;
 
 export class TypingNews {
-  /** The latest hint of each person. */
+  /** The latest hint of each person or one of their bots, by payer. */
   private readonly waiting = new Map<PersonKey, Typing['people'][number]>();
   private dueMs = 0;
 
@@ -28,14 +29,15 @@ export class TypingNews {
     const person = chat.people.get(key);
     const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
     if (!room || room.members.length > MOST_LISTENERS || requireVoice(chat, room, key)) return;
-    const others = [...this.waiting.values()].filter((one) => one.person !== key);
+    const payer = payerOf(chat, key);
+    const others = [...this.waiting].flatMap(([other, hint]) => (other === payer ? [] : hint));
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MOST_IN_ROOM) return;
-    this.waiting.set(key, { person: key, room: room.key, on });
+    this.waiting.set(payer, { person: key, room: room.key, on });
   }
 
   /** The person has posted a line. A hint that came after it would show them as typing again. */
   onSubmit({ person }: AttachedClient): void {
-    if (this.waiting.size > 0) this.waiting.delete(person);
+    for (const [payer, hint] of this.waiting) if (hint.person === person) this.waiting.delete(payer);
   }
 
   tick(nowMs: number): void {

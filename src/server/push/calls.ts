@@ -4,11 +4,12 @@ import { MAX_CALLED, MAX_CALLS } from '../../chat/features/push';
 import { isPostedLine } from '../../chat/kinds';
 import { type Level, usualLevel } from '../../chat/levels';
 import { isForAllHere, wordsIn } from '../../chat/mentions';
-import { fold } from '../../chat/names';
-import type { Person } from '../../chat/people';
+import { fold, isConversation } from '../../chat/names';
+import { type Person, wasMember } from '../../chat/people';
 import type { Subscription } from '../../chat/pushes';
 import { listenersOf, type Room } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
+import { mayRead } from '../../chat/visibility';
 import type { Interval, Missed } from '../../history/reading';
 import { addTo } from '../../lib/multimap';
 import type { PushesAnswer } from '../../wire/pushes';
@@ -39,6 +40,16 @@ interface Audience {
 
 export function levelOf({ levels }: Person, room: string): Level {
   return levels.find((one) => one.room === room)?.level ?? usualLevel(room);
+}
+
+/** Whether a person may read a room, is in it, and already was when this message was posted. */
+export function mayBePushed(
+  chat: ChatState,
+  person: Person,
+  { room, position }: Pick<ChatEvent, 'room' | 'position'>,
+): boolean {
+  const isIn = isConversation(room) || (person.rooms.has(room) && wasMember(person, room, position));
+  return isIn && position > chat.floorOf(room) && mayRead(chat, person.key, room);
 }
 
 /** What has to be read of the history: the rooms with subscribers in which something has happened after a position. */
@@ -97,10 +108,10 @@ function calledBy(chat: ChatState, line: ChatEvent, room: Room, audience: Audien
 }
 
 function newCalls(chat: ChatState, line: ChatEvent, listeners: readonly Listener[]): readonly NewCall[] {
-  const { room, position, author } = line;
+  const { position, author } = line;
   const nick = fold(line.nick);
   const to = listeners
-    .filter(({ person }) => person.number !== author && chat.wasMember(person.key, room, position))
+    .filter(({ person }) => person.number !== author && mayBePushed(chat, person, line))
     .flatMap(({ subscriptions }) => subscriptions)
     .filter(({ through, ignored }) => through < position && !ignored.includes(nick));
   return inParts(line, false, to);

@@ -5,8 +5,9 @@ import type { Person } from '../../chat/people';
 import { ACTIVE_MS, type Call, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/pushes';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
+import { mayRead } from '../../chat/visibility';
 import type { EndedCall } from '../../wire/pushes';
-import { levelOf } from './calls';
+import { levelOf, mayBePushed } from './calls';
 
 /** Whoever is still at a screen so long after a line that was not pushed knows of it. */
 const KNOWN_MS = 10 * 60_000;
@@ -38,14 +39,15 @@ export function dueOf(
 export function endedCall(chat: ChatState, { person }: Subscriber, call: Call, why: EndedCall['why']): EndedCall {
   const { room, index, position, time } = call;
   const conversation = isConversation(room) ? conversationNumber(room) : undefined;
-  return { room: chat.nameFor(person, room), conversation, index, position, time, why };
+  // Somebody who can no longer read the room must not learn its new name.
+  const name = chat.nameFor(person, room, mayRead(chat, person, room) ? undefined : position);
+  return { room: name, conversation, index, position, time, why };
 }
 
 /** Whether the person may no longer read the line, or does not want to hear of its room. */
-export function isLost(chat: ChatState, key: PersonKey, { room, position }: Call): boolean {
+export function isLost(chat: ChatState, key: PersonKey, call: Call): boolean {
   const person = chat.people.get(key) as Person;
-  const isIn = isConversation(room) || person.rooms.has(room);
-  return !isIn || !chat.canRead(key, room) || !chat.wasMember(key, room, position) || levelOf(person, room) === 'muted';
+  return !mayBePushed(chat, person, call) || levelOf(person, call.room) === 'muted';
 }
 
 /** For how much longer the person counts as active. */

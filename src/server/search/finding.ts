@@ -1,9 +1,11 @@
 /** The two ends of a search. The index only finds places: rights come from the state, and texts from the history. */
+
 import type { EventRun } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
 import { decodeDetails } from '../../chat/kinds';
 import { AUDIT_ROOM } from '../../chat/names';
 import type { ChatState } from '../../chat/state';
+import { mayRead } from '../../chat/visibility';
 import type { History } from '../../history/history';
 import { editedLine } from '../../history/reading';
 import type { Place } from '../../search/tasks';
@@ -13,7 +15,7 @@ import { unlessDamaged, type Work } from '../../storage/work';
 /** The keys of the rooms and conversations that a person may read. The audit room is only searched by its name. */
 export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: boolean): readonly string[] {
   if (onlyJoined) return [...(chat.people.get(person)?.rooms.keys() ?? [])];
-  return [...chat.roomsByKey.keys()].filter((key) => key !== AUDIT_ROOM && chat.canRead(person, key));
+  return [...chat.roomsByKey.keys()].filter((key) => key !== AUDIT_ROOM && mayRead(chat, person, key));
 }
 
 export interface Found {

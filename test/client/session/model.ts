@@ -3,6 +3,7 @@
  * network that loses frames, a leader that loses commands, and a balancer that moves clients whenever it likes.
  */
 
+import { isReplayed } from '../../chat/queries';
 import type { Entry } from '../../../src/chat/commands';
 import type { ChatEvent, EventRun, Opened, Outcome, Refusal } from '../../../src/chat/events';
 import { eventsOf, runOf } from '../../../src/chat/events';
@@ -228,7 +229,7 @@ export class ModelCluster {
       return; // The client will ask again.
     } else if (request.type === 'read') {
       const missed = this.events.filter(({ room, position }) => {
-        return position > request.after && this.chat.wasMember(line.person, room, position);
+        return position > request.after && isReplayed(this.chat, line.person, room, position);
       });
       const events = missed.slice(0, PAGE_EVENTS);
       const through = missed.length > events.length ? (events.at(-1) as ChatEvent).position : this.chat.position;

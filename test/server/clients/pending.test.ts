@@ -131,7 +131,7 @@ describe('a session that posts too fast', () => {
     const slowed: string[] = [];
     const rateLimiter = new RateLimiter(
       { postsPerSecond: 2, postBurst: 4 },
-      (session) => (session === 'free' ? undefined : (session[0] as string)),
+      (session) => (session === 'free' ? undefined : { key: session[0] as string }),
       (session) => slowed.push(session),
     );
     return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), rateLimiter, slowed };

@@ -88,7 +88,7 @@ test('the sessions of a person share what they may get, and take turns', () => {
       answered.push(session);
       done(100_000);
     };
-    queue.ask(session, start, person);
+    queue.ask(session, start, { key: person });
   };
   queue.tick(0);
   for (const session of ['a1', 'a1', 'a1', 'a2']) ask(session, 'ann');

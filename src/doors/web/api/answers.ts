@@ -48,7 +48,7 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
   ],
   411: ['length-needed'],
   413: ['too-large', 'text-too-long', 'file-too-large'],
-  429: ['too-many-requests', 'slow-mode', 'too-many-questions', 'too-many-sessions'],
+  429: ['too-many-requests', 'slow-mode', 'too-many-questions', 'too-many-sessions', 'too-many-keys'],
   500: ['door-fault', 'damaged'],
   503: ['unavailable', 'unconfirmed', 'ended', 'not-posted'],
   507: ['over-quota', 'disk-full'],

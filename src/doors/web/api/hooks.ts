@@ -65,7 +65,11 @@ export class Hooks {
         : { key: own, alias: hash, keepMs: SAME_REQUEST_MS });
     if ('code' in keys) return keys;
     const command = { type: 'say', room: '', text: read.text, kind: 'message' } as const;
-    return caller.session.post({ type: 'once', ...keys, request: hash, command });
+    const outcome = await caller.session.post({ type: 'once', ...keys, request: hash, command });
+    // A sender that has not asked for a key is better served by a rare duplicate than by a lost alert.
+    const isKeyOptional =
+      outcome.type === 'error' && outcome.code === 'too-many-keys' && request.idempotencyKey === undefined;
+    return isKeyOptional ? caller.session.post(command) : outcome;
   }
 
   private remember(hash: string, outcome: Outcome): void {

@@ -1,0 +1,125 @@
+/**
+ * Who pays for what (ADR 48). A member can create accounts, so limits for each account would limit nobody.
+ *
+ * - A bot or webhook uses the budget of its owner, unless an admin has given it its own. Whose budget it is, is its **payer**.
+ * - A member and everybody whom they invited, directly or through others, form an **invitation tree**. Each person in it has a
+ *   budget, but together they leave room for the rest of the cluster. An admin and a removed person belong to no tree, so each of
+ *   their invitees is the root of one.
+ *
+ * The tables of the state record which account has each entry. Usage is summed up when it is needed, so it follows a bot to
+ * its new owner, and a removal releases it.
+ */
+
+import type { Application } from './apply';
+import type { PersonKey } from './ids';
+import { isBot, type Person } from './people';
+import type { Session } from './sessions';
+import type { ChatState } from './state';
+
+/** Whatever the others in a person's tree use, the person may use this fraction of what is free. It is below 1 / `invitedPerPerson`. */
+export const GUARANTEED_SHARE = 1 / 128;
+
+/** How much of a table one account uses, in the table's own unit. */
+export type UsedBy = (account: PersonKey) => number;
+
+/** Whose budget an account uses. */
+export function payerOf(state: ChatState, key: PersonKey): PersonKey {
+  const person = state.people.get(key);
+  return (person && isBot(person) && !state.ownBudgets.has(key) && person.inviter) || key;
+}
+
+/** Whether the configuration exempts an account or its payer from the limits of one person. */
+export function isExempt(state: ChatState, key: PersonKey): boolean {
+  return state.isUnlimited(key) || (!state.isLegacy && state.isUnlimited(payerOf(state, key)));
+}
+
+/** All accounts that share a budget with this one, the payer first. Removed bots are among them, as their files and rooms stay. */
+export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
+  if (state.isLegacy) return [key];
+  const payer = payerOf(state, key);
+  return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.ownBudgets.has(bot))];
+}
+
+/**
+ * The sessions that count together with this account's: a person's own, or those of all bots of a budget. The owner is counted
+ * apart, so that their bots cannot lock them out.
+ */
+export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
+  if (state.isLegacy || payerOf(state, key) === key) return state.sessionsOf(key);
+  const [, ...bots] = accountsOf(state, key);
+  // Sorted, so that a restored state has the same order.
+  return bots.sort().flatMap((bot) => state.sessionsOf(bot));
+}
+
+export function totalOf(accounts: readonly PersonKey[], usedBy: UsedBy): number {
+  return accounts.reduce((sum, account) => sum + usedBy(account), 0);
+}
+
+/** A person, their inviter, and so on up to the root of their invitation tree. */
+export function pathToRoot({ people }: ChatState, key: PersonKey): readonly PersonKey[] {
+  const path = [key];
+  for (let person = people.get(key); person && isInTree(person); ) {
+    person = people.get(person.inviter);
+    // An import may have people who invited each other.
+    if (!person || !isInTree(person) || path.includes(person.key)) break;
+    path.push(person.key);
+  }
+  return path;
+}
+
+/** A person and everybody whom they invited, directly or through others, in any order. @param isFollowed false leaves out a whole branch */
+export function treeOf(state: ChatState, root: PersonKey, isFollowed = isInTree): readonly PersonKey[] {
+  const tree = new Set([root]);
+  for (const key of tree) {
+    for (const invitee of state.inviteesOf(key)) if (isFollowed(state.people.get(invitee) as Person)) tree.add(invitee);
+  }
+  return [...tree];
+}
+
+function isInTree({ role, state }: Person): boolean {
+  return role === 'member' && state !== 'removed';
+}
+
+/** How many more people somebody may invite. Each invitee may use half of what their inviter has left, so no branch can take all. */
+export function invitationsLeft(state: ChatState, key: PersonKey): number {
+  let left = state.limits.invitedPerPerson;
+  for (const [depth, one] of pathToRoot(state, key).toReversed().entries()) {
+    left = Math.floor((left - (treeOf(state, one).length - 1)) / (depth === 0 ? 1 : 2));
+    if (left <= 0) return 0;
+  }
+  return left;
+}
+
+/** A table of the cluster that all people share. */
+export interface SharedTable {
+  readonly capacity: number;
+  /** By all accounts together, including what is only reserved. */
+  readonly used: number;
+  readonly usedBy: UsedBy;
+}
+
+/**
+ * Says why an account cannot have more of a table because of its invitation tree: a tree may hold only as much as it leaves free.
+ * The limits of one person and of the table itself are not checked here.
+ * @param what completes `… use too much of the cluster's …`
+ * @returns the message of the refusal; undefined: the account can have more
+ */
+export function treeHasTooMuch(
+  { state, work }: Application,
+  key: PersonKey,
+  what: string,
+  { capacity, used, usedBy }: SharedTable,
+  needed = 1,
+): string | undefined {
+  const free = capacity - used;
+  if (state.isLegacy || used + needed <= free || isExempt(state, key)) return undefined;
+  const payer = payerOf(state, key);
+  const own = totalOf(accountsOf(state, payer), usedBy);
+  if (own + needed <= GUARANTEED_SHARE * free || state.isOperator(payer)) return undefined;
+  const root = pathToRoot(state, payer).at(-1) as PersonKey;
+  const accounts = treeOf(state, root).flatMap((one) => accountsOf(state, one));
+  work.chargeScan(key, accounts.length - 1);
+  const ofTree = totalOf(accounts, usedBy);
+  if (ofTree === own || ofTree + needed <= free) return undefined;
+  return `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${what}; ask an admin`;
+}

@@ -1,0 +1,56 @@
+/**
+ * Who may read what. Every read path asks `mayRead`: history, search, queries, live delivery, replay, push and files. Threads, the
+ * inbox, event streams, consumers and IRC are built on those.
+ */
+import type { PersonKey } from './ids';
+import { AUDIT_ROOM, isConversation } from './names';
+import { isBot, type Membership, type Person, wasMember } from './people';
+import { conversationOf, type Room } from './rooms';
+import type { ChatState } from './state';
+
+/**
+ * Whether a person may read a room now, with its whole history.
+ *
+ * | room          | who may read it                                                          |
+ * | ------------- | ------------------------------------------------------------------------ |
+ * | public        | everybody; a bot only if it was added                                    |
+ * | private       | its members; a bot only if its owner is one too, or is an admin          |
+ * | conversation  | its participants                                                         |
+ * | the audit log | admins                                                                   |
+ *
+ * A webhook reads nothing, and neither does somebody who was removed.
+ *
+ * @param key may also stand for a session without a person, which reads public rooms
+ * @param room the key of a room or conversation
+ * @param position of one event. The person may then also read it if they were in the room when it happened, so that a client
+ * can catch up to the event with which it left. Whether the room still keeps the event is not checked (`ChatState.keeps`).
+ */
+export function mayRead(state: ChatState, key: PersonKey, room: string, position?: number): boolean {
+  const reader = state.people.get(key);
+  if (reader?.role === 'hook' || reader?.state === 'removed') return false;
+  if (room === AUDIT_ROOM) return state.isOperator(key);
+  if (isConversation(room)) return conversationOf(room).includes(key);
+  if (reader && position !== undefined && wasMember(reader, room, position)) return true;
+  const found = state.roomsByKey.get(room);
+  if (!found || found.isDeleted) return false;
+  if (reader && isBot(reader)) return reader.rooms.has(room) && mayOwnerRead(state, reader, found);
+  return !found.rules.includes('invite-only') || reader?.rooms.has(room) === true;
+}
+
+/** Whether the owner of a bot is allowed to see what the bot reads in a room. An admin is, because admins may join any room. */
+export function mayOwnerRead(state: ChatState, { inviter }: Person, { key, rules }: Room): boolean {
+  if (!rules.includes('invite-only') || state.isOperator(inviter)) return true;
+  return state.people.get(inviter)?.rooms.has(key) ?? false;
+}
+
+/** The ranges of events after a position that a person's clients have to get: they were in the room, and it still keeps them. */
+export function missedRanges(state: ChatState, person: PersonKey, after: number): readonly Membership[] {
+  return state.memberships(person).flatMap(({ room: key, from, to }) => {
+    const room = state.roomsByKey.get(key);
+    if (!room || to <= after || room.lastPosition <= after) return [];
+    const kept = Math.max(from, state.floorOf(key) + 1);
+    return kept <= Math.min(to, room.lastPosition) && mayRead(state, person, key, kept)
+      ? [{ room: key, from: kept, to }]
+      : [];
+  });
+}
