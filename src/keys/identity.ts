@@ -7,7 +7,7 @@ import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ConfigError } from '../config/problems';
 import { makeFolder } from '../lib/directories';
-import { fileName, xdgFolder } from '../lib/files';
+import { errorCode, fileName, xdgFolder } from '../lib/files';
 import { type Signer, signerOf } from '../lib/signer';
 import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
 
@@ -39,7 +39,12 @@ export function readOrMakeIdentity(file: string): Signer {
 
 /** Gives the file of a key a second name, unless there is a file with that name. */
 export function shareIdentity(file: string, other: string): void {
-  if (existsSync(file) && !existsSync(other)) linkSync(file, other);
+  try {
+    linkSync(file, other);
+  } catch (error) {
+    // All clients of a person see a nick change at the same moment, so a check before the link would race.
+    if (errorCode(error) !== 'EEXIST' && errorCode(error) !== 'ENOENT') throw error;
+  }
 }
 
 /** A key that is kept nowhere. */

@@ -18,15 +18,17 @@ export function makeFolder(folder: string, above = OWNER_ONLY): void {
   makeOne(path.resolve(folder), OWNER_ONLY, above);
 }
 
-function makeOne(folder: string, mode: number, above: number): void {
+/** @param hasParent whether this is the second attempt, after the parent was created or found */
+function makeOne(folder: string, mode: number, above: number, hasParent = false): void {
   const parent = path.dirname(folder);
   let isNew = true;
   try {
     mkdirSync(folder, { mode });
   } catch (error) {
-    if (errorCode(error) === 'ENOENT' && parent !== folder && !isThere(parent)) {
+    // Another process may have created the parent since mkdir failed, so an existing parent is no reason to give up.
+    if (errorCode(error) === 'ENOENT' && parent !== folder && !hasParent) {
       makeOne(parent, above, above);
-      return makeOne(folder, mode, above);
+      return makeOne(folder, mode, above, true);
     }
     if (errorCode(error) === 'EEXIST' && isThere(folder)) isNew = false;
     else throw error;
