@@ -3,7 +3,7 @@ import { watchFile } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
-import type { ClusterConfig } from '../config/schema';
+import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { Keyring } from '../keys/keyring';
 import type { Logger } from '../lib/log';
 import { Alarm, thisMachine } from '../lib/machine';
@@ -23,17 +23,28 @@ export function followServers(
   onChange: (config: ClusterConfig) => void,
 ): void {
   let [config, used, warned] = [first, '', ''];
+  const adopt = (next: ClusterConfig) => {
+    if (idsOf(next) !== idsOf(config)) {
+      if (security instanceof Keyring) security.setServers(next);
+      else insecureOn(next, () => {});
+      log.info(`the servers in ${config.file} are now ${idsOf(next)}`);
+    }
+    config = next;
+  };
   const check = async () => {
     const text = await readFile(config.file, 'utf8').catch(() => used);
     if (text === used) return;
     try {
-      const next = withServersOf(loadConfig(config.file), config, log);
-      if (idsOf(next) !== idsOf(config)) {
-        if (security instanceof Keyring) security.setServers(next);
-        else insecureOn(next, () => {});
-        log.info(`the servers in ${config.file} are now ${idsOf(next)}`);
+      const loaded = loadConfig(config.file);
+      // A mistyped newcomer may have been removed and added again since the last check. Then both steps are taken now.
+      const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
+      const next = withServersOf(loaded, { ...config, servers: kept }, log);
+      if (kept.length < config.servers.length) {
+        adopt({ ...config, servers: kept });
+        onChange(config);
       }
-      [config, used, warned] = [next, text, ''];
+      adopt(next);
+      [used, warned] = [text, ''];
     } catch (error) {
       const problem = error instanceof ConfigError ? error.problems.join('; ') : (error as Error).message;
       if (problem !== warned) log.warn(`${problem}; still using the earlier configuration`);
@@ -49,6 +60,10 @@ export function followServers(
   watchFile(config.file, { interval: CHECK_MS, persistent: false }, check);
 }
 
+function isMovedNewcomer({ id, pub }: ServerConfig, { servers, members }: ClusterConfig): boolean {
+  return members?.includes(id) === false && servers.some((server) => server.id === id && server.pub !== pub);
+}
+
 function withServersOf(
   { cluster, founders, generation, servers }: ClusterConfig,
   config: ClusterConfig,
@@ -56,11 +71,11 @@ function withServersOf(
 ): ClusterConfig {
   if (cluster !== config.cluster || founders.join() !== config.founders.join()) {
     throw new ConfigError([
-      `${config.file}: is of another cluster now, or its servers were changed without synod members`,
+      `${config.file}: is of another cluster now, or its servers were changed without synod members; put the earlier file back`,
     ]);
   }
   if ((generation ?? -1) < (config.generation ?? -1)) {
-    throw new ConfigError([`${config.file}: is from before the last change of members`]);
+    throw new ConfigError([`${config.file}: is from before the last change of members; copy the newest one here`]);
   }
   const asBefore = servers.map((server) => config.servers.find(({ id }) => id === server.id) ?? server);
   const moved = servers.filter(({ pub, rep }, at) => pub !== asBefore[at]?.pub || rep !== asBefore[at].rep);

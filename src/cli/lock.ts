@@ -141,7 +141,8 @@ class LockedRun {
     if (lost) throw stopped(EXIT.failure, inertLine(lost.message));
     if (guarded === 'killed') throw stopped(EXIT.failure, 'the process that guards it was killed');
     if (typeof end !== 'object') return typeof end === 'number' ? end : statusOf(end);
-    if (end.code === 'ENOENT') throw new ExitError(NOT_FOUND, `${program}: there is no such command`);
+    if (end.code === 'ENOENT')
+      throw new ExitError(NOT_FOUND, `${program}: there is no such command; check its spelling and PATH`);
     throw new ExitError(CANNOT_RUN, `${program}: cannot be run (${end.code})`);
   }
 

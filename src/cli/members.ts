@@ -66,7 +66,9 @@ export async function members(
   refuseOlderFile(config, reports);
   const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
   const stranger = leavers.find((id) => !known.includes(id));
-  const objection = stranger ? `there is no server ${stranger}; see synod members` : change.objection(reports);
+  const objection = stranger
+    ? `there is no server ${stranger}; synod members lists the ids`
+    : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
   if (moved) config = await move(config, moved, flags);
   config = await admit(config, newcomers, flags, moved !== undefined);
@@ -88,6 +90,12 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
   const [comers, goers] = [newcomers.length, leavers.length];
   const fits = { add: goers === 0, remove: comers === 0, replace: comers === goers }[action];
   const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
+  const addresses = newcomers.flatMap(({ server }) => [server.pub, server.rep]);
+  if (fits && areIds && new Set(addresses).size < addresses.length)
+    throw new ExitError(
+      EXIT.usage,
+      `members ${action}: two servers would share a port; give each its port and the next one`,
+    );
   if (fits && areIds && ids.length > 0) return { newcomers, leavers };
   const example = { add: '4=node4:7420 5=node5:7422', remove: '4 5', replace: '3 4=node4:7420' }[action];
   throw new ExitError(EXIT.usage, `members ${action}: name each server once, like: synod members ${action} ${example}`);
@@ -97,18 +105,32 @@ function newcomerOf(word: string, config: ClusterConfig): Newcomer {
   const refuse = (why: string) => new ExitError(EXIT.usage, `${word}: ${why}`);
   const [, digits, host = '', port] = /^(\d+)=([[A-Za-z0-9].*):(\d+)$/.exec(word) ?? [];
   const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
-  if (!isAddress(pub) || !isAddress(rep)) throw refuse('not ID=HOST:PORT; the server uses that port and the next one');
+  if (!isAddress(pub) || !isAddress(rep))
+    throw refuse('not ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421');
   if (isThisHost(host) !== isOnOneHost(config)) {
     const advice = isOnOneHost(config)
       ? 'say with --this-host NAME how it reaches this host'
       : 'name it as other hosts do';
     throw refuse(`either all servers have addresses like 127.0.0.1, or none; ${advice}`);
   }
-  const other = config.servers.find((server) => server.id === id && server.pub !== pub);
-  if (other) throw refuse(`the server at ${other.pub} has this id; take one that was never used`);
+  const conflict = conflictOf({ id, pub, rep }, config);
+  if (conflict !== undefined) throw refuse(conflict);
   // Beside the folders of the others.
   const beside = path.dirname(written(config).servers[0]?.dataDir ?? '');
   return { host, server: { id, pub, rep, dataDir: path.join(beside, `server-${id}`) } };
+}
+
+/** Says why the configuration has no place for this newcomer, and what to do; undefined: it has one. */
+function conflictOf({ id, pub, rep }: Omit<ServerConfig, 'dataDir'>, config: ClusterConfig): string | undefined {
+  const { servers, balancers, members = servers.map((server) => server.id) } = config;
+  const isShared = (...addresses: readonly string[]) => addresses.includes(pub) || addresses.includes(rep);
+  const other = servers.find((one) => (one.id === id ? one.pub !== pub : isShared(one.pub, one.rep)));
+  if (other && !members.includes(other.id))
+    return `an unfinished change has put server ${other.id} at ${other.pub}; undo that with synod members remove ${other.id}, and run this again`;
+  if (other?.id === id)
+    return `the member at ${other.pub} has this id; take one that was never used, such as ${Math.max(...servers.map((one) => one.id)) + 1}`;
+  if (!other && !balancers.some((one) => isShared(one.clients, one.servers))) return undefined;
+  return `${other ? `server ${other.id}` : 'a balancer'} has that port or the next one; choose two free ports`;
 }
 
 function isOnOneHost({ servers }: ClusterConfig): boolean {
@@ -143,7 +165,10 @@ async function firstLook(
     }
   });
   if (reports.length > 0) return reports;
-  throw new ExitError(EXIT.unreachable, `${config.cluster}: no server answers; start them`);
+  throw new ExitError(
+    EXIT.unreachable,
+    `${config.cluster}: no server answers; start them with synod run, or find the cause with synod doctor`,
+  );
 }
 
 function show(config: ClusterConfig, reports: readonly MemberReport[], { json }: MembersFlags): void {
@@ -180,7 +205,12 @@ async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transpor
     if (progress !== shown) say(`waiting: ${progress}`);
     shown = progress;
     if (performance.now() < endMs) continue;
-    throw new ExitError(EXIT.unconfirmed, `${config.cluster}: ${progress}; run the same command again to go on`);
+    const newcomers = change.add.filter((id) => !latestOf(reports)?.members.includes(id));
+    const giveUp = newcomers.length > 0 ? `, or give up with synod members remove ${newcomers.join(' ')}` : '';
+    throw new ExitError(
+      EXIT.unconfirmed,
+      `${config.cluster}: ${progress}; run the same command again to go on${giveUp}`,
+    );
   }
 }
 
@@ -213,9 +243,10 @@ async function movedTo(host: string, config: ClusterConfig) {
 async function requireOwn(host: string): Promise<void> {
   const refuse = (why: string) => new ExitError(EXIT.usage, `--this-host ${host}: ${why}`);
   const bare = host.replaceAll(/[[\]]/g, '');
-  if (!(await lookup(bare).catch(() => undefined))) throw refuse('this host does not know that name');
+  if (!(await lookup(bare).catch(() => undefined)))
+    throw refuse('this host does not know that name; check its spelling, or add it to DNS or /etc/hosts');
   if (isIP(bare) && !Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === bare)))
-    throw refuse('no interface of this host has that address; behind NAT, use a name');
+    throw refuse('no interface of this host has that address; correct it, or use a name if this host is behind NAT');
 }
 
 /** Gives the processes addresses that other hosts reach. Only new processes use them. */

@@ -49,6 +49,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     servers: [...servers].sort((a, b) => a.id - b.id),
     founders: (written.founders ?? servers.map(({ id }) => id)).toSorted((a, b) => a - b),
     generation: written.founders && written.generation,
+    members: written.founders && written.members,
     balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),

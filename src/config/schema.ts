@@ -256,6 +256,8 @@ export interface ClusterConfig {
   readonly founders: readonly number[];
   /** How many changes of members are complete; undefined: none was ever begun. */
   readonly generation?: number | undefined;
+  /** The members after the last complete change; undefined: none was ever begun. Other servers in the file are newcomers. */
+  readonly members?: readonly number[] | undefined;
   /** In the order of the file. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
   readonly storage: 'disk' | 'memory';

@@ -68,6 +68,16 @@ test.each([
   expect([seen, warnings()]).toEqual([[], [expect.stringContaining(words)]]);
 });
 
+test('a newcomer whose address was corrected between two looks at the file is connected anew', async () => {
+  const { config, write, check, seen, warnings } = await following();
+  write([1, 2, 3, 4]);
+  await makeKeyFor(loadConfig(config.file), 'server-4');
+  await check();
+  write([], { servers: [serverOf(1), serverOf(2), serverOf(3), serverOf(4, 42_000)] });
+  await check();
+  expect([seen, warnings()]).toEqual([['1, 2, 3, 4', '1, 2, 3', '1, 2, 3, 4'], []]);
+});
+
 test('a new address needs a restart, and the log says so', async () => {
   const { write, check, warnings } = await following();
   write([], { servers: [serverOf(1), serverOf(2), serverOf(3, 42_000)] });

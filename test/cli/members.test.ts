@@ -6,6 +6,7 @@ import { identityOf, otherMembers } from '../../src/cli/folders';
 import { init } from '../../src/cli/init';
 import { keygen } from '../../src/cli/keygen';
 import { log } from '../../src/cli/log';
+import { members } from '../../src/cli/members';
 import { server } from '../../src/cli/server';
 import { status } from '../../src/cli/status';
 import { verify } from '../../src/cli/verify';
@@ -112,6 +113,26 @@ test.each(CHANGES)(
     expect(await otherMembers(loadConfig(config))).toBeUndefined();
   },
 );
+
+test.each([
+  ['4=127.0.0.1:42000', 'undo that with synod members remove 4, and run this again'],
+  ['5=127.0.0.1:41008', 'undo that with synod members remove 4, and run this again'],
+  ['2=127.0.0.1:42000', 'take one that was never used, such as 5'],
+  ['5=127.0.0.1:40004', 'server 2 has that port or the next one; choose two free ports'],
+  ['5=127.0.0.1:39999', 'a balancer has that port or the next one; choose two free ports'],
+  ['5=127.0.0.1', 'write it like 4=node4:7420'],
+])('after an unfinished change, the refusal of %s names the next step', async (newcomer, nextStep) => {
+  await init({ servers: 3, basePort: 40_000, out });
+  const written = JSON.parse(readFileSync(config, 'utf8')) as Written;
+  const unfinished = {
+    servers: [...written.servers, another(4)],
+    founders: [1, 2, 3],
+    members: [1, 2, 3],
+    generation: 0,
+  };
+  writeFileSync(config, JSON.stringify({ ...written, ...unfinished }));
+  await expect(members('replace', ['3', newcomer], { config })).rejects.toThrow(nextStep);
+});
 
 test("a host that has only one server's folder notices as well", async () => {
   await begun(3);

@@ -95,7 +95,8 @@ export class ChangeOfMembers {
     }
     const strangers = this.futureOf(leader).filter((id) => id !== report.id && !report.linked.includes(id));
     if (strangers.length > 0) return `has no connection to server ${strangers.join(', ')}`;
-    if (areOtherLogs(report.birth, leader.birth)) return 'has the log of another cluster';
+    if (areOtherLogs(report.birth, leader.birth))
+      return 'has the log of another cluster; stop it, move its data folder away, and start it again';
     return report.ticket && report.committed >= Math.min(this.goal, leader.committed) ? undefined : 'is catching up';
   }
 }
