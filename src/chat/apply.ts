@@ -31,7 +31,8 @@ import { applyRescue } from './features/people';
 import { applyPiece } from './features/uploads';
 import type { StoredFile } from './files';
 import { endRescueLinks, forgetOverdue, GUEST_MS } from './forgetting';
-import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
+import { refuseHostAdmin } from './host-admin';
+import { HOST_ADMIN, NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
 import { AUDIT_ROOM, isConversation } from './names';
 import { pushOutcome } from './outcomes';
@@ -453,6 +454,9 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, isEnd ? undefined : NOBODY);
     if (isEnd) application.end(session);
+  } else if (session.person === HOST_ADMIN && refuseHostAdmin(command.type)) {
+    for (let left = countOf(command) - repeated; left > 0; left -= 1)
+      addOutcome(1, position, refuseHostAdmin(command.type));
   } else if (command.type === 'lines') {
     const { type, room, texts, kind, tags, target } = command;
     // Copying field by field is much faster than spreading.

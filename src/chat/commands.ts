@@ -233,7 +233,7 @@ export const MemberChange = checked(
 );
 export type MemberChange = Of<typeof MemberChange>;
 
-/** Whoever has the key of a server makes somebody an operator, and gives them a new code (features/people.ts). */
+/** Whoever has the key of a server makes somebody an operator, and gives them a new code (features/people.ts); or gets a token (host-admin.ts). */
 export const Rescue = record({
   nick: Name,
   code: textLike(CODE_HASH, 'the hash of a code'),

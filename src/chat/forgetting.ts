@@ -4,7 +4,8 @@
  */
 import type { Application } from './apply';
 import type { Refusal } from './events';
-import type { PersonKey } from './ids';
+import { expiredHostTokens, revokeHostTokens } from './host-admin';
+import { HOST_ADMIN, type PersonKey } from './ids';
 import type { EditablePerson, Person } from './people';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
@@ -18,12 +19,14 @@ const MAX_FORGOTTEN = 2000;
 
 /** Whether a sweep would forget the person, or end their code. @param steady now, on the log's steady clock */
 export function isOverdue(state: ChatState, person: Person, steady: number): boolean {
+  if (person.key === HOST_ADMIN) return expiredHostTokens(state, steady).length > 0;
   if (person.until > 0) return person.until < steady && !state.isOnline(person.key);
   return person.code !== '' && person.codeUntil < steady;
 }
 
 export function forgetOverdue(application: Application): void {
   const { state, steady, work } = application;
+  revokeHostTokens(application, expiredHostTokens(state, steady));
   const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, steady));
   for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
     if (work.isSpent) return;

@@ -27,7 +27,7 @@ export type PersonKey = string;
 
 /** Has the form of a key, but no device has it. @param step differs between two keys of one session and round */
 export function madeUpKey(
-  kind: 'guest' | 'link' | 'read' | 'bot',
+  kind: 'guest' | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
   round: number,
   step: number,
@@ -36,6 +36,9 @@ export function madeUpKey(
   // Not every character can end a key.
   return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;
 }
+
+/** The key of the account that operators use with the key of a server (host-admin.ts). */
+export const HOST_ADMIN: PersonKey = madeUpKey('host', NO_SESSION, 0, 0);
 
 /** Whether this key stands for nobody: a device that only reads (`Visit` in commands.ts). */
 export function isReader(key: PersonKey): boolean {

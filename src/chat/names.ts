@@ -31,6 +31,9 @@ type Verdict = { readonly name: string } | { readonly problem: string };
 /** The room for those who name none. */
 export const DEFAULT_ROOM = 'lobby';
 
+/** The nick of the host admin (host-admin.ts). No person can take it, because it begins with `_`. */
+export const HOST_ADMIN_NICK = '_server-key';
+
 /** Key and name of the room that records what operators do. It has no members. */
 export const AUDIT_ROOM = '!audit';
 

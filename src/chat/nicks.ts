@@ -2,7 +2,7 @@
 import { addTo, removeFrom } from '../lib/multimap';
 import { isKeyText } from '../lib/signer';
 import type { Refusal } from './events';
-import type { PersonKey } from './ids';
+import { HOST_ADMIN, type PersonKey } from './ids';
 import { badNick, fold, nickName, skeletonsOf } from './names';
 import type { Person } from './people';
 import type { ChatState } from './state';
@@ -55,7 +55,8 @@ export class Nicks {
 
 /** Finds a person by their nick, or by the key of one of their devices; undefined: nobody. */
 export function findPerson(state: ChatState, who: string): Person | undefined {
-  return state.people.get((isKeyText(who) ? state.personOf(who) : state.nicks.holderOf(who)) ?? '');
+  const key = isKeyText(who) ? state.personOf(who) : state.nicks.holderOf(who);
+  return key === HOST_ADMIN ? undefined : state.people.get(key ?? '');
 }
 
 /** Says why a person cannot be called by a nick; undefined: they can. @param key theirs; '' for somebody new */

@@ -17,7 +17,7 @@ import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { type UsedKey, UsedKeys } from './exactly-once';
 import { Files, type StoredFile } from './files';
 import { isOverdue } from './forgetting';
-import type { PersonKey, SessionId } from './ids';
+import { HOST_ADMIN, type PersonKey, type SessionId } from './ids';
 import { LINES } from './kinds';
 import { type ChatLimits, FIRST_LIMITS, PresentLimits } from './limits';
 import { Claim, type Lock, Locks } from './locks';
@@ -275,7 +275,7 @@ export class ChatState {
     added.number ||= this.newNumber();
     this.personTable.set(key, added);
     this.numberTable.set(added.number, key);
-    this.nicks.add(person);
+    if (key !== HOST_ADMIN) this.nicks.add(person);
     for (const device of keysOf(person)) this.deviceTable.set(device, key);
     if (code !== '') this.setCode(added, code, person.codeUntil, codeBy);
     if (inviter !== '') addTo(this.inviteeTable, inviter, key);
@@ -321,7 +321,7 @@ export class ChatState {
   }
 
   private onRights({ key, role, state }: Person): void {
-    if (role === 'operator' && state === 'active') this.operatorTable.add(key);
+    if (role === 'operator' && state === 'active' && key !== HOST_ADMIN) this.operatorTable.add(key);
     else this.operatorTable.delete(key);
     this.unlimited = undefined;
   }
@@ -612,10 +612,10 @@ export class ChatState {
   }
 
   isOperator(key: PersonKey): boolean {
-    return this.operatorTable.has(key);
+    return this.operatorTable.has(key) || key === HOST_ADMIN;
   }
 
-  /** In any order. */
+  /** In any order, without the host admin. */
   get operators(): ReadonlySet<PersonKey> {
     return this.operatorTable;
   }

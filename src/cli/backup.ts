@@ -79,7 +79,9 @@ function noServer({ file, servers }: ClusterConfig, what: string): ExitError {
 export async function restore(folder: string, flags: ConfigFlags & { readonly id?: number }): Promise<string> {
   const config = configOf(flags);
   if (config.storage === 'memory') {
-    throw new ConfigError([`${config.file}: storage: found "memory", but a restored cluster needs "disk"`]);
+    throw new ConfigError([
+      `${config.file}: storage: found "memory", but a restored cluster needs "disk"; change it there`,
+    ]);
   }
   const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
   if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
@@ -121,7 +123,7 @@ export function contentOf({ chat, file, volumes }: Snapshot): string {
   const conversations = all.filter(({ key }) => isConversation(key)).length;
   const kept = all.reduce((sum, { lines, floor }) => sum + lines - floor.index, 0);
   return [
-    chat.people.size === 1 ? '1 person' : `${chat.people.size} people`,
+    chat.nicks.size === 1 ? '1 person' : `${chat.nicks.size} people`,
     counted(all.length - conversations, 'room'),
     counted(conversations, 'conversation'),
     counted(kept, 'line'),

@@ -1,11 +1,12 @@
 /** `synod bot` and `synod hook`: make, list, renew and remove them. Standard output gets only the token or the address. */
 import type { ChatLimits } from '../chat/limits';
-import { badRoom, nickName, roomName } from '../chat/names';
+import { badRoom, HOST_ADMIN_NICK, nickName, roomName } from '../chat/names';
 import type { AnswerEvent, InvitedEvent } from '../client/session/events';
 import { table } from '../client/text/cluster';
 import { dateOf } from '../client/text/dates';
 import { invitationLines } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
+import { withAdminSession } from './admin-session';
 import { tell } from './context';
 import type { IdentityFlags } from './identity';
 import { type OwnSession, withOwnSession } from './own-session';
@@ -46,7 +47,7 @@ export function addHook(asked: string, flags: BotFlags & { readonly name?: strin
 }
 
 export function list(kind: Kind, flags: BotFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'reading', async ({ session, done }) => {
+  return asMember(targetOf(flags), flags, 'reading', async ({ session, done }) => {
     const { rows } = (await done(session.ask({ type: 'query', what: `${kind}s`, name: '' }))) as AnswerEvent<'bots'>;
     if (flags.json) return print(...rows.map((row) => JSON.stringify(row)));
     if (rows.length === 0) return tell(`you have no ${kind}s; synod ${kind} add makes one`);
@@ -59,7 +60,7 @@ export function list(kind: Kind, flags: BotFlags): Promise<void> {
 }
 
 export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
     const invited = await done(session.invite({ type: `add-${kind}`, nick, room: '', renew: true }));
     tell(`the old ${kind === 'bot' ? 'token' : 'address'} of ${invited.nick} no longer works`);
     printSecret(invited, flags);
@@ -67,14 +68,23 @@ export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> 
 }
 
 export function remove(nick: string, flags: BotFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'remove-bot', nick }));
     print(flags.json ? JSON.stringify({ nick, state: 'removed' }) : `${nick} is removed; its lines stay`);
   });
 }
 
+function asMember(
+  target: Target,
+  flags: BotFlags,
+  visit: 'reading' | 'command',
+  work: (own: OwnSession) => Promise<void>,
+) {
+  return withAdminSession(target, flags, { visit, needs: 'member' }, work);
+}
+
 /**
- * Somebody who has never chatted becomes a person first. The first operator does so by any command, and can still choose a nick later.
+ * In an open cluster, somebody who has never chatted becomes a person first. The first operator does so by any command, and can still choose a nick later.
  * @param room which they join, as only those in a room can let others in; '' for none
  */
 async function asOwner(target: Target, flags: BotFlags, room: string, work: (own: OwnSession) => Promise<void>) {
@@ -82,10 +92,11 @@ async function asOwner(target: Target, flags: BotFlags, room: string, work: (own
   const inRoom = async (own: OwnSession) => {
     isNobody = own.session.person === 0;
     if (isNobody) return;
-    if (room !== '') await own.done(own.session.post({ type: 'join', room }));
+    if (room !== '' && own.session.nick !== HOST_ADMIN_NICK) await own.done(own.session.post({ type: 'join', room }));
     await work(own);
   };
-  await withOwnSession(target, flags, 'command', inRoom);
+  const isClosed = target.hostConfig?.access.mode === 'closed';
+  await (isClosed ? asMember : withOwnSession)(target, flags, 'command', inRoom);
   if (isNobody) await withOwnSession(target, flags, 'chat', inRoom);
 }
 

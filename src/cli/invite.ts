@@ -3,9 +3,10 @@ import { encode } from 'uqr';
 import { badRoom, fold, roomName } from '../chat/names';
 import { invitationWords } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
+import { withAdminSession } from './admin-session';
 import { tell } from './context';
 import type { IdentityFlags } from './identity';
-import { type OwnSession, withOwnSession } from './own-session';
+import type { OwnSession } from './own-session';
 import { type TargetFlags, targetOf } from './target';
 
 export interface InviteFlags extends TargetFlags, IdentityFlags {
@@ -22,7 +23,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
   if (flags.room !== undefined && room === undefined) {
     throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, chat).message}`);
   }
-  await withOwnSession(target, flags, 'command', async (own) => {
+  await withAdminSession(target, flags, { visit: 'command', needs: 'member' }, async (own) => {
     const { session, done } = own;
     const isSelf = fold(nick) === fold(session.nick);
     if (flags.revoke) {

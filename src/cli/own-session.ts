@@ -16,6 +16,9 @@ import type { Target } from './target';
 const ANSWER_S = 10;
 /** How long to wait until the session has ended, milliseconds. */
 const CLOSE_MS = 2000;
+/** For the operator, who has nobody to ask for a link. */
+const NO_ACCOUNT =
+  'this device has no account; get a link with synod invite NICK on this host, and run synod chat LINK';
 
 export interface OwnSession {
   readonly session: ChatSession;
@@ -35,7 +38,7 @@ export interface OwnSession {
  * @throws ConfigError, ExitError
  */
 export async function withOwnSession(
-  { endpoints, cluster, limits, security, wayIn, byToken }: Target,
+  { endpoints, cluster, limits, security, wayIn, byToken, hostConfig }: Target,
   flags: IdentityFlags & { readonly nick?: string },
   visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (own: OwnSession) => Promise<void>,
@@ -76,6 +79,9 @@ export async function withOwnSession(
     return event as Exclude<typeof event, ErrorEvent>;
   };
   try {
+    const opened = await inTime(session.opened);
+    if (hostConfig && opened.type === 'error' && opened.code === 'not-invited')
+      throw new ExitError(EXIT.failure, NO_ACCOUNT);
     await done(session.opened);
     await work({ session, erased, listen, inTime, done });
   } finally {

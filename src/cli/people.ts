@@ -10,10 +10,11 @@ import { dateOf } from '../client/text/dates';
 import { answerLines, erasedText, invitationWords } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
 import { thisMachine } from '../lib/machine';
+import { withAdminSession } from './admin-session';
 import { configOf } from './context';
 import type { IdentityFlags } from './identity';
 import { printLink } from './invite';
-import { type OwnSession, withOwnSession } from './own-session';
+import type { OwnSession } from './own-session';
 import { rescue } from './rescue';
 import { type TargetFlags, targetOf } from './target';
 
@@ -25,7 +26,7 @@ export interface PeopleFlags extends TargetFlags, IdentityFlags {
 const ERASE_MS = 120_000;
 
 export function list(flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
+  return asAdmin(flags, 'reading', async (own) => {
     const all: RowOf<'accounts'>[] = [];
     for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
       const { rows } = await ask(own, 'accounts', all.at(-1)?.name ?? '');
@@ -41,14 +42,14 @@ export function list(flags: PeopleFlags): Promise<void> {
 }
 
 export function show(nick: string, flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
+  return asAdmin(flags, 'reading', async (own) => {
     const answer = await ask(own, 'account', nick);
     print(flags.json ? [JSON.stringify(answer.rows[0])] : answerLines(answer));
   });
 }
 
 export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'role', who: nick, role: wanted }));
     print([
       flags.json
@@ -59,7 +60,7 @@ export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleF
 }
 
 export function remove(nick: string, why: readonly string[], flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async (own) => {
+  return asAdmin(flags, 'command', async (own) => {
     const { session, done } = own;
     // First, as operators may remove themselves.
     const [before] = (await own.inTime(session.query('account', nick))) ?? [];
@@ -77,7 +78,7 @@ export function remove(nick: string, why: readonly string[], flags: PeopleFlags)
 }
 
 export function erase(nick: string, flags: PeopleFlags & { readonly yes?: boolean }): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done, inTime, erased }) => {
+  return asAdmin(flags, 'command', async ({ session, done, inTime, erased }) => {
     const command = { type: 'erase-person', who: nick } as const;
     const told = await inTime(session.post({ ...command, confirmed: false }));
     if (told.type === 'error' && told.code !== 'deletes-lines') throw new ExitError(EXIT.failure, told.message);
@@ -101,7 +102,7 @@ async function confirm(what: string): Promise<void> {
 
 export function recover(nick: string, flags: PeopleFlags & { readonly serverKey?: boolean }): Promise<void> {
   if (flags.serverKey) return recoverByServerKey(nick, flags);
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
     const invited = await done(session.invite({ type: 'recover', nick }));
     printLink(nick, invited.link ?? '', invitationWords(invited), flags);
   });
@@ -115,6 +116,10 @@ async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<voi
   if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
   const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
   printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
+}
+
+function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: OwnSession) => Promise<void>) {
+  return withAdminSession(targetOf(flags), flags, { visit, needs: 'admin' }, work);
 }
 
 async function ask<What extends 'accounts' | 'account'>({ session, done }: OwnSession, what: What, name: string) {

@@ -122,6 +122,10 @@ export function statusKeys(
   return { security: keyring, servers: server !== undefined, balancer: client !== undefined };
 }
 
+export function hasServerKey(config: ClusterConfig): boolean {
+  return config.servers.some(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
+}
+
 function ownPair(config: ClusterConfig, holder: string): KeyPair {
   return pairOf(readKeyFile(keyFileOf(config, holder)));
 }

@@ -2,7 +2,15 @@
 import { existsSync } from 'node:fs';
 import { type Limits, limitsWithoutConfig } from '../config/limits';
 import { loadConfig } from '../config/load';
-import { A_URL, endpointsOf, isAddress, isPageUrl, linkedEndpointsOf, MAX_BALANCERS } from '../config/schema';
+import {
+  A_URL,
+  type ClusterConfig,
+  endpointsOf,
+  isAddress,
+  isPageUrl,
+  linkedEndpointsOf,
+  MAX_BALANCERS,
+} from '../config/schema';
 import { CLIENT, keyFileOf } from '../keys/holders';
 import { type KeyFile, readClientKey, targetOfKey } from '../keys/key-file';
 import { DEFAULT_URL, joinedKeyFile, wayInOf } from '../keys/link';
@@ -10,7 +18,7 @@ import { identityOfToken, parseToken } from '../keys/token';
 import { EXIT, ExitError } from '../lib/exit';
 import type { SocketSecurity } from '../transport/security';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from './context';
-import { addressesForServers, clientSecurity, insecureAt, type SecurityFlags } from './security';
+import { addressesForServers, clientSecurity, hasServerKey, insecureAt, type SecurityFlags } from './security';
 
 const NEEDS_KEY = 'add the key of a client of that cluster with --key FILE, or --insecure if the cluster runs that way';
 
@@ -32,7 +40,9 @@ export interface Target {
   readonly security: SocketSecurity;
   /** What all links to this cluster have (keys/link.ts). */
   readonly wayIn: string;
-  /** Who the client is, if SYNOD_TOKEN says so. */
+  /** The configuration, if the key of a server is beside it and --key names no other key. */
+  readonly hostConfig?: ClusterConfig | undefined;
+  /** Who the client is, if a token says so. */
   readonly byToken?: ReturnType<typeof identityOfToken>;
 }
 
@@ -105,7 +115,8 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   const security = clientSecurity(config, key, flags, tell);
   const own = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
   const wayIn = wayInOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), own);
-  return { endpoints, cluster: config.cluster, limits: config.limits, security, wayIn };
+  const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
+  return { endpoints, cluster: config.cluster, limits: config.limits, security, wayIn, hostConfig };
 }
 
 /** For a client without a configuration. @param from where the key is from, for errors */

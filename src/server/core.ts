@@ -434,14 +434,14 @@ export class ServerCore {
   }
 
   figures(): ServerFigures {
-    const { people, roomsByKey, position } = this.parts.chat;
+    const { nicks, roomsByKey, position } = this.parts.chat;
     return {
       status: this.status(),
       counters: this.counters,
       isServing: this.housekeeping.serving(),
       servers: serverSummaries(this.parts),
       members: this.replica.view().servers.length,
-      people: people.size,
+      people: nicks.size,
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };

@@ -4,7 +4,7 @@ import type { Backup } from '../backup/folder';
 import { type Attachment, isOfFile } from '../chat/attachments';
 import { eventsOf } from '../chat/events';
 import type { StoredFile } from '../chat/files';
-import type { PersonKey } from '../chat/ids';
+import { HOST_ADMIN, type PersonKey } from '../chat/ids';
 import { decodeDetails } from '../chat/kinds';
 import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
@@ -130,7 +130,7 @@ function roomOf(chat: ChatState, key: string): string | string[] {
 
 /** Guests and unused invitations are left out. */
 function isMember({ people }: ChatState, key: PersonKey): boolean {
-  return people.get(key)?.until === 0;
+  return key !== HOST_ADMIN && people.get(key)?.until === 0;
 }
 
 /** Whoever is no member has only their key. */

@@ -314,5 +314,16 @@ test('an operator who has lost everything gets back in with the key of a server'
   ann = cluster.client('ann', link, ...device('new laptop'));
   expect((await audited('ann')).at(-1)).toBe('server-key: recovered the account of ann as an operator');
   // The configuration still names the lost device as the first operator.
-  expect(await attempt('people', 'list')).toMatchObject({ status: 1, stdout: '' });
+  const clientKey = ['--key', path.join(cluster.folder, 'keys/client.key')];
+  expect(await attempt('people', 'list', ...clientKey)).toMatchObject({ status: 1, stdout: '' });
+});
+
+test('on the host, the key of a server manages accounts for a device that has none, and adds no member', async () => {
+  const names = async () => (await rowsOf('people', 'list')).map(({ name }) => name);
+  const before = await names();
+  const [link] = await Promise.all([run('invite', 'ida'), run('hook', 'add', 'lobby', '--name', 'pager')]);
+  await cluster.client('ida', link, '--room', 'lobby', ...device('ida')).joined('lobby');
+  expect((await names()).filter((name) => !before.includes(name))).toEqual(['ida', 'pager']);
+  expect(await audited('invited ida')).toEqual(['_server-key: invited ida']);
+  expect(await attempt('people', 'list', ...device('ida'))).toMatchObject({ status: 1, stdout: '' });
 });

@@ -1,9 +1,10 @@
 /** Who is here, and who is away. That is no event of a room: servers tell it as news (server/clients/presence-news.ts). */
+
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
 import { refuseMuted } from '../checks';
 import { command, feature, listed, query, type Result } from '../feature';
-import { PersonKey } from '../ids';
+import { HOST_ADMIN, PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
@@ -24,7 +25,9 @@ const people = query('people', PERSON_ROW, {
     // Each step of the match costs as much as the mask is long.
     const mask = fold(name.slice(0, MAX_NAME_UNITS));
     return [...state.people.values()]
-      .filter(({ key, nick }) => state.isOnline(key) && (name === '' || matches(mask, fold(nick))))
+      .filter(
+        ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),
+      )
       .slice(0, limit)
       .map(({ key }) => personRow(state, key, state.isOperator(key)));
   },

@@ -5,10 +5,10 @@
 import { counted } from '../../lib/format';
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
-import { mayRun, notInRoom, refuseCode, refuseMuted, requireOperator, roomOf } from '../checks';
+import { mayRun, noSuchRoom, notInRoom, refuseCode, refuseMuted, requireOperator, roomOf } from '../checks';
 import type { Refusal } from '../events';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { madeUpKey } from '../ids';
+import { HOST_ADMIN, madeUpKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
 import { removeStrayBots } from '../owners';
@@ -17,6 +17,7 @@ import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
 import { refuseOneMore } from './invitations';
+import { anyRoom } from './moderation';
 import { lockOut, remove } from './people';
 
 /** How many earlier tokens of a bot the state remembers. */
@@ -35,12 +36,12 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
     const known = state.people.get(state.nicks.holderOf(nick) ?? '');
     const own = known?.role === role && mayRun(state, owner, known) ? known : undefined;
     const key = own?.key ?? madeUpKey('bot', author.session, application.round, author.seq);
-    const room = roomOf(state, owner, name);
+    const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'hook');
     const refusal =
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(own, role, nick) : refuseNew(state, owner, own, nick)) ??
-      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : notInRoom(name)) : undefined) ??
+      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseRoom(owner, name)) : undefined) ??
       // An import keeps the keys of people, and counts rounds anew.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
@@ -83,6 +84,11 @@ function refuseNew(state: ChatState, owner: Person, own: Person | undefined, nic
 
 function refuseRenewal(own: Person | undefined, role: string, nick: string): Refusal | undefined {
   return own?.state === 'active' ? undefined : notYours(role, nick);
+}
+
+function refuseRoom({ key }: Person, name: string): Refusal {
+  if (key !== HOST_ADMIN) return notInRoom(name);
+  return { code: 'bad-room', message: `${noSuchRoom(name)}; a member has to /join it first` };
 }
 
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {

@@ -119,7 +119,7 @@ export const moderation = feature({
 });
 
 /** The room with this name, whether the operator is in it or not. */
-function anyRoom(state: ChatState, name: string): EditableRoom | undefined {
+export function anyRoom(state: ChatState, name: string): EditableRoom | undefined {
   const room = state.roomNamed(name);
   return room && state.editRoom(room.key);
 }

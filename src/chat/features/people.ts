@@ -8,9 +8,10 @@ import type { Rescue } from '../commands';
 import { HAS_OPERATOR, type Refusal } from '../events';
 import { type Asking, event, feature, internal, listed, query } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
-import { madeUpKey, NO_SESSION, withoutCommand } from '../ids';
+import { addHostToken } from '../host-admin';
+import { HOST_ADMIN, madeUpKey, NO_SESSION, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
-import { AUDIT_ROOM, fold, nickName } from '../names';
+import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
 import { removeStrayBots, roomsOfBots } from '../owners';
 import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
@@ -56,7 +57,8 @@ const recover = operatorCommand('recover', { nick: text, code: text }, (request,
     };
   }
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
-  return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, person);
+  const by = person.key === HOST_ADMIN ? undefined : person;
+  return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
 /** Their lines and their nick stay. A guest, and somebody who has not used their invitation, is forgotten. */
@@ -119,6 +121,7 @@ const erased = event('erased', { details: { person: count }, words: ({ nick }) =
 
 /** Says why the key of a server cannot make this operator; undefined: it can. */
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
+  if (nick === HOST_ADMIN_NICK) return refuseCode(state, code);
   const found = findPerson(state, nick);
   if (isFirst && state.operators.size > 0) return { code: 'not-allowed', message: HAS_OPERATOR };
   if (isFirst && found && found.state !== 'invited')
@@ -135,6 +138,7 @@ export function auditedLines({ roomsByKey }: ChatState): number {
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
   const { state, round, steady } = application;
   if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
+  if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);
   const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);

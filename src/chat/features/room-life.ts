@@ -1,10 +1,12 @@
 /** Renaming and deleting a room, and what somebody may have meant by a name. Archiving is a rule (room-rules.ts). */
+
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
 import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
 import type { Refusal } from '../events';
 import { command, event, feature, query, type Result } from '../feature';
+import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
@@ -74,7 +76,10 @@ const similar = query(
     answer: ({ state, person, name }) => {
       const asked = fold(name.slice(0, MAX_NAME_UNITS));
       const people = [...state.people.values()]
-        .filter((one) => one.state !== 'removed' && one.key !== person && isLike(asked, fold(one.nick)))
+        .filter(
+          (one) =>
+            one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN && isLike(asked, fold(one.nick)),
+        )
         .map(({ nick }) => `@${nick}`);
       const rooms = [...state.roomsByKey.values()]
         .filter((room) => namesOf(room).some((one) => isLike(asked, one)) && state.canRead(person, room.key))

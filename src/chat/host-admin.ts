@@ -1,0 +1,65 @@
+/**
+ * The host admin is the account through which an operator with the key of a server runs `synod invite`, `synod people` and the like.
+ * It has an admin's rights, but is no member: it is in no room and in no list, nobody can address it, and it does not count as the
+ * first or the last admin. Each command gets a token of its own through a `rescue` entry, which only a server can propose.
+ */
+import type { Application } from './apply';
+import type { Refusal } from './events';
+import { HOST_ADMIN, withoutCommand } from './ids';
+import { HOST_ADMIN_NICK } from './names';
+import { type Device, MAX_DEVICES, newPerson, unusedPasswordKey } from './people';
+import type { ChatState } from './state';
+
+/** How long a token works. Tokens expire so that a replaced server key leaves no hidden way in. */
+export const HOST_TOKEN_MS = 15 * 60_000;
+
+/** Any other command could put the host admin into a room or a list. */
+const COMMANDS: ReadonlySet<string> = new Set([
+  'invite-person',
+  'uninvite',
+  'role',
+  'recover',
+  'remove-person',
+  'erase-person',
+  'add-bot',
+  'add-hook',
+  'remove-bot',
+  'close',
+]);
+const NOT_A_MEMBER: Refusal = {
+  code: 'not-allowed',
+  message: 'the key of a server only manages accounts; to chat, get a link with synod invite NICK',
+};
+const EXPIRED: Refusal = { code: 'device-removed', message: 'this command has waited too long; run it again' };
+
+/** Says why the host admin may not run this type of command; undefined: it may. */
+export function refuseHostAdmin(type: string): Refusal | undefined {
+  return COMMANDS.has(type) ? undefined : NOT_A_MEMBER;
+}
+
+/** @param code the hash of the token's secret */
+export function addHostToken(application: Application, code: string): void {
+  const { state, steady } = application;
+  if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'operator' });
+  const admin = state.editPerson(HOST_ADMIN);
+  revokeHostTokens(application, admin.devices.slice(0, 1 - MAX_DEVICES));
+  // These devices are never shown, so `since` can use the monotonic clock, by which they expire.
+  state.addDevice(admin, { key: unusedPasswordKey(code), name: code, since: steady, lastUse: 0 });
+  application.audit(withoutCommand(HOST_ADMIN_NICK), 'was used for a command on the host of a server');
+}
+
+/** @param steady now, on the log's monotonic clock */
+export function expiredHostTokens({ people }: ChatState, steady: number): readonly Device[] {
+  return people.get(HOST_ADMIN)?.devices.filter(({ since }) => since + HOST_TOKEN_MS < steady) ?? [];
+}
+
+/** Ends these tokens and their sessions. */
+export function revokeHostTokens(application: Application, tokens: readonly Device[]): void {
+  if (tokens.length === 0) return;
+  const { state } = application;
+  const [admin, keys] = [state.editPerson(HOST_ADMIN), tokens.map(({ key }) => key)];
+  for (const { id, device } of state.sessionsOf(HOST_ADMIN))
+    if (keys.includes(device)) application.end(state.edit(id), EXPIRED);
+  state.revokeDevices(admin, keys);
+  state.trimRevoked(admin, MAX_DEVICES);
+}

@@ -1,0 +1,89 @@
+/** What an operator does with the key of a server, without an account. */
+import type { Command, Entry } from '../../src/chat/commands';
+import { auditedLines } from '../../src/chat/features/people';
+import { HOST_TOKEN_MS } from '../../src/chat/host-admin';
+import { HOST_ADMIN } from '../../src/chat/ids';
+import { HOST_ADMIN_NICK } from '../../src/chat/names';
+import { MAX_DEVICES } from '../../src/chat/people';
+import { answerQuery, QUERIES } from '../../src/chat/queries';
+import { keyFor } from '../people';
+import { ALICE, audited, BOB, code, id, restored, say, verdicts, World } from './world';
+
+const [HOST, OTHER, NEW] = [id(1), id(2), id(3)];
+
+function grant({ state }: World, secret: string): Entry {
+  return { type: 'rescue', rescue: { nick: HOST_ADMIN_NICK, code: code(secret) }, audited: auditedLines(state) };
+}
+
+function withHostAdmin(world = World.withTwo({ offlineAfterMs: 1e12 }).governedBy(ALICE, { mode: 'closed' })): World {
+  world.apply(grant(world, 'token'));
+  expect(world.knock(HOST, '', { code: code('token'), visit: 'command' })).toBe('in');
+  return world;
+}
+
+test('manages accounts, and the audit room says so', () => {
+  const world = withHostAdmin();
+  const commands: Command[] = [
+    { type: 'invite-person', nick: 'carol', code: code('link') },
+    { type: 'role', who: 'bob', role: 'operator' },
+    { type: 'remove-person', who: 'alice', text: '' },
+    { type: 'recover', nick: 'alice', code: code('back') },
+    { type: 'add-hook', nick: 'alerts', room: 'lobby', renew: false, code: code('hook') },
+    { type: 'remove-bot', nick: 'alerts' },
+  ];
+  expect(verdicts(world.does(HOST, ...commands))).toEqual(commands.map(() => 'ok'));
+  expect(audited(world).filter((line) => line.startsWith(HOST_ADMIN_NICK))).toHaveLength(1 + commands.length);
+  expect(world.knock(NEW, '', { code: code('link') })).toBe('in');
+  expect(world.state.conversations(HOST_ADMIN)).toEqual([]);
+});
+
+test('is in no answer to any query, also after a snapshot', () => {
+  const { state: first } = withHostAdmin();
+  for (const state of [first, restored(first)])
+    for (const what of QUERIES.keys())
+      for (const name of ['', 'server-key', HOST_ADMIN_NICK, HOST_ADMIN]) {
+        const { answer } = answerQuery(what, { state, person: keyFor(ALICE), device: keyFor(ALICE), name, limit: 100 });
+        if (typeof answer !== 'string') expect(JSON.stringify(answer)).not.toContain('server-key');
+      }
+});
+
+test('cannot chat, and cannot be addressed or removed', () => {
+  const world = withHostAdmin();
+  const own = world.does(HOST, { type: 'join', room: 'lobby' }, { type: 'nick', nick: 'ghost' }, say('@bob', 'boo'));
+  expect(verdicts(own)).toEqual(['not-allowed', 'not-allowed', 'not-allowed']);
+  for (const who of [HOST_ADMIN_NICK, HOST_ADMIN, keyFor(HOST)]) {
+    const direct = { type: 'direct', nick: who, text: 'hello', kind: 'message' } as const;
+    const done = world.does(ALICE, direct, { type: 'remove-person', who, text: '' });
+    expect(verdicts(done)).toEqual(['no-such-nick', 'no-such-person']);
+  }
+  expect(verdicts(world.does(BOB, { type: 'nick', nick: HOST_ADMIN_NICK }))).toEqual(['bad-nick']);
+});
+
+test('is neither the first nor the last admin', () => {
+  const world = withHostAdmin(new World().governedBy(ALICE, { mode: 'closed' }));
+  expect(world.knock(ALICE, 'alice')).toBe('in');
+  expect([...world.state.operators]).toEqual([keyFor(ALICE)]);
+  expect(verdicts(world.does(HOST, { type: 'remove-person', who: 'alice', text: '' }))).toEqual(['last-operator']);
+});
+
+test('a token lets one device in, beside others, and expires even while it is in use', () => {
+  const world = withHostAdmin();
+  const late = grant(world, 'second');
+  world.apply(late);
+  expect(world.knock(NEW, '', { code: code('token') })).toBe('bad-code');
+  expect(world.knock(OTHER, '', { code: code('second') })).toBe('in');
+  expect(world.state.sweepDue(HOST_TOKEN_MS + 1)).toBe(true);
+  expect(world.sweep(HOST_TOKEN_MS + 1).closed.map(({ session }) => session)).toEqual([HOST, OTHER]);
+  world.apply(late);
+  expect([world.knock(HOST, ''), world.knock(NEW, '', { code: code('second') })]).toEqual([
+    'device-removed',
+    'bad-code',
+  ]);
+});
+
+test('keeps a bounded number of tokens', () => {
+  const world = withHostAdmin();
+  for (let count = 0; count < 3 * MAX_DEVICES; count += 1) world.apply(grant(world, `token ${count}`));
+  const { devices = [], revoked = [] } = restored(world.state).people.get(HOST_ADMIN) ?? {};
+  expect([devices.length, revoked.length]).toEqual([MAX_DEVICES, MAX_DEVICES]);
+});
