@@ -3,11 +3,11 @@
  * it to the history, which hides it from readers until the volumes are written again.
  */
 
-import { MAX_UNERASED } from './limits';
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { changeLines, type EventRun, sliceRun } from './events';
 import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
+import { MAX_UNERASED } from './limits';
 import { Texts } from './text';
 
 /** The last event that a room has deleted, and the index of the last line up to there. */

@@ -1,5 +1,7 @@
 /** What happens to somebody's webhooks and bots when `synod people` removes them or recovers their account. */
+
 import { formatRooms } from '../chat/features/bots';
+import { fold } from '../chat/names';
 import { kindOfBot } from '../chat/owners';
 import { EXIT, ExitError } from '../lib/exit';
 import { tell } from './context';
@@ -43,6 +45,8 @@ export async function handleBotsOf(
   }
   const choices: BotsChoice[] = [];
   for (const label of labels) choices.push(chosen ?? (await askChoice(label)));
+  if (fold(owner) === fold(session.nick) && choices.some((choice) => choice !== 'remove'))
+    throw new ExitError(EXIT.failure, 'they are yours, so another admin has to take them over; nothing was changed');
   const handled: HandledBot[] = [];
   for (const [at, { name: nick, role }] of rows.entries()) {
     const choice = choices[at] as BotsChoice;

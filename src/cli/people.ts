@@ -1,6 +1,8 @@
 /** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves or is erased. */
-import { createInterface } from 'node:readline/promises';
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Command } from '../chat/commands';
+import { asksForConfirmation } from '../chat/events';
 import { PEOPLE_ROWS } from '../chat/limits';
 import type { RowOf } from '../chat/queries';
 import type { AnswerEvent } from '../client/session/events';
@@ -10,10 +12,13 @@ import { dateOf } from '../client/text/dates';
 import { answerLines, erasedText, invitationWords } from '../client/text/events';
 import { EXIT, ExitError } from '../lib/exit';
 import { thisMachine } from '../lib/machine';
-import { configOf } from './context';
+import { withAdminSession } from './admin-session';
+import { configOf, tell } from './context';
 import type { IdentityFlags } from './identity';
 import { printLink } from './invite';
-import { type OwnSession, withOwnSession } from './own-session';
+import type { OwnSession } from './own-session';
+import { type BotsChoice, handleBotsOf } from './owned-bots';
+import { confirm } from './prompt';
 import { rescue } from './rescue';
 import { type TargetFlags, targetOf } from './target';
 
@@ -21,11 +26,17 @@ export interface PeopleFlags extends TargetFlags, IdentityFlags {
   readonly json?: boolean;
 }
 
+/** Of the commands that end somebody's access. */
+interface RemovalFlags extends PeopleFlags {
+  readonly bots?: BotsChoice;
+  readonly yes?: boolean;
+}
+
 /** How long to wait for the news that something is erased, milliseconds. */
 const ERASE_MS = 120_000;
 
 export function list(flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
+  return asAdmin(flags, 'reading', async (own) => {
     const all: RowOf<'accounts'>[] = [];
     for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
       const { rows } = await ask(own, 'accounts', all.at(-1)?.name ?? '');
@@ -41,14 +52,16 @@ export function list(flags: PeopleFlags): Promise<void> {
 }
 
 export function show(nick: string, flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'reading', async (own) => {
+  return asAdmin(flags, 'reading', async (own) => {
     const answer = await ask(own, 'account', nick);
-    print(flags.json ? [JSON.stringify(answer.rows[0])] : answerLines(answer));
+    if (flags.json) return print([JSON.stringify(answer.rows[0])]);
+    const bots = await ask(own, 'owned-bots', nick);
+    print([...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : [])]);
   });
 }
 
 export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'role', who: nick, role: wanted }));
     print([
       flags.json
@@ -58,30 +71,58 @@ export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleF
   });
 }
 
-export function remove(nick: string, why: readonly string[], flags: PeopleFlags): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async (own) => {
+export function remove(
+  nick: string,
+  why: readonly string[],
+  flags: RemovalFlags & { readonly withInvitees?: boolean },
+): Promise<void> {
+  if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
+  return asAdmin(flags, 'command', async (own) => {
     const { session, done } = own;
     // First, as operators may remove themselves.
     const [before] = (await own.inTime(session.query('account', nick))) ?? [];
+    const bots = await handleBotsOf(own, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
-    if (flags.json) return print([JSON.stringify({ nick, state: 'removed', invited: before?.invited })]);
+    if (flags.json) return print([JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots })]);
     if (before?.state !== 'active' || before.role === 'guest') return print([`${nick} is removed`]);
     print([
       `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
       `their lines and their nick stay; synod people recover ${nick} undoes this`,
       ...(before.invited.length > 0
-        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in`]
+        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in, unless you add --with-invitees`]
         : []),
     ]);
   });
 }
 
-export function erase(nick: string, flags: PeopleFlags & { readonly yes?: boolean }): Promise<void> {
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done, inTime, erased }) => {
+function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Promise<void> {
+  return asAdmin(flags, 'command', async (own) => {
+    const command = { type: 'remove-with-invitees', who: nick, text } as const;
+    const what = await consequencesOf(own, { ...command, confirmed: false });
+    if (!flags.yes) await confirm(what);
+    await own.done(own.session.post({ ...command, confirmed: true }));
+    print([
+      flags.json
+        ? JSON.stringify({ nick, state: 'removed' })
+        : `${nick} and their invitees are removed, with all their bots and webhooks; their messages stay`,
+    ]);
+  });
+}
+
+/** What a command would do, as the servers say when they get it without `confirmed`. @throws ExitError if they would refuse it */
+async function consequencesOf({ session, inTime }: OwnSession, unconfirmed: Command): Promise<string> {
+  const told = await inTime(session.post(unconfirmed));
+  if (told.type === 'error' && !asksForConfirmation(told.code)) throw new ExitError(EXIT.failure, told.message);
+  return told.type === 'error' ? told.message : '';
+}
+
+export function erase(nick: string, flags: RemovalFlags): Promise<void> {
+  return asAdmin(flags, 'command', async (own) => {
+    const { session, done, erased } = own;
     const command = { type: 'erase-person', who: nick } as const;
-    const told = await inTime(session.post({ ...command, confirmed: false }));
-    if (told.type === 'error' && told.code !== 'deletes-lines') throw new ExitError(EXIT.failure, told.message);
-    if (told.type === 'error' && !flags.yes) await confirm(told.message);
+    const what = await consequencesOf(own, { ...command, confirmed: false });
+    if (!flags.yes) await confirm(`${what}. It cannot be undone`);
+    await handleBotsOf(own, nick, flags.bots);
     await done(session.post({ ...command, confirmed: true }));
     if (!flags.json) print([`the lines of ${nick} are deleted; waiting until the servers have erased them`]);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
@@ -90,19 +131,11 @@ export function erase(nick: string, flags: PeopleFlags & { readonly yes?: boolea
   });
 }
 
-/** @throws ExitError unless the user agrees */
-async function confirm(what: string): Promise<void> {
-  if (!process.stdin.isTTY) throw new ExitError(EXIT.usage, `${what}; add --yes to do that`);
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await lines.question(`${what}. It cannot be undone. Type yes to do that: `).catch(() => '');
-  lines.close();
-  if (answer.trim().toLowerCase() !== 'yes') throw new ExitError(EXIT.failure, 'nothing was changed');
-}
-
-export function recover(nick: string, flags: PeopleFlags & { readonly serverKey?: boolean }): Promise<void> {
+export function recover(nick: string, flags: RemovalFlags & { readonly serverKey?: boolean }): Promise<void> {
   if (flags.serverKey) return recoverByServerKey(nick, flags);
-  return withOwnSession(targetOf(flags), flags, 'command', async ({ session, done }) => {
-    const invited = await done(session.invite({ type: 'recover', nick }));
+  return asAdmin(flags, 'command', async (own) => {
+    await handleBotsOf(own, nick, flags.bots);
+    const invited = await own.done(own.session.invite({ type: 'recover', nick }));
     printLink(nick, invited.link ?? '', invitationWords(invited), flags);
   });
 }
@@ -115,9 +148,20 @@ async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<voi
   if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
   const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
   printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
+  tell(
+    `any webhooks and bots of ${nick} have stopped; synod hook list shows them, and synod hook take-over restores one`,
+  );
 }
 
-async function ask<What extends 'accounts' | 'account'>({ session, done }: OwnSession, what: What, name: string) {
+function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: OwnSession) => Promise<void>) {
+  return withAdminSession(targetOf(flags), flags, { visit, needs: 'admin' }, work);
+}
+
+async function ask<What extends 'accounts' | 'account' | 'owned-bots'>(
+  { session, done }: OwnSession,
+  what: What,
+  name: string,
+) {
   return (await done(session.ask({ type: 'query', what, name }))) as AnswerEvent<What>;
 }
 

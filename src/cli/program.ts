@@ -171,6 +171,13 @@ function botCommands(program: Command): void {
     add('remove <nick>', `end its ${secret}; its lines stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );
+    add(
+      'take-over <nick>',
+      `for admins: become its owner and keep its ${secret}, even one that ended with its owner`,
+    ).action(async (nick, flags) => (await load()).takeOver(nick, flags));
+    add('budget <nick>', "for admins: give it rates and quotas of its own, or let it share its owner's")
+      .addArgument(new Argument('<budget>').choices(['own', 'owner']))
+      .action(async (nick, budget, flags) => (await load()).setBudget(nick, budget, flags));
   }
 }
 
@@ -257,6 +264,10 @@ function peopleCommands(people: Command): void {
   const load = () => import('./people');
   const add = (usage: string, description: string) =>
     ownOptions(people.command(usage, { isDefault: usage === 'list' }).description(description));
+  const bots = (conflicts: string[] = []) =>
+    new Option('--bots <choice>', 'what happens to their webhooks and bots (default: asks)')
+      .choices(['take-over', 'rotate', 'remove'])
+      .conflicts(conflicts);
   add('list', 'list everybody, with role and last visit').action(async (flags) => (await load()).list(flags));
   add('show <nick>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
     (await load()).show(nick, flags),
@@ -270,11 +281,16 @@ function peopleCommands(people: Command): void {
       '--server-key',
       'if no operator can get in: use the key of a server on this host, and make them an operator',
     )
+    .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
-  add('remove <nick> [why...]', 'put somebody out at once; their lines and their nick stay').action(
-    async (nick, why, flags) => (await load()).remove(nick, why, flags),
-  );
+  add('remove <nick> [why...]', 'put somebody out at once; their lines and their nick stay')
+    .addOption(bots(['withInvitees']))
+    .option('--url <address>', `with --bots rotate: ${URL}`)
+    .option('--with-invitees', 'also remove everybody whom they invited, and all their bots and webhooks; asks first')
+    .option('--yes', 'with --with-invitees: do not ask')
+    .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
   add('erase <nick>', 'remove somebody, and erase all that they wrote from all servers; asks first')
+    .addOption(bots())
     .option('--yes', 'do not ask')
     .action(async (nick, flags) => (await load()).erase(nick, flags));
 }

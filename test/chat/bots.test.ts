@@ -1,9 +1,10 @@
 /** Bots and hooks: who may make them, what they may do and read, and what ends them. */
-import { mayRead, missedRanges } from '../../src/chat/visibility';
+
 import type { Command } from '../../src/chat/commands';
 import { AUDIT_ROOM } from '../../src/chat/names';
 import { MAX_TOLD_BOTS } from '../../src/chat/owners';
 import type { Person } from '../../src/chat/people';
+import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { brokenPromises } from './promises';
 import { ask, askInWords } from './queries';

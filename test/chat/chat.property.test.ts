@@ -1,6 +1,5 @@
 /** Random logs, with repeated commands, gaps, reconnects and jumps in time. */
 
-import { isReplayed } from './queries';
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import { GUEST_MS } from '../../src/chat/forgetting';
@@ -20,6 +19,7 @@ import {
   timed,
 } from './person-commands';
 import { brokenPromises } from './promises';
+import { isReplayed } from './queries';
 import { groupOf, code as hashOf, id, LIMITS, World } from './world';
 
 const SESSIONS = [1, 2, 3].map(id);

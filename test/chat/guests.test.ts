@@ -1,11 +1,11 @@
 /** What is left of a guest who was forgotten. */
 
-import { missedRanges } from '../../src/chat/visibility';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { GUEST_MS, MAX_ORPHANED } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatState } from '../../src/chat/state';
+import { missedRanges } from '../../src/chat/visibility';
 import { backupOf, linesIn } from '../backup/folders';
 import { keyFor } from '../people';
 import { ask } from './queries';

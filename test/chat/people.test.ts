@@ -1,10 +1,10 @@
 /** Who has a nick, who may connect, and what operators can do. */
 
-import { mayRead } from '../../src/chat/visibility';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { ChatState } from '../../src/chat/state';
+import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ask, askInWords, listMembers, listRooms } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';

@@ -1,11 +1,11 @@
 /** Asks a state what clients can ask. */
 
-import { missedRanges } from '../../src/chat/visibility';
 import { invitedTo } from '../../src/chat/checks';
 import type { PersonKey } from '../../src/chat/ids';
 import { answerQuery, answerWords, type QueryKind, type RowOf } from '../../src/chat/queries';
 import type { Room } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';
+import { missedRanges } from '../../src/chat/visibility';
 
 /** @returns undefined: the query was refused */
 export function ask<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {

@@ -1,12 +1,12 @@
-import { isReplayed } from './queries';
-import { missedRanges } from '../../src/chat/visibility';
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import type { ChatEvent } from '../../src/chat/events';
 import { EVENT_BYTES, MAX_MARKS, type Retention, retentionText } from '../../src/chat/retention';
 import { conversationKey } from '../../src/chat/rooms';
 import { utf8Length } from '../../src/chat/text';
+import { missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
+import { isReplayed } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 
 const LIMITS = { offlineAfterMs: 1e12, sessionTtlMs: 1e12, textBytes: 2000 };

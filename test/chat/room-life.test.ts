@@ -1,7 +1,8 @@
 /** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
-import { mayRead, missedRanges } from '../../src/chat/visibility';
+
 import type { Command } from '../../src/chat/commands';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomRule } from '../../src/chat/rooms';
+import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ask, listRooms } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';

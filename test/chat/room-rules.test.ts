@@ -1,10 +1,11 @@
 /** What operators of a room may do there, and others may not. */
-import { mayRead, missedRanges } from '../../src/chat/visibility';
+
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { matches } from '../../src/chat/names';
 import { ONGOING } from '../../src/chat/people';
+import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ask, askInWords, listInvited, listMembers, listRooms } from './queries';
 import { ALICE, BOB, code, id, say, told, verdicts, World } from './world';

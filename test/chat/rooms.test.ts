@@ -1,8 +1,7 @@
-import { isReplayed } from './queries';
-import { mayRead } from '../../src/chat/visibility';
 import type { Command } from '../../src/chat/commands';
+import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask, askInWords, listMembers, listRooms } from './queries';
+import { ask, askInWords, isReplayed, listMembers, listRooms } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';
 
 const action = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'action' });

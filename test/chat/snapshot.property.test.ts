@@ -1,12 +1,12 @@
-import { isReplayed } from './queries';
-import { missedRanges } from '../../src/chat/visibility';
 import fc from 'fast-check';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
 import { ChatState } from '../../src/chat/state';
+import { missedRanges } from '../../src/chat/visibility';
 import { pack, unpack } from '../../src/wire/msgpack';
 import { brokenPromises } from './promises';
+import { isReplayed } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
 
 /** A chunk after it was packed and unpacked. */

@@ -1,6 +1,5 @@
 /** A chat state for tests. Each call applies one round and returns its results. */
 
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, type Seen, toGroupCommands } from '../../src/chat/commands';
 import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
@@ -11,6 +10,7 @@ import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
 import { type Retention, retentionText } from '../../src/chat/retention';
 import { ChatState } from '../../src/chat/state';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { hashOfCode } from '../../src/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';
 
@@ -86,7 +86,11 @@ export class World {
   /** @param version of the protocol whose rules apply */
   constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
     this.state = new ChatState();
-    this.apply({ type: 'birth', id: id(0xfff) }, { type: 'version', version }, { type: 'limits', limits: { ...LIMITS, ...limits } });
+    this.apply(
+      { type: 'birth', id: id(0xfff) },
+      { type: 'version', version },
+      { type: 'limits', limits: { ...LIMITS, ...limits } },
+    );
   }
 
   /** Alice and Bob, both in the lobby. */

@@ -2,8 +2,8 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
-import { MAX_UNERASED_OF_ONE } from '../../src/chat/erasure';
 import { eventsOf } from '../../src/chat/events';
+import { MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
 import { KINDS } from '../../src/storage/files';
 import { carryOut } from '../../src/storage/work';
 import { personKey } from '../people';

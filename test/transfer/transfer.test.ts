@@ -1,4 +1,3 @@
-import { mayRead } from '../../src/chat/visibility';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
@@ -6,6 +5,7 @@ import { withBackup } from '../../src/backup/folder';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../src/chat/names';
 import { refuseText } from '../../src/chat/text';
+import { mayRead } from '../../src/chat/visibility';
 import { Catalogue, originOfRecords } from '../../src/transfer/catalogue';
 import { linesOf, Sorter } from '../../src/transfer/files';
 import { importFiles } from '../../src/transfer/import';

@@ -5,10 +5,19 @@
 import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
-import { mayRun, notInRoom, refuseBotMembership, refuseCode, refuseMuted, requireOperator, roomOf } from '../checks';
+import {
+  mayRun,
+  noSuchRoom,
+  notInRoom,
+  refuseBotMembership,
+  refuseCode,
+  refuseMuted,
+  requireOperator,
+  roomOf,
+} from '../checks';
 import type { Refusal } from '../events';
 import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
-import { madeUpKey } from '../ids';
+import { HOST_ADMIN, madeUpKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
@@ -19,7 +28,7 @@ import type { ChatState } from '../state';
 import { excerpt } from '../text';
 import { mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
-import { type Done, operatorCommand } from './moderation';
+import { anyRoom, type Done, operatorCommand } from './moderation';
 import { lockOut, remove } from './people';
 
 /** How many earlier tokens of a bot the state remembers. */
@@ -38,12 +47,12 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
     const known = state.people.get(state.nicks.holderOf(nick) ?? '');
     const own = known?.role === role && mayRun(state, owner, known) ? known : undefined;
     const key = own?.key ?? madeUpKey('bot', author.session, application.round, author.seq);
-    const room = roomOf(state, owner, name);
+    const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'hook');
     const refusal =
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
-      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : notInRoom(name)) : undefined) ??
+      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseRoom(owner, name)) : undefined) ??
       // An import keeps the keys of people, and counts rounds anew.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
@@ -137,6 +146,11 @@ function refuseNew(request: Request, own: Person | undefined, nick: string): Ref
 
 function refuseRenewal(own: Person | undefined, role: string, nick: string): Refusal | undefined {
   return own?.state === 'active' ? undefined : notYours(role, nick);
+}
+
+function refuseRoom({ key }: Person, name: string): Refusal {
+  if (key !== HOST_ADMIN) return notInRoom(name);
+  return { code: 'bad-room', message: `${noSuchRoom(name)}; a member has to /join it first` };
 }
 
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {

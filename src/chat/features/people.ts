@@ -1,4 +1,5 @@
 /** What operators do about people: give a role, recover an account, remove or erase somebody, and see who is who (ADR 36). */
+
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, record, text, type ValuesOf, withDefault } from '../../lib/schema';
@@ -9,9 +10,10 @@ import type { Rescue } from '../commands';
 import { HAS_OPERATOR, type Refusal } from '../events';
 import { type Asking, event, feature, internal, listed, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
-import { madeUpKey, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
+import { addHostToken } from '../host-admin';
+import { HOST_ADMIN, madeUpKey, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
-import { AUDIT_ROOM, fold, nickName } from '../names';
+import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
 import { announceStopped, ownedBy, removeMembers, removeStrayBots, roomsOfAll, workingBotsOf } from '../owners';
 import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
@@ -28,6 +30,12 @@ const MAX_TOLD_ROOMS = 768;
 /** How many `quit` events the removal of an invitation tree adds at most, and how many nicks its confirmation names. */
 const MAX_QUIT_EVENTS = 4096;
 const MAX_NAMED = 8;
+
+const NOT_UPGRADED: Refusal = {
+  code: 'not-allowed',
+  message:
+    'the key of a server manages accounts only when all servers run this version; synod members shows their versions',
+};
 
 const setRole = operatorCommand(
   'role',
@@ -60,7 +68,8 @@ const recover = operatorCommand('recover', { nick: text, code: text }, (request,
     };
   }
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
-  return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, person);
+  const by = person.key === HOST_ADMIN ? undefined : person;
+  return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
 });
 
 /** Their lines and their nick stay. A guest, and somebody who has not used their invitation, is forgotten. */
@@ -208,6 +217,7 @@ const erased = event('erased', { details: { person: count }, words: ({ nick }) =
 
 /** Says why the key of a server cannot make this operator; undefined: it can. */
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
+  if (nick === HOST_ADMIN_NICK) return state.isLegacy ? NOT_UPGRADED : refuseCode(state, code);
   const found = findPerson(state, nick);
   if (isFirst && state.operators.size > 0) return { code: 'not-allowed', message: HAS_OPERATOR };
   if (isFirst && found && found.state !== 'invited')
@@ -224,6 +234,7 @@ export function auditedLines({ roomsByKey }: ChatState): number {
 export function applyRescue(application: Application, rescue: Rescue, audited: number): void {
   const { state, round, steady } = application;
   if (audited !== auditedLines(state) || refuseRescue(state, rescue)) return;
+  if (rescue.nick === HOST_ADMIN_NICK) return addHostToken(application, rescue.code);
   const author = withoutCommand('server-key');
   const found = findPerson(state, rescue.nick);
   const key = found?.key ?? madeUpKey('link', rescue.code.slice(0, 16), round, audited);

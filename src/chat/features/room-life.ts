@@ -6,6 +6,7 @@ import type { Request } from '../apply';
 import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
 import type { Refusal } from '../events';
 import { command, event, feature, query, type Result } from '../feature';
+import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
@@ -76,7 +77,10 @@ const similar = query(
     answer: ({ state, person, name }) => {
       const asked = fold(name.slice(0, MAX_NAME_UNITS));
       const people = [...state.people.values()]
-        .filter((one) => one.state !== 'removed' && one.key !== person && isLike(asked, fold(one.nick)))
+        .filter(
+          (one) =>
+            one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN && isLike(asked, fold(one.nick)),
+        )
         .map(({ nick }) => `@${nick}`);
       const rooms = [...state.roomsByKey.values()]
         .filter((room) => namesOf(room).some((one) => isLike(asked, one)) && mayRead(state, person, room.key))

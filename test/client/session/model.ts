@@ -3,7 +3,6 @@
  * network that loses frames, a leader that loses commands, and a balancer that moves clients whenever it likes.
  */
 
-import { isReplayed } from '../../chat/queries';
 import type { Entry } from '../../../src/chat/commands';
 import type { ChatEvent, EventRun, Opened, Outcome, Refusal } from '../../../src/chat/events';
 import { eventsOf, runOf } from '../../../src/chat/events';
@@ -21,6 +20,7 @@ import { decodeGroup } from '../../../src/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../../src/wire/client';
 import type { ClientFrame, ToClientFrame } from '../../../src/wire/frames';
 import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/wire/proof';
+import { isReplayed } from '../../chat/queries';
 
 export interface Upward {
   readonly frame: ClientFrame;

@@ -238,7 +238,7 @@ describe('a session that posts too fast', () => {
     const { pending, rateLimiter } = paced();
     pending.add('a', 0, 1, 4, bytes('nicks'), 0);
     expect(proposed(pending, 0)).toEqual(['nicks']);
-    rateLimiter.charge('a', 20 * 2048, 0);
+    rateLimiter.charge({ key: 'a' }, 20 * 2048, 0);
     pending.defer('a');
     expect([proposed(pending, 0), proposed(pending, 999), proposed(pending, 1000)]).toEqual([[], [], ['nicks']]);
   });
