@@ -83,6 +83,9 @@ const COMMANDS = `
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
+  remove-with-invitees yes  .      .        .        .     .    .     .      .        .      .       .
+  take-over-bot      yes      .      .        .        .     .    .     .      .        .      .       .
+  set-bot-budget     yes      .      .        .        .     .    .     .      .        .      .       .
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   unsubscribe        yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
@@ -131,6 +134,7 @@ const QUESTIONS = `
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   hooks              yes     yes     .        .        .     .    .     .      .        .      .       .
+  owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
@@ -332,6 +336,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
     ...(['add-bot', 'add-hook'] as const).map((type) => ({ type, nick: 'other', room, renew: false, ...hash })),
     { type: 'remove-bot', nick: 'bot' },
+    { type: 'take-over-bot', nick: 'bot' },
+    { type: 'set-bot-budget', nick: 'bot', own: true },
+    { type: 'remove-with-invitees', who, text, confirmed: true },
     { type: 'once', key: hash.code, request: hash.code, keepMs: 1, command: line },
     ...(['add-consumer', 'remove-consumer'] as const).map((type) => ({ type, name: 'other' })),
     { type: 'advance', consumer: 'main', from, to: from + 1, answers: [line] },
@@ -549,6 +556,8 @@ function shows(server: ServerHarness, who: Kind, question: string, room: string)
     case 'bots':
     case 'hooks':
       return lists('', question.slice(0, -1));
+    case 'owned-bots':
+      return lists('owner', 'bot');
     case 'consumers':
       return lists('', 'main');
     case 'locks':

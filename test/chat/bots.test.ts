@@ -41,8 +41,8 @@ function scene(limits = {}): World {
 }
 
 /** Carol runs the private room `staff`, and lets Bob do that, too. His bot is in it. */
-function withStaff(): World {
-  const world = scene();
+function withStaff(limits = {}): World {
+  const world = scene(limits);
   world.does(CAROL, { type: 'join', room: 'staff' }, makePrivate('staff'), {
     type: 'appoint',
     room: 'staff',
@@ -185,7 +185,7 @@ describe('a bot', () => {
   });
 
   test('leaves private rooms when its owner is no longer an operator; of very many, not each has an event', () => {
-    const world = withStaff();
+    const world = withStaff({ roomsPerPerson: MAX_TOLD_BOTS });
     world.does(ALICE, { type: 'role', who: 'bob', role: 'operator' });
     for (let at = 0; at < MAX_TOLD_BOTS; at += 1) world.does(BOB, add('bot', `b${at}`, 'staff'));
     world.does(BOB, { type: 'leave', room: 'staff', text: '' });

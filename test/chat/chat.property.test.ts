@@ -19,7 +19,7 @@ import {
   timed,
 } from './person-commands';
 import { brokenPromises } from './promises';
-import { isReplayed } from './queries';
+import { wasIn } from './queries';
 import { groupOf, code as hashOf, id, LIMITS, World } from './world';
 
 const SESSIONS = [1, 2, 3].map(id);
@@ -309,7 +309,7 @@ test('a client that resumes gets the events that it would have received', () => 
           const now = state.roomsByKey.get(of);
           const isKept = position > (now?.since ?? 0) && (!now?.isDeleted || kind === 'room-deleted');
           const heard = isKept && (audiences[at] ?? []).includes(person);
-          expect([position, person, isReplayed(state, person, of, position)]).toEqual([position, person, heard]);
+          expect([position, person, wasIn(state, person, of, position)]).toEqual([position, person, heard]);
         });
       }
     }),

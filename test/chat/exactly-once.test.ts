@@ -12,7 +12,7 @@ import { BlockWriter, runsOf } from '../../src/history/block';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
 import { keyFor } from '../people';
 import { ask } from './queries';
-import { ALICE, BOB, code, groupOf, id, restored, told, verdicts, World } from './world';
+import { ALICE, BOB, groupOf, id, restored, told, verdicts, World } from './world';
 
 /** Another session of Bob's device. */
 const COPY = id(0xb2);

@@ -108,6 +108,7 @@ export function personCommands(
     fc.record({ type: fc.constant('role' as const), who, role: fc.constantFrom('operator', 'member') }),
     fc.record({ type: fc.constant('recover' as const), nick: who, code: hash }),
     fc.record({ type: fc.constant('remove-person' as const), who, text }),
+    fc.record({ type: fc.constant('remove-with-invitees' as const), who, text, confirmed: fc.boolean() }),
     fc.record({ type: fc.constant('mute' as const), who, on: fc.boolean(), text }),
     fc.record({ type: fc.constant('join' as const), room, create: fc.boolean() }),
     fc.record({ type: fc.constant('rename-room' as const), room, name: room }),
@@ -163,7 +164,8 @@ export function programCommands(
   });
   return fc.oneof(
     add,
-    fc.record({ type: fc.constant('remove-bot' as const), nick: bot }),
+    fc.record({ type: fc.constantFrom('remove-bot' as const, 'take-over-bot' as const), nick: bot }),
+    fc.record({ type: fc.constant('set-bot-budget' as const), nick: bot, own: fc.boolean() }),
     fc.record({ type: fc.constant('ask-in' as const), room, nick: bot }),
     {
       weight: 2,

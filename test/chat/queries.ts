@@ -2,10 +2,11 @@
 
 import { invitedTo } from '../../src/chat/checks';
 import type { PersonKey } from '../../src/chat/ids';
+import { isConversation } from '../../src/chat/names';
+import { wasMember } from '../../src/chat/people';
 import { answerQuery, answerWords, type QueryKind, type RowOf } from '../../src/chat/queries';
-import type { Room } from '../../src/chat/rooms';
+import { conversationOf, type Room } from '../../src/chat/rooms';
 import type { ChatState } from '../../src/chat/state';
-import { missedRanges } from '../../src/chat/visibility';
 
 /** @returns undefined: the query was refused */
 export function ask<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {
@@ -28,6 +29,10 @@ export const listInvited = (state: ChatState, room: string) =>
 export const listRooms = (state: ChatState, person: PersonKey, name = '') => ask(state, person, 'rooms', name) ?? [];
 export const listDevices = (state: ChatState, person: PersonKey) => ask(state, person, 'devices') ?? [];
 
-/** Whether a client of this person that catches up gets the event at this position. */
-export const isReplayed = (state: ChatState, person: PersonKey, room: string, position: number) =>
-  missedRanges(state, person, position - 1).some((range) => range.room === room && range.from <= position);
+/** Whether the person was in the room at this position, and the room still keeps the event there. */
+export function wasIn(state: ChatState, key: PersonKey, room: string, position: number): boolean {
+  if (position <= state.floorOf(room)) return false;
+  if (isConversation(room)) return conversationOf(room).includes(key);
+  const person = state.people.get(key);
+  return person !== undefined && wasMember(person, room, position);
+}

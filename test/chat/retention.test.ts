@@ -6,7 +6,7 @@ import { conversationKey } from '../../src/chat/rooms';
 import { utf8Length } from '../../src/chat/text';
 import { missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { isReplayed } from './queries';
+import { wasIn } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 
 const LIMITS = { offlineAfterMs: 1e12, sessionTtlMs: 1e12, textBytes: 2000 };
@@ -298,8 +298,8 @@ test('nobody can read deleted events', () => {
   const { floor, lastPosition } = roomOf(world);
   expect(floor.position).toBeGreaterThan(0);
   const bob = keyFor(BOB);
-  expect(isReplayed(world.state, bob, 'lobby', floor.position)).toBe(false);
-  expect(isReplayed(world.state, bob, 'lobby', floor.position + 1)).toBe(true);
+  expect(wasIn(world.state, bob, 'lobby', floor.position)).toBe(false);
+  expect(wasIn(world.state, bob, 'lobby', floor.position + 1)).toBe(true);
   const [place] = missedRanges(world.state, bob, 0);
   expect(place).toEqual({ room: 'lobby', from: floor.position + 1, to: Number.MAX_SAFE_INTEGER });
   expect(missedRanges(world.state, bob, lastPosition).map(({ room }) => room)).toEqual(['garden']);

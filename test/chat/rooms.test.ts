@@ -1,7 +1,7 @@
 import type { Command } from '../../src/chat/commands';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ask, askInWords, isReplayed, listMembers, listRooms } from './queries';
+import { ask, askInWords, listMembers, listRooms, wasIn } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';
 
 const action = (room: string, text: string): Command => ({ type: 'say', room, text, kind: 'action' });
@@ -174,7 +174,7 @@ describe('a conversation', () => {
     const [alice = '', bob = '', carol = ''] = people;
     expect(first.audiences).toEqual([[alice, bob]]);
     expect(people.map((key) => mayRead(world.state, key, room as string))).toEqual([true, true, false]);
-    expect(people.map((key) => isReplayed(world.state, key, room as string, 3))).toEqual([true, true, false]);
+    expect(people.map((key) => wasIn(world.state, key, room as string, 3))).toEqual([true, true, false]);
     expect(world.state.resolveRoom(alice, '@bob')).toBe(room);
     expect(world.state.resolveRoom(bob, '@Alice')).toBe(room);
     expect(world.state.resolveRoom(carol, '@bob')).toBeUndefined();

@@ -16,6 +16,7 @@ import type { Applied } from '../../src/chat/events';
 import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatState } from '../../src/chat/state';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { keyFor, NOTHING_SEEN } from '../people';
 import {
   CODES,
@@ -188,6 +189,7 @@ export function beginning(): readonly Batch[] {
   const bot: Command = { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('token') };
   const entries: readonly Entry[] = [
     { type: 'birth', id: id(0xfff) },
+    { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
     { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)), doorKey: keyFor(DOOR) } },
     open(1, 'ann'),
@@ -278,7 +280,7 @@ export function told(applied: Applied): Applied {
     outcomes,
     gaps,
     deferred,
-    work,
+    work: { total: work.total, fanOut: work.fanOut },
     opened,
     closed,
     changed,
@@ -305,6 +307,7 @@ export function everything(state: ChatState) {
     markers: [...markers],
     locks: [...state.locks.byName.values()],
     usedKeys: state.usedKeys.all,
+    ownBudgets: [...state.ownBudgets],
     pushes: [state.pushes.sender, state.pushes.size, ...state.pushes.byPerson.values()],
     ...lookedUp(state),
   };
@@ -323,6 +326,7 @@ export function lookedUp(state: ChatState) {
       links: state.linksOf(key),
       locks: state.locks.ofPerson(key),
       invitees: [...state.inviteesOf(key)].sort(),
+      bots: [...state.botsOf(key)].sort(),
     })),
     codes: CODES.map((hash) => [state.hasCode(hash), state.invitedBy(hash, 0)?.key]),
     nicks: NICKS.map((called) => [state.nicks.holderOf(called), state.nicks.conflictFor(called, '')]),

@@ -6,7 +6,7 @@ import { ChatState } from '../../src/chat/state';
 import { missedRanges } from '../../src/chat/visibility';
 import { pack, unpack } from '../../src/wire/msgpack';
 import { brokenPromises } from './promises';
-import { isReplayed } from './queries';
+import { wasIn } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
 
 /** A chunk after it was packed and unpacked. */
@@ -142,7 +142,8 @@ test('the readable ranges after a position are those where the person was a memb
             position > after &&
             state.roomsByKey.has(room) &&
             !state.isHook(who) &&
-            isReplayed(state, who, room, position),
+            state.people.get(who)?.state !== 'removed' &&
+            wasIn(state, who, room, position),
         );
         expect(read).toEqual(missed);
         for (const place of places) {

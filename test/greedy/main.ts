@@ -1,8 +1,10 @@
-/** `npm run greedy`: one greedy member and eight calm ones on three real servers, each of which is killed once. Needs Linux. */
+/** `npm run greedy`: one greedy member with bots and invitees, and eight calm ones, on three real servers, each of which is killed once. Needs Linux. */
+
 import { fork } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { endWith } from '../../bench/lib/command';
@@ -24,33 +26,43 @@ const POST_MS = 250;
 /** Each calm member makes a room and invites somebody once in so many posts. */
 const SHARE_EVERY = 40;
 const BURST_MS = 20;
+/** For how long the calm members post alone, to find their usual time. */
+const ALONE_MS = 15_000;
+/** How many times its usual time the median post may take. */
+const MAX_SLOWDOWN = 2;
 
 const flags = new Command('greedy')
   .description('One member sends the largest and the most of every command to a real cluster, while eight others talk.')
   .option('--minutes <n>', 'for how long', Number, 10)
   .option('--sessions <n>', 'of the greedy member', Number, 24)
+  .option('--bots <n>', 'of the greedy member', Number, 20)
+  .option('--invitees <n>', 'of the greedy member; each has a bot and an invitee of their own', Number, 20)
   .option('--seed <seed>', 'chooses the commands (default: by chance)', Number, randomInt(1e9))
   .addOption(new Option('--member <config>').hideHelp())
   .parse()
-  .opts<{ minutes: number; sessions: number; seed: number; member?: string }>();
+  .opts<{ minutes: number; sessions: number; bots: number; invitees: number; seed: number; member?: string }>();
 
 if (flags.member) beGreedy(flags.member);
 else endWith(run());
 
 async function run(): Promise<void> {
-  const { minutes, sessions, seed } = flags;
-  console.log(`greedy --minutes ${minutes} --sessions ${sessions} --seed ${seed}`);
+  const { minutes } = flags;
+  const options = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, `${value}`]);
+  console.log(`greedy ${options.join(' ')}`);
   const cluster = await Cluster.start({ limited: true });
   const problems: string[] = [];
   const seatOf = seatsAt(cluster.config);
   const calm = CALM.map((nick, at) => new CalmMember(seatOf(nick, at + 1), (what) => problems.push(what)));
-  // A process of its own, so that its work does not delay the calm members.
-  const greedy = fork(__filename, ['--member', cluster.config, '--sessions', `${sessions}`, '--seed', `${seed}`]);
   let posts = 0;
   const talking = setInterval(() => {
     posts += 1;
     for (const [at, one] of calm.entries()) (posts + at) % SHARE_EVERY === 0 ? one.takeShare() : one.say();
   }, POST_MS);
+  await sleep(ALONE_MS);
+  const usualMs = quantilesOf(calm.flatMap((one) => one.waitsMs.splice(0)))[0];
+  // A process of its own, with a low priority. Its work stands for that of another machine, and must not delay the calm members.
+  const greedy = fork(__filename, ['--member', cluster.config, ...options]);
+  setPriority(greedy.pid as number, constants.priority.PRIORITY_LOW);
   try {
     const peaksMb: number[] = [];
     for (const id of [...cluster.serverIds, 0]) {
@@ -65,9 +77,13 @@ async function run(): Promise<void> {
     greedy.send('report');
     console.log(`the greedy member: ${(await once(greedy, 'message'))[0]}`);
     await cluster.until(() => calm.every((one) => one.isServed), 'all calm members are served');
-    const waits = calm.flatMap((one) => one.waitsMs).sort((a, b) => a - b);
-    const [p50, p99, most = 0] = [0.5, 0.99, 1].map((share) => waits[Math.ceil(share * waits.length) - 1]);
-    console.log(`the calm members: ${waits.length} commands, p50 ${p50} ms, p99 ${p99} ms, at most ${most} ms`);
+    const waits = calm.flatMap((one) => one.waitsMs);
+    const [p50, p99, most] = quantilesOf(waits);
+    console.log(
+      `the calm members: ${waits.length} commands, p50 ${p50} ms (alone ${usualMs} ms), p99 ${p99} ms, at most ${most} ms`,
+    );
+    if (p50 > MAX_SLOWDOWN * usualMs)
+      problems.push(`the median post took more than ${MAX_SLOWDOWN} times its usual time`);
     if (most > MOST_WAIT_MS) problems.push(`a calm member waited ${most} ms`);
     if (Math.max(...peaksMb) >= MOST_MB) problems.push(`a server needed ${Math.max(...peaksMb)} MB`);
     problems.push(...(await problemsOfFiles(cluster)));
@@ -79,6 +95,13 @@ async function run(): Promise<void> {
     for (const one of calm) one.dispose();
     await cluster.stop();
   }
+}
+
+/** The median, the 99th percentile and the maximum. */
+function quantilesOf(values: readonly number[]): readonly [number, number, number] {
+  const sorted = values.toSorted((a, b) => a - b);
+  const at = (share: number) => sorted[Math.ceil(share * sorted.length) - 1] ?? 0;
+  return [at(0.5), at(0.99), at(1)];
 }
 
 async function restart(cluster: Cluster, id: number): Promise<void> {
@@ -99,12 +122,12 @@ async function problemsOfFiles(cluster: Cluster): Promise<readonly string[]> {
 
 function beGreedy(file: string): void {
   const appetite = { random: seededRandom(flags.seed), sessions: flags.sessions, burst: 256, mostBytes: 60_000 };
-  const member = new GreedyMember(seatsAt(file)('greedy', 0), { ...appetite, others: CALM });
+  const member = new GreedyMember(seatsAt(file)('greedy', 0), { ...appetite, accounts: flags, others: CALM });
   setInterval(() => member.act(), BURST_MS);
   process.on('disconnect', () => process.exit());
   process.on('message', () => {
-    const { applied, refused } = member.outcomes;
-    process.send?.(`${applied} commands applied, ${refused} refused`, () => process.exit());
+    const { made, applied, refused } = member.tally;
+    process.send?.(`${made} more accounts, ${applied} commands applied, ${refused} refused`, () => process.exit());
   });
 }
 

@@ -1,5 +1,7 @@
 /** A greedy member, and a calm one who must not suffer from it. Both are real clients, in the simulator or on a real cluster. */
+
 import type { Command } from '../../src/chat/commands';
+import { MAX_KEEP_MS } from '../../src/chat/limits';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import type { ClusterConfig } from '../../src/config/schema';
@@ -8,9 +10,27 @@ import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/transport/transport';
 import { hashOfCode } from '../../src/wire/proof';
+import { person } from '../people';
 import { Greed, type Holdings } from './greed';
 
 const KEPT_NICKS = 100;
+/** Where its bots start. */
+const HOME = 'greed';
+/** The first key number of the accounts that it makes. */
+const FIRST_ACCOUNT = 20_000;
+const CALM_FILE_BYTES = 2000;
+/** Ends the id of a calm member's post that has an idempotency key. */
+const KEYED = ' keyed';
+
+/** What a greedy member and all accounts below it have in common. */
+class Tally {
+  /** Commands that got an outcome. */
+  applied = 0;
+  refused = 0;
+  /** Accounts that were asked for, and those that were made. */
+  asked = 0;
+  made = 0;
+}
 
 /** Who somebody is, and where they connect. */
 export interface Seat {
@@ -19,6 +39,8 @@ export interface Seat {
   readonly config: ClusterConfig;
   readonly transport: Transport;
   readonly machine: Machine;
+  /** With which a bot or an invitee gets in. */
+  readonly code?: string;
 }
 
 export interface Appetite {
@@ -26,6 +48,8 @@ export interface Appetite {
   readonly files?: { readonly chance: number; readonly bytes: number };
   readonly random: Random;
   readonly sessions: number;
+  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. An invitee has a bot and an invitee. */
+  readonly accounts: { readonly bots: number; readonly invitees: number };
   /** Commands in one burst, at most. */
   readonly burst: number;
   /** The longest text, bytes. */
@@ -35,8 +59,9 @@ export interface Appetite {
 }
 
 export class GreedyMember {
-  /** Commands that got an outcome. */
-  readonly outcomes = { applied: 0, refused: 0 };
+  private readonly accounts: GreedyMember[] = [];
+  /** The seats of the accounts that it has asked for, by the id of the command; undefined until it first acts. */
+  private wanted: Map<string, Seat> | undefined;
   private readonly clients: Client[];
   private readonly greed: Greed;
   /** As far as it has heard. */
@@ -48,15 +73,23 @@ export class GreedyMember {
   constructor(
     private readonly seat: Seat,
     private readonly appetite: Appetite,
+    readonly tally = new Tally(),
   ) {
     const { random, mostBytes, others, sessions } = appetite;
-    this.greed = new Greed('g', { random, limits: seat.config.limits.chat, mostBytes, others: () => others });
+    this.greed = new Greed(seat.code === undefined ? 'g' : `${seat.nick}-`, {
+      random,
+      limits: seat.config.limits.chat,
+      mostBytes,
+      others: () => others,
+    });
     this.clients = Array.from({ length: sessions }, (_, at) => this.connect(at));
   }
 
   /** Each session that waits for nothing sends a burst and a file, and asks for much. */
   act(): void {
     const { random, burst } = this.appetite;
+    this.wanted ??= this.askForAccounts();
+    for (const account of this.accounts) account.act();
     for (const client of this.clients) {
       if (client.unconfirmed > 0) continue;
       const holdings = { rooms: [...this.rooms], nicks: this.nicks, consumers: this.consumers };
@@ -85,7 +118,37 @@ export class GreedyMember {
   }
 
   dispose(): void {
-    for (const client of this.clients) client.dispose();
+    for (const one of [...this.clients, ...this.accounts]) one.dispose();
+  }
+
+  private askForAccounts(): Map<string, Seat> {
+    const [{ bots, invitees }, client] = [this.appetite.accounts, this.clients[0] as Client];
+    const wanted = new Map<string, Seat>();
+    client.post({ type: 'join', room: HOME }, 'greedy');
+    for (let at = 0; at < bots + invitees; at += 1) {
+      this.tally.asked += 1;
+      const nick = `${at < bots ? 'b' : 'p'}${this.tally.asked}`.replace(
+        /\d/g,
+        (digit) => 'abcdefghjk'[Number(digit)] as string,
+      );
+      const code = hashOfCode(nick);
+      client.post(
+        at < bots ? { type: 'add-bot', nick, room: HOME, renew: false, code } : { type: 'invite-person', nick, code },
+        nick,
+      );
+      wanted.set(nick, { ...this.seat, nick, code: nick, signer: person(FIRST_ACCOUNT + this.tally.asked) });
+    }
+    return wanted;
+  }
+
+  private onAck(id: string): void {
+    this.tally.applied += 1;
+    const seat = this.wanted?.get(id);
+    if (!seat) return;
+    this.tally.made += 1;
+    const more = Number(seat.nick.startsWith('p') && this.seat.code === undefined);
+    const appetite = { ...this.appetite, sessions: 1, accounts: { bots: more, invitees: more } };
+    this.accounts.push(new GreedyMember(seat, appetite, this.tally));
   }
 
   private onPresence({ event, room, text }: Extract<ClientEvent, { readonly type: 'presence' }>): void {
@@ -102,8 +165,8 @@ export class GreedyMember {
   /** A session that ends, for instance by its own command, is replaced. */
   private connect(at: number): Client {
     const client = clientOf(this.seat, this.appetite.mostBytes, (event) => {
-      if (event.type === 'ack') this.outcomes.applied += 1;
-      else if (event.type === 'error') this.outcomes.refused += 1;
+      if (event.type === 'ack') this.onAck(event.id);
+      else if (event.type === 'error') this.tally.refused += 1;
       else if (event.type === 'welcome') this.rooms = new Set(event.rooms);
       else if (event.type === 'answer' && event.what === 'consumers') this.consumers = event.rows;
       else if (event.type === 'presence') this.onPresence(event);
@@ -121,6 +184,8 @@ export class CalmMember {
   readonly waitsMs: number[] = [];
   private readonly client: Client;
   private sent = 0;
+  /** The position of the post with its idempotency key, once that is confirmed. */
+  private keyedPosition: number | undefined;
 
   /** @param onRefused gets what went wrong */
   constructor(
@@ -128,6 +193,10 @@ export class CalmMember {
     onRefused: (what: string) => void,
   ) {
     this.client = clientOf(seat, seat.config.limits.client.textBytes, (event) => {
+      if (event.type === 'ack' && event.id.endsWith(KEYED)) {
+        this.keyedPosition ??= event.position;
+        if (event.position !== this.keyedPosition) onRefused(`the idempotency key of ${seat.nick} was forgotten`);
+      }
       if (event.type === 'ack') this.waitsMs.push(event.afterMs ?? 0);
       else if (event.type === 'error') onRefused(`${seat.nick} was told ${event.code}: ${event.message}`);
       else if (event.type === 'ended') onRefused(`the session of ${seat.nick} ended with ${event.status}`);
@@ -137,14 +206,14 @@ export class CalmMember {
 
   /** Whether all that it did has an outcome. */
   get isServed(): boolean {
-    return this.client.unconfirmed === 0;
+    return this.client.unconfirmed === 0 && this.client.transfers.size === 0;
   }
 
   say(room = 'calm'): void {
     this.post({ type: 'say', room, text: `line ${this.sent} of ${this.seat.nick}`, kind: 'message' });
   }
 
-  /** Makes a room, posts there, and invites a new person. */
+  /** Makes a room, posts there, invites a new person, sends a file, and repeats its one post with an idempotency key. */
   takeShare(): void {
     const name = `${this.seat.nick}-${this.sent}`;
     this.post({ type: 'join', room: name });
@@ -152,15 +221,23 @@ export class CalmMember {
     this.post({ type: 'invite-person', nick: name, code: hashOfCode(name) });
     this.post({ type: 'uninvite', nick: name });
     this.post({ type: 'leave', room: name, text: '' });
+    const [key, command] = [
+      hashOfCode('key'),
+      { type: 'say', room: 'calm', text: 'only once', kind: 'message' } as const,
+    ];
+    for (let times = 0; times < 2; times += 1)
+      this.post({ type: 'once', key, request: key, keepMs: MAX_KEEP_MS, command }, KEYED);
+    const read = async (_: number, length: number) => new Uint8Array(length).fill(1);
+    this.client.transfers.upload({ room: 'calm', name, bytes: CALM_FILE_BYTES, read }, name);
   }
 
   dispose(): void {
     this.client.dispose();
   }
 
-  private post(command: Command): void {
+  private post(command: Command, mark = ''): void {
     this.sent += 1;
-    this.client.post(command, String(this.sent));
+    this.client.post(command, this.sent + mark);
   }
 }
 

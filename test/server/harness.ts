@@ -15,7 +15,7 @@ import { isDamagedFile } from '../../src/storage/storage';
 import { carryOut } from '../../src/storage/work';
 import { encodeEntry } from '../../src/wire/batch';
 import type { AckRun, ClientRequest, ServerMessage } from '../../src/wire/client';
-import type { Addressee } from '../../src/wire/frames';
+import { type Addressee, PROTOCOL_VERSION } from '../../src/wire/frames';
 import { openRequest, sessionId } from '../people';
 import { memoryDatabase } from '../search/in-memory';
 
@@ -46,6 +46,7 @@ export class ServerHarness {
     randomBytes = (count: number): Uint8Array => new Uint8Array(count).fill(7),
     access = OPEN_TO_ALL,
     balancers = ['the balancer'],
+    speaks = PROTOCOL_VERSION,
   ) {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
     const limits = { paxos: LIMITS.paxos, chat: LIMITS.chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
@@ -62,6 +63,7 @@ export class ServerHarness {
       balancerKey: () => '',
       access,
       limits,
+      speaks,
     };
     this.core = new ServerCore(options, NOTHING_STORED);
     this.perform(this.core.start());

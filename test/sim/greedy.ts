@@ -26,7 +26,8 @@ export class Greedy {
     this.calmProcess = cluster.process(new Host('calm'));
     const appetite = {
       random: streamOf(seed, 33),
-      sessions: 2,
+      sessions: 1,
+      accounts: { bots: 1, invitees: 1 },
       burst: 16,
       files: { chance: 0.05, bytes: 3000 },
       mostBytes: 1500,
@@ -40,7 +41,7 @@ export class Greedy {
     });
   }
 
-  /** While the greedy member goes on, the calm one makes a room, posts and invites. @returns whether it has been served */
+  /** While the greedy member goes on, the calm one makes a room, posts, invites and uploads. @returns whether it has been served */
   takeShare(): () => boolean {
     this.calmProcess.guard(() => this.calm.takeShare())();
     return () => this.calm.isServed;

@@ -20,7 +20,7 @@ import { decodeGroup } from '../../../src/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../../src/wire/client';
 import type { ClientFrame, ToClientFrame } from '../../../src/wire/frames';
 import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/wire/proof';
-import { isReplayed } from '../../chat/queries';
+import { wasIn } from '../../chat/queries';
 
 export interface Upward {
   readonly frame: ClientFrame;
@@ -229,7 +229,7 @@ export class ModelCluster {
       return; // The client will ask again.
     } else if (request.type === 'read') {
       const missed = this.events.filter(({ room, position }) => {
-        return position > request.after && isReplayed(this.chat, line.person, room, position);
+        return position > request.after && wasIn(this.chat, line.person, room, position);
       });
       const events = missed.slice(0, PAGE_EVENTS);
       const through = missed.length > events.length ? (events.at(-1) as ChatEvent).position : this.chat.position;

@@ -1,0 +1,349 @@
+/** A member gains nothing by making bots, and little by inviting themselves. A removal frees what they have taken. */
+import { idOfSecret } from '../../src/chat/attachments';
+import { invitationsLeft } from '../../src/chat/budgets';
+import type { Command } from '../../src/chat/commands';
+import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS } from '../../src/chat/exactly-once';
+import { MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
+import { LEAST_BYTES } from '../../src/chat/files';
+import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
+import type { Person } from '../../src/chat/people';
+import { brokenPromises } from './promises';
+import { ALICE, audited, code, id, restored, say, told, verdicts, World } from './world';
+
+/** Alice is the admin, and Calm and Mal are members. All accounts are in the lobby, and are called by their nicks. */
+class Team {
+  readonly world: World;
+  private readonly sessions = new Map([['alice', ALICE]]);
+  private made = 0;
+
+  constructor(limits: Partial<ChatLimits> = {}, version?: number) {
+    this.world = new World({ ...FIRST_LIMITS, ...limits }, version).governedBy(ALICE);
+    this.world.open(ALICE, 'alice');
+    this.world.join(ALICE, 'lobby');
+    for (const nick of ['calm', 'mal']) this.invite('alice', nick);
+  }
+
+  does(nick: string, ...commands: readonly Command[]) {
+    return this.world.does(this.sessions.get(nick) as string, ...commands);
+  }
+
+  /** @returns `ok`, or the code of the refusal */
+  tries(nick: string, command: Command): string {
+    return verdicts(this.does(nick, command))[0] as string;
+  }
+
+  invite(inviter: string, nick: string): string {
+    const verdict = this.letIn(inviter, { type: 'invite-person', nick, code: code(nick) });
+    if (verdict === 'ok') this.does(nick, { type: 'join', room: 'lobby' });
+    return verdict;
+  }
+
+  addBot(owner: string, nick: string, type: 'add-bot' | 'add-hook' = 'add-bot'): string {
+    return this.letIn(owner, { type, nick, room: 'lobby', renew: false, code: code(nick) });
+  }
+
+  /** Opens one more session of a bot. @returns `in`, or the code of the refusal */
+  knock(nick: string): string {
+    const [device] = [...this.person(nick).devices.map(({ key }) => key), ...this.person(nick).revoked];
+    return this.world.knock(this.newId(), '', { key: device as string });
+  }
+
+  person(nick: string): Person {
+    const { people, nicks } = this.world.state;
+    return people.get(nicks.holderOf(nick) ?? '') as Person;
+  }
+
+  /** Repeats a command until it is refused. @returns how often it was carried out */
+  takesAll(nick: string, commandOf: (name: string) => Command): number {
+    let count = 0;
+    while (this.tries(nick, commandOf(this.newName())) === 'ok') count += 1;
+    return count;
+  }
+
+  /** Without letters and digits that look alike. */
+  newName(): string {
+    this.made += 1;
+    return `x${this.made}`.replace(/\d/g, (digit) => 'abcdefghjk'[Number(digit)] as string);
+  }
+
+  /** Mal invites so many, and each of them makes a bot. @returns all these accounts */
+  growTree(invitees: number): readonly string[] {
+    return Array.from({ length: invitees }, () => {
+      const [nick, bot] = [this.newName(), this.newName()];
+      expect([this.invite('mal', nick), this.addBot(nick, bot)]).toEqual(['ok', 'ok']);
+      return [nick, bot];
+    }).flat();
+  }
+
+  /** Fills the table of idempotency keys directly, as so many commands would take long. */
+  hasKeys(nick: string, count: number): void {
+    const { key: person } = this.person(nick);
+    for (let at = 0; at < count; at += 1)
+      this.world.state.useKey(
+        { person, owner: person, key: hash(at), request: hash(0), position: 1, until: 1e9 },
+        undefined,
+      );
+  }
+
+  private letIn(by: string, command: Command & { readonly nick: string }): string {
+    const verdict = this.tries(by, command);
+    if (verdict !== 'ok') return verdict;
+    const session = this.newId();
+    this.sessions.set(command.nick, session);
+    this.world.open(session, '', { code: code(command.nick) });
+    return verdict;
+  }
+
+  private newId(): string {
+    this.made += 1;
+    return id(0x1000 + this.made);
+  }
+}
+
+const hash = (number: number) => number.toString(16).padStart(32, '0');
+const upload = (name: string): Command => ({ type: 'upload', secret: code(name), room: '', bytes: 1, previewBytes: 0 });
+const found = (room: string): Command => ({ type: 'join', room });
+const lock = (name: string): Command => ({ type: 'lock', name, claim: '', room: '', text: '', leaseMs: 0, wait: true });
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const keyed = (number: number): Command => ({
+  type: 'once',
+  key: hash(number),
+  request: hash(0),
+  keepMs: 60_000,
+  command: { type: 'say', room: 'lobby', text: 'once', kind: 'message' },
+});
+const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
+const removeTree = (who: string, confirmed = true): Command => ({
+  type: 'remove-with-invitees',
+  who,
+  text: '',
+  confirmed,
+});
+const FILES = { fileQuotaPerPerson: 100 * LEAST_BYTES, fileQuota: 1000 * LEAST_BYTES };
+
+describe('a bot', () => {
+  test("uses its owner's quota of files, also after it is removed, until an admin gives it a budget of its own", () => {
+    const team = new Team(FILES);
+    for (const nick of ['robot', 'other']) team.addBot('mal', nick);
+    team.does('other', upload('a'));
+    team.world.apply({
+      type: 'piece',
+      file: idOfSecret(code('a')),
+      number: team.world.state.lastNumber,
+      index: 1,
+      bytes: Uint8Array.of(1),
+    });
+    team.does('other', { type: 'share', room: 'lobby', file: idOfSecret(code('a')), name: 'a', text: '' });
+    team.does('mal', { type: 'remove-bot', nick: 'other' });
+    expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([99, 0]);
+    const budget: Command = { type: 'set-bot-budget', nick: 'robot', own: true };
+    expect(['mal', 'alice'].map((nick) => team.tries(nick, budget))).toEqual(['not-operator', 'ok']);
+    expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([1, 99]);
+    expect([...restored(team.world.state).ownBudgets]).toEqual([team.person('robot').key]);
+  });
+
+  test('keeps a quota of its own while servers of 0.2.0 may still apply the log', () => {
+    const team = new Team(FILES, BUDGETS_VERSION - 1);
+    team.addBot('mal', 'robot');
+    expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([100, 100]);
+  });
+
+  test("begins conversations from its owner's share", () => {
+    const team = new Team({ foundedPerPerson: 2 });
+    team.addBot('mal', 'robot');
+    team.does('mal', found('own'));
+    expect(verdicts(team.does('robot', direct('calm'), direct('alice')))).toEqual(['ok', 'too-many-rooms']);
+  });
+
+  test('shares its sessions with the other bots of its owner, and cannot lock the owner out', () => {
+    const team = new Team({ sessionsPerPerson: 2 });
+    for (const nick of ['robot', 'other']) team.addBot('mal', nick);
+    expect(['robot', 'mal'].map((nick) => team.knock(nick))).toEqual(['too-many-sessions', 'in']);
+  });
+
+  test('shares a number of memberships with the other bots of its owner', () => {
+    const team = new Team({ roomsPerPerson: 1 });
+    expect(['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => team.addBot('mal', nick)).slice(3)).toEqual([
+      'ok',
+      'too-many-rooms',
+    ]);
+  });
+
+  test('that is removed makes room for another, but not without end', () => {
+    const team = new Team({ invitedPerPerson: 1 });
+    const results = ['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => {
+      const verdict = team.addBot('mal', nick);
+      team.does('mal', { type: 'remove-bot', nick });
+      return verdict;
+    });
+    expect(results).toEqual(['ok', 'ok', 'ok', 'ok', 'too-many-people']);
+  });
+});
+
+describe('an idempotency key', () => {
+  const isRemembered = (team: Team, nick: string, number: number) => team.does(nick, keyed(number)).events.length === 0;
+
+  test('beyond the share replaces the oldest one of the account of that budget which has the most', () => {
+    const team = new Team();
+    team.addBot('mal', 'robot');
+    team.hasKeys('calm', 1);
+    team.hasKeys('mal', 1);
+    team.hasKeys('robot', MAX_KEYS_OF_PERSON - 1);
+    expect(team.tries('mal', keyed(1e6))).toBe('ok');
+    expect([isRemembered(team, 'calm', 0), isRemembered(team, 'mal', 0), isRemembered(team, 'robot', 1)]).toEqual([
+      true,
+      true,
+      true,
+    ]);
+    expect([isRemembered(team, 'robot', 0), team.world.state.usedKeys.size]).toEqual([false, MAX_KEYS_OF_PERSON + 1]);
+  });
+
+  test('is refused when the table is full, and nobody loses one', () => {
+    const team = new Team();
+    team.hasKeys('calm', 101);
+    team.hasKeys('mal', MAX_USED_KEYS - 101);
+    const { events, outcomes } = team.does('calm', keyed(1e6));
+    expect([events, outcomes[0]?.refusal?.code, isRemembered(team, 'calm', 0)]).toEqual([[], 'too-many-keys', true]);
+    team.does('alice', remove('mal'));
+    expect(team.tries('calm', keyed(1e6))).toBe('ok');
+  });
+
+  test('is refused to an invitation tree that has half of the table', () => {
+    const team = new Team();
+    for (const nick of team.growTree(5)) team.hasKeys(nick, MAX_KEYS_OF_PERSON / 2);
+    team.hasKeys('mal', 1000);
+    expect(['mal', 'calm'].map((nick) => team.tries(nick, keyed(1e6)))).toEqual(['too-many-keys', 'ok']);
+  });
+});
+
+describe('an invitation tree', () => {
+  test.each([
+    ['files', FILES, upload, 100, 1000],
+    ['rooms', { rooms: 1000, foundedPerPerson: 100 }, found, 100, 1000],
+    ['locks', {}, lock, MAX_CLAIMS, MAX_LOCKS],
+  ] as const)(
+    'leaves %s for everybody else, and some for each of its own people',
+    (_, limits, commandOf, share, capacity) => {
+      const team = new Team(limits);
+      team.invite('mal', 'honest');
+      const taken = ['mal', ...team.growTree(12)].reduce((sum, nick) => sum + team.takesAll(nick, commandOf), 0);
+      expect([taken > 0.45 * capacity, taken < 0.6 * capacity]).toEqual([true, true]);
+      expect([team.takesAll('calm', commandOf), team.takesAll('honest', commandOf) > 0]).toEqual([share, true]);
+    },
+  );
+
+  test('leaves sessions for everybody else', () => {
+    const team = new Team({ sessions: 100, sessionsPerPerson: 30 });
+    for (const nick of team.growTree(4)) for (let verdict = 'in'; verdict === 'in'; ) verdict = team.knock(nick);
+    expect([team.world.state.sessions.size < 60, team.knock('calm')]).toEqual([true, 'in']);
+  });
+
+  test('has no more people than one member may invite, and no branch can use up the invitations', () => {
+    const team = new Team({ invitedPerPerson: 20 });
+    team.invite('mal', 'branch');
+    const branch = ['branch'];
+    for (const inviter of branch)
+      for (let nick = team.newName(); team.invite(inviter, nick) === 'ok'; nick = team.newName()) branch.push(nick);
+    expect([branch.length, invitationsLeft(team.world.state, team.person('mal').key)]).toEqual([10, 10]);
+    expect(team.takesAll('mal', (nick) => ({ type: 'invite-person', nick, code: code(nick) }))).toBe(10);
+    team.does('alice', remove(branch.at(-1) as string));
+    expect(['one', 'two'].map((nick) => team.invite('mal', nick))).toEqual(['ok', 'too-many-people']);
+  });
+
+  test('is removed as a whole after a confirmation, except for admins and their invitees', () => {
+    const team = new Team(FILES);
+    for (const [inviter, nick] of [
+      ['mal', 'ivy'],
+      ['ivy', 'joe'],
+      ['mal', 'boss'],
+      ['boss', 'kim'],
+    ] as const)
+      team.invite(inviter, nick);
+    team.does('joe', { type: 'invite-person', nick: 'unused', code: code('unused') });
+    team.addBot('mal', 'pager', 'add-hook');
+    team.addBot('joe', 'robot');
+    team.does('robot', upload('a'), lock('staging'), keyed(1));
+    team.does('alice', { type: 'role', who: 'boss', role: 'operator' }, remove('ivy'));
+    expect(team.does('alice', removeTree('mal', false)).outcomes[0]?.refusal).toEqual({
+      code: 'needs-confirmation',
+      message: 'this would remove mal with 2 invitees, 1 bot and 1 webhook: joe, unused, pager, robot',
+    });
+    expect(told(team.does('alice', removeTree('mal'))).filter((one) => one.startsWith('notice'))).toHaveLength(1);
+    const { state } = team.world;
+    expect(state.roomsByKey.get('lobby')?.members.map((key) => state.nickOf(key))).toEqual([
+      'alice',
+      'calm',
+      'boss',
+      'kim',
+    ]);
+    expect([...state.people.values()].filter((one) => one.state === 'removed').map(({ nick }) => nick)).toEqual([
+      'mal',
+      'ivy',
+      'joe',
+      'pager',
+      'robot',
+    ]);
+    expect([state.files.used, state.locks.byName.size, state.usedKeys.size, brokenPromises(state)]).toEqual([
+      0,
+      0,
+      0,
+      [],
+    ]);
+    expect(audited(team.world).at(-1)).toBe('alice removed mal with 2 invitees, 1 bot and 1 webhook');
+    team.does('alice', { type: 'recover', nick: 'joe', code: code('back') });
+    expect([...team.person('joe').rooms.keys()]).toEqual(['lobby']);
+  });
+});
+
+test('a removal frees the uploads, locks and idempotency keys of the person and of their bots', () => {
+  const team = new Team(FILES);
+  team.addBot('mal', 'robot');
+  for (const nick of ['mal', 'robot', 'calm']) team.does(nick, upload(nick), lock(nick), keyed(1));
+  team.does('alice', remove('mal'));
+  const { files, locks, usedKeys } = team.world.state;
+  expect([files.used, [...locks.byName.keys()], usedKeys.size]).toEqual([LEAST_BYTES, ['calm'], 1]);
+});
+
+describe('a webhook', () => {
+  function withPager(): Team {
+    const team = new Team();
+    team.addBot('mal', 'pager', 'add-hook');
+    return team;
+  }
+  const takeOver: Command = { type: 'take-over-bot', nick: 'pager' };
+  const noticesOf = (done: ReturnType<Team['does']>) => told(done).filter((one) => one.startsWith('notice lobby'));
+
+  test.each<[string, Command]>([
+    ['its owner, mal, was removed. An admin can restore it with /hook take-over pager', remove('mal')],
+    ['its owner, mal, was removed. An admin', { type: 'erase-person', who: 'mal', confirmed: true }],
+    ['its owner, mal, had their account recovered. An admin', { type: 'recover', nick: 'mal', code: code('new') }],
+    ['alice removed it', { type: 'remove-bot', nick: 'pager' }],
+    [
+      'alice renewed it, and its sender needs the new URL',
+      { type: 'add-hook', nick: 'pager', room: '', renew: true, code: code('new') },
+    ],
+    ['alice muted mal', { type: 'mute', who: 'mal', on: true, text: '' }],
+    ['alice muted mal', { type: 'silence', room: 'lobby', who: 'mal', on: true }],
+  ])('that stops says so in its room: %s', (why, command) => {
+    expect(noticesOf(withPager().does('alice', command))).toEqual([
+      expect.stringContaining(`The webhook pager has stopped working: ${why}`),
+    ]);
+  });
+
+  test('that an admin has taken over goes on when its former owner is removed', () => {
+    const team = withPager();
+    expect(['calm', 'alice'].map((nick) => team.tries(nick, takeOver))).toEqual(['not-operator', 'ok']);
+    expect([noticesOf(team.does('alice', remove('mal'))), team.tries('pager', say('', 'alert'))]).toEqual([[], 'ok']);
+  });
+
+  test('that has ended with its owner works again with the same URL when an admin takes it over', () => {
+    const team = withPager();
+    team.does('alice', remove('mal'));
+    expect([team.knock('pager'), team.tries('alice', takeOver), team.knock('pager')]).toEqual([
+      'device-removed',
+      'ok',
+      'in',
+    ]);
+    expect(brokenPromises(team.world.state)).toEqual([]);
+  });
+});

@@ -1,0 +1,126 @@
+/** The rates of a server count a bot with its owner, and limit an invitation tree as a whole. */
+import { OPEN_TO_ALL } from '../../src/chat/access';
+import type { Command } from '../../src/chat/commands';
+import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';
+import { type Payer, PEOPLE_OF_TREE, TreeRate } from '../../src/server/clients/tree-rate';
+import { code } from '../chat/world';
+import { personKey } from '../people';
+import { ServerHarness, say } from './harness';
+
+const [ADMIN, MAL, HONEST] = [1, 2, 3];
+const SECONDS = 20;
+const POSTS_PER_SECOND = 10;
+const QUERIES_PER_SECOND = 40;
+/** What one person may do in `SECONDS`, without bursts. */
+const POSTS_OF_ONE = SESSIONS_AT_FULL_RATE * POSTS_PER_SECOND * SECONDS;
+const QUERIES_OF_ONE = QUERIES_PER_SECOND * SECONDS;
+
+/** Mal has invited somebody honest, and has made twelve more accounts. */
+class Crowd {
+  readonly server = new ServerHarness(
+    {
+      postsPerSecond: POSTS_PER_SECOND,
+      postBurst: 10,
+      answerBytesPerSec: QUERIES_PER_SECOND * 16_400,
+      answerBytesAtOnce: 100_000,
+    },
+    undefined,
+    { ...OPEN_TO_ALL, firstOperator: personKey(ADMIN) },
+  );
+  readonly greedy = Array.from({ length: 12 }, (_, at) => 10 + at);
+  private readonly sent = new Map([ADMIN, MAL].map((who) => [who, 1]));
+
+  constructor(kind: 'bots' | 'invitees') {
+    const { server } = this;
+    server.enter(ADMIN, ADMIN, 'admin');
+    server.enter(MAL, MAL, 'mal');
+    for (const who of [HONEST, ...this.greedy]) {
+      const account = { nick: nickOf(who), code: code(nickOf(who)) };
+      const isBot = kind === 'bots' && who !== HONEST;
+      this.does(
+        MAL,
+        isBot ? { type: 'add-bot', room: 'lobby', renew: false, ...account } : { type: 'invite-person', ...account },
+      );
+      server.pass(200);
+      server.attach(who);
+      server.open(who, who, '', { code: account.nick });
+      this.does(who, { type: 'join', room: 'lobby' });
+    }
+    server.pass(5000, 100);
+  }
+
+  does(who: number, command: Command): void {
+    const seq = (this.sent.get(who) ?? 0) + 1;
+    this.sent.set(who, seq);
+    this.server.submit(who, who, seq, [command]);
+  }
+
+  /** Each posts and asks again as soon as it has its answer. @returns how many posts and queries each got through */
+  race(racers: readonly number[]): ReadonlyMap<number, { posts: number; queries: number }> {
+    const { server } = this;
+    const done = new Map(racers.map((who) => [who, { posts: 0, queries: 0 }]));
+    const post = (who: number) => this.does(who, say('x'));
+    const ask = (who: number) => server.request(who, { type: 'query', id: 1, what: 'consumers', name: '' });
+    server.told.length = 0;
+    for (const who of racers) for (const send of [post, ask]) send(who);
+    for (let ms = 0; ms < 1000 * SECONDS; ms += 20) {
+      server.pass(20, 20);
+      for (const {
+        attachments: [who = 0],
+        message,
+      } of server.told.splice(0)) {
+        const counts = done.get(who);
+        if (!counts || (message.type !== 'acks' && message.type !== 'answer')) continue;
+        counts[message.type === 'acks' ? 'posts' : 'queries'] += 1;
+        (message.type === 'acks' ? post : ask)(who);
+      }
+    }
+    return done;
+  }
+
+  /** As how many people the greedy accounts have posted and asked together. */
+  inPeople(done: ReturnType<Crowd['race']>): readonly number[] {
+    const sum = (what: 'posts' | 'queries') => this.greedy.reduce((all, who) => all + (done.get(who)?.[what] ?? 0), 0);
+    return [sum('posts') / POSTS_OF_ONE, sum('queries') / QUERIES_OF_ONE].map(Math.round);
+  }
+}
+
+const nickOf = (who: number) => `x${'abcdefghjkmnpqrstuvwxyz'[who]}`;
+
+test("bots together have their owner's rates, and do not slow somebody whom the owner has invited", () => {
+  const crowd = new Crowd('bots');
+  const done = crowd.race([...crowd.greedy, HONEST]);
+  expect(crowd.inPeople(done)).toEqual([1, 1]);
+  expect(done.get(HONEST)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);
+});
+
+test('a bot with a budget of its own has the full rate of a session', () => {
+  const crowd = new Crowd('bots');
+  crowd.does(ADMIN, { type: 'set-bot-budget', nick: nickOf(10), own: true });
+  expect(crowd.race(crowd.greedy).get(10)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);
+});
+
+test('invitees together have the rates of their tree', () => {
+  const crowd = new Crowd('invitees');
+  expect(crowd.inPeople(crowd.race(crowd.greedy))).toEqual([PEOPLE_OF_TREE, PEOPLE_OF_TREE]);
+});
+
+test('while a tree is in debt, each of its people has a small rate that the others cannot take', () => {
+  const rate = new TreeRate(128, 128);
+  const [greedy, honest] = ['greedy', 'honest'].map((key) => ({ key, root: 'mal' })) as [Payer, Payer];
+  for (const cost of [100_000, 100]) rate.charge(greedy, cost, 0);
+  expect([rate.waitMs(greedy, 0), rate.waitMs(honest, 0)]).toEqual([90_000, 0]);
+  rate.charge(honest, 11, 0);
+  expect([rate.waitMs(honest, 0), rate.waitMs({ key: 'stranger' }, 0)]).toEqual([1000, 0]);
+});
+
+test('a new command is not proposed while the log is at the version before', () => {
+  const server = new ServerHarness({}, undefined, undefined, undefined, BUDGETS_VERSION - 1);
+  server.enter(ADMIN, ADMIN, 'admin');
+  server.submit(ADMIN, ADMIN, 2, [{ type: 'take-over-bot', nick: 'robot' }]);
+  expect([server.toldTo(ADMIN, 'error').map(({ code }) => code), server.toldTo(ADMIN, 'failed')]).toEqual([
+    ['upgrading'],
+    [],
+  ]);
+});
