@@ -37,4 +37,7 @@ const string: typeof fc.string = (constraints) => {
   return real.string(constraints?.unit === 'binary' ? { ...constraints, unit: codePoint } : constraints);
 };
 
-module.exports = { ...real, assert, string };
+const wrapped = { ...real, assert, string };
+
+// fast-check has a `default` of its own, which `import fc from` would get instead of the wrapped functions.
+module.exports = { ...wrapped, default: wrapped };
