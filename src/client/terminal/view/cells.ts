@@ -17,6 +17,8 @@ let segmenter: Intl.Segmenter | undefined;
 
 /** The characters as a person counts them: a letter with its accents is one, and so is a flag. */
 export function graphemes(text: string): readonly string[] {
+  // The segmenter is slow, and in ASCII it only joins CR and LF.
+  if (isAscii(text) && !text.includes('\r')) return text.split('');
   const all: string[] = [];
   let length = PIECE_UNITS;
   for (let at = 0; at < text.length; ) {
