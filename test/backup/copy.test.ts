@@ -10,6 +10,7 @@ import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
 import { say, World } from '../chat/world';
 import { LocalCluster } from '../server/local-cluster';
 import { createTestTransport } from '../transport/limits';
+import { PATIENCE_MS } from '../transport/until';
 import { backupOf, damage, linesIn, load, newFolder } from './folders';
 
 type Message = PeerEnvelope['message'];
@@ -53,7 +54,7 @@ function copy(folder: string, meddle: Meddle = (_, pass) => pass(), withoutMajor
       let last: PeerEnvelope;
       const ask = async (payload: Uint8Array) => {
         const pass = async (repeats = 10): Promise<Message> => {
-          const bytes = await requester.ask(payload, 30_000);
+          const bytes = await requester.ask(payload, PATIENCE_MS);
           if (bytes?.length === 0 && repeats > 0) return pass(repeats - 1);
           if (!bytes?.length) throw new Error(`server ${id} does not answer`);
           last = codec.decodePeer(bytes) as PeerEnvelope;

@@ -3,7 +3,10 @@ import { EXIT, ExitError } from '../../src/lib/exit';
 
 const LIMITS = { nativeBytes: 1, clientBytes: 0, memoryCheckMs: 2 };
 
-afterEach(() => jest.restoreAllMocks());
+afterEach(() => {
+  jest.restoreAllMocks();
+  jest.useRealTimers();
+});
 
 test('a process ends if it uses too much memory', async () => {
   // Mocked, because this process may have any amount of memory after other tests.
@@ -28,6 +31,7 @@ test('a signal ends a process, even while it starts', async () => {
 });
 
 test('each connected client allows some more memory, and still does for a while after it left', async () => {
+  jest.useFakeTimers();
   jest
     .spyOn(process, 'memoryUsage')
     .mockReturnValue({ rss: 150, heapTotal: 0, external: 0, heapUsed: 0, arrayBuffers: 0 });
@@ -38,15 +42,17 @@ test('each connected client allows some more memory, and still does for a while 
   const ending = untilSignal(running, limits).catch((error) => {
     status = error.status;
   });
-  await new Promise((resolve) => setTimeout(resolve, 30));
+  await jest.advanceTimersByTimeAsync(30);
   clients = 0;
-  await new Promise((resolve) => setTimeout(resolve, 30));
+  await jest.advanceTimersByTimeAsync(30);
   expect(status).toBeUndefined();
+  jest.advanceTimersByTime(1000);
   await ending;
   expect(status).toBe(EXIT.memory);
 });
 
 test('a process continues if its memory cannot be read because no file can be opened', async () => {
+  jest.useFakeTimers({ advanceTimers: true });
   const look = jest.spyOn(process, 'memoryUsage').mockImplementation(() => {
     throw Object.assign(new Error('too many open files'), { code: 'EMFILE' });
   });

@@ -1,9 +1,6 @@
 /** What every transport does: the same suite runs on the one of sockets and on the one of tests. */
-import type { LinkState, PeerKey, Router, Transport } from '../../src/transport/transport';
-import { bytes, freeAddress, text, until } from '../transport/until';
-
-/** More than any of these exchanges takes; a test never waits for it. */
-const LONG_MS = 20_000;
+import type { LinkState, PeerKey, Requester, Router, Transport } from '../../src/transport/transport';
+import { bytes, freeAddress, PATIENCE_MS, text, until } from '../transport/until';
 
 export interface TransportFixture {
   /** A transport as another process would have it. */
@@ -38,6 +35,13 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       });
       return { router, heard, undelivered, disconnects: () => disconnects };
     };
+
+    /** Repeats a question with a short timeout until it has reached the peer, because a timeout may come before the connection. */
+    const askInVain = (requester: Requester, question: string, hasArrived: () => boolean) =>
+      until('it is asked', async () => {
+        expect(await requester.ask(bytes(question), 100)).toBeUndefined();
+        return hasArrived();
+      });
 
     beforeEach(async () => {
       fixture = prepare();
@@ -202,7 +206,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
       const requesters = [create().connectRequester(address), create().connectRequester(address)];
       const answers = await Promise.all(
         requesters.flatMap((requester, who) =>
-          Array.from({ length: 20 }, (_, n) => requester.ask(bytes(`${who}.${n}`), LONG_MS)),
+          Array.from({ length: 20 }, (_, n) => requester.ask(bytes(`${who}.${n}`), PATIENCE_MS)),
         ),
       );
       expect(answers.map(text)).toEqual(
@@ -214,13 +218,14 @@ export function transportContract(name: string, prepare: () => TransportFixture)
     it('takes a late answer neither for that of the next question nor as its failure', async () => {
       const answers: (() => void)[] = [];
       await create().bindReplier(address, (question, answer) => {
-        answers.push(() => answer(bytes(`re: ${text(question)}`)));
+        const reply = () => answer(bytes(`re: ${text(question)}`));
+        // A repetition of the first question can only arrive after it has timed out as well.
+        if (text(question) === 'first' && answers.length > 0) reply();
+        else answers.push(reply);
       });
       const requester = create().connectRequester(address);
-      const first = requester.ask(bytes('first'), 300);
-      await until('the first is asked', () => answers.length === 1);
-      expect(await first).toBeUndefined();
-      const second = requester.ask(bytes('second'), LONG_MS);
+      await askInVain(requester, 'first', () => answers.length === 1);
+      const second = requester.ask(bytes('second'), PATIENCE_MS);
       answers[0]?.();
       await until('the second is asked', () => answers.length === 2);
       // The late answer has come by now, or comes while the second question waits for its own.
@@ -236,9 +241,7 @@ export function transportContract(name: string, prepare: () => TransportFixture)
         asked += 1;
       });
       const requester = create().connectRequester(address);
-      const lost = requester.ask(bytes('?'), 300);
-      await until('it is asked', () => asked === 1);
-      expect(await lost).toBeUndefined();
+      await askInVain(requester, '?', () => asked > 0);
       await first.close();
       expect(await requester.ask(bytes('nobody there'), 50)).toBeUndefined();
       const questions: string[] = [];
@@ -246,15 +249,15 @@ export function transportContract(name: string, prepare: () => TransportFixture)
         questions.push(text(question));
         answer(bytes('!'));
       });
-      expect(text(await requester.ask(bytes('anew'), LONG_MS))).toBe('!');
+      expect(text(await requester.ask(bytes('anew'), PATIENCE_MS))).toBe('!');
       expect(questions).toEqual(['anew']);
     });
 
     it('fails what is asked when it is closed', async () => {
       const requester = create().connectRequester(address);
-      const asked = [requester.ask(bytes('a'), LONG_MS), requester.ask(bytes('b'), LONG_MS)];
+      const asked = [requester.ask(bytes('a'), PATIENCE_MS), requester.ask(bytes('b'), PATIENCE_MS)];
       requester.close();
-      expect(await Promise.all([...asked, requester.ask(bytes('c'), LONG_MS)])).toEqual([
+      expect(await Promise.all([...asked, requester.ask(bytes('c'), PATIENCE_MS)])).toEqual([
         undefined,
         undefined,
         undefined,

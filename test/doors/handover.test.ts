@@ -184,10 +184,16 @@ test('guesses at the password of the door are slowed down', () =>
     door.restart();
     const guessers = Array.from({ length: 10 }, () => door.client());
     for (const guesser of guessers) guesser.send('PASS barley', ...enter('eve'));
+    await until(
+      'all but one are refused',
+      () => guessers.filter(({ lines }) => lines.join().includes(' 464 ')).length === 9,
+    );
+    await door.ring(1000);
     await Promise.all(guessers.map((guesser) => guesser.gets(' 464 ')));
     expect(guessers.filter(({ lines }) => lines.join().includes('Too many tries'))).toHaveLength(4);
     const ann = door.client();
     ann.send('PASS sesame', ...enter('ann'));
+    await door.ring(2000);
     await ann.gets(' 001 ');
   }));
 

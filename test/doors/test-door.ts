@@ -1,4 +1,7 @@
-/** A door without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. */
+/**
+ * A door without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. Their clock
+ * stands still and their timeouts do not expire until the test says so, so the speed of the machine changes no result.
+ */
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { ChatSession } from '../../src/client/session/chat-session';
@@ -20,6 +23,9 @@ import { person, personKey } from '../people';
 import { LocalCluster } from '../server/local-cluster';
 import { createTestTransport } from '../transport/limits';
 import { until } from '../transport/until';
+
+/** Shorter timers only pace the work, and run in real time. */
+const MIN_TIMEOUT_MS = 1000;
 
 let cluster: LocalCluster;
 /** Counts the stories, so that each has its own nicks. */
@@ -85,11 +91,11 @@ export class TestDoor {
     this.skippedMs += ms;
   }
 
-  /** Waits for a timer of the worker with this time, and does not wait for that time. */
+  /** Waits until the worker has a timer with this time, and lets all such timers expire. */
   async ring(ms: number): Promise<void> {
-    const find = () => [...this.timers].find((timer) => timer.ms === ms);
-    await until('the timer is set', () => find() !== undefined);
-    find()?.act();
+    const find = () => [...this.timers].filter((timer) => timer.ms === ms);
+    await until('the timer is set', () => find().length > 0);
+    for (const timer of find()) timer.act();
   }
 
   /** @param isWritten whether the system takes what is sent to the client */
@@ -137,7 +143,7 @@ export class TestDoor {
     const { timers } = thisMachine;
     const machine: Machine = {
       ...thisMachine,
-      clock: { ...thisMachine.clock, monotonicMs: () => thisMachine.clock.monotonicMs() + this.skippedMs },
+      clock: { ...thisMachine.clock, monotonicMs: () => this.skippedMs },
       timers: {
         after: (ms, act) => {
           if (isDead) return () => {};
@@ -152,12 +158,12 @@ export class TestDoor {
               act();
             },
           };
-          const stop = timers.after(ms, timer.act);
+          const stop = ms < MIN_TIMEOUT_MS ? timers.after(ms, timer.act) : () => {};
           this.timers.add(timer);
           return cancel;
         },
         every: (ms, act) => {
-          const [timer, stop] = [{ ms, act }, timers.every(ms, act)];
+          const [timer, stop] = [{ ms, act }, ms < MIN_TIMEOUT_MS ? timers.every(ms, act) : () => {}];
           this.timers.add(timer);
           return ending(() => {
             this.timers.delete(timer);

@@ -23,6 +23,7 @@ import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../src/ke
 import { publicKeysFile, readPublicKeys } from '../../src/keys/public-keys';
 import { forbiddenFor } from '../../src/keys/text-file';
 import { newKeyPair } from '../../src/transport/security';
+import { until } from '../transport/until';
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-keys-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -43,6 +44,20 @@ function change(file: string, from: string | RegExp, to: string): void {
   const changed = text.replace(from, to);
   expect(changed).not.toBe(text);
   writeFileSync(file, changed);
+}
+
+/** Lets the keyring follow the list without its timer. @returns a function that has it check once, and waits until it has */
+function follow(keyring: Keyring, told: string[]): () => Promise<void> {
+  const every = jest.spyOn(globalThis, 'setInterval');
+  keyring.follow({ info: (text) => told.push(text), warn: (text) => told.push(text) });
+  const check = every.mock.lastCall?.[0] as () => void;
+  every.mockRestore();
+  keyring.unfollow();
+  return async () => {
+    const before = Reflect.get(keyring, 'lastRead');
+    check();
+    await until('the list is read', () => Reflect.get(keyring, 'lastRead') !== before);
+  };
 }
 
 function folderInPlaceOf(file: string): void {
@@ -322,53 +337,37 @@ describe('a keyring', () => {
     const revoked: (readonly string[])[] = [];
     keyring.onChange((domains) => void revoked.push(domains));
     const told: string[] = [];
-    keyring.follow({ info: (text) => told.push(text), warn: (text) => told.push(text) });
-    const changes = async (count: number) => {
-      while (revoked.length < count) await new Promise((resolve) => setTimeout(resolve, 10));
-    };
-    try {
-      await makeKeyFor(config, BALANCER);
-      await changes(1);
-      const list = readFileSync(publicKeysFile(config), 'utf8');
-      rmSync(publicKeysFile(config));
-      writeFileSync(publicKeysFile(config), `${list}\n`);
-      await new Promise((resolve) => setTimeout(resolve, 1200));
-      await makeKeyFor(config, CLIENT);
-      await changes(2);
-      await makeKeyFor(config, BALANCER);
-      await changes(3);
-      expect(revoked).toEqual([[], ['clients'], []]);
-      expect(told).toHaveLength(3);
-    } finally {
-      keyring.unfollow();
-    }
+    const check = follow(keyring, told);
+    await makeKeyFor(config, BALANCER);
+    await check();
+    const list = readFileSync(publicKeysFile(config), 'utf8');
+    rmSync(publicKeysFile(config));
+    writeFileSync(publicKeysFile(config), `${list}\n`);
+    await check();
+    await makeKeyFor(config, CLIENT);
+    await check();
+    await makeKeyFor(config, BALANCER);
+    await check();
+    expect(revoked).toEqual([[], ['clients'], []]);
+    expect(told).toHaveLength(3);
   });
 
   it('follows the list, unless the new one is invalid', async () => {
     const keyring = new Keyring(config, readPublicKeys(config), { clients: newKeyPair() });
     const told: string[] = [];
-    let changes = 0;
-    keyring.onChange(() => {
-      changes += 1;
-    });
-    const until = async (holds: () => boolean) => {
-      while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10));
-    };
-    keyring.follow({ info: (text) => told.push(text), warn: (text) => told.push(text) });
-    try {
-      const old = readKeyFile(keyFileOf(config, 'server-2')).publicKey;
-      await makeKeyFor(config, 'server-2');
-      const { publicKey } = readKeyFile(keyFileOf(config, 'server-2'));
-      await until(() => changes === 1);
-      expect([keyring.admits('servers', old), keyring.admits('servers', publicKey)]).toEqual([false, true]);
-      writeFileSync(publicKeysFile(config), '{');
-      await until(() => told.length === 2);
-      expect(told[1]).toMatch(/public\.json: not a list of public keys .*; still using the earlier keys$/);
-      expect(keyring.admits('servers', publicKey)).toBe(true);
-      expect(changes).toBe(1);
-    } finally {
-      keyring.unfollow();
-    }
+    const onChange = jest.fn();
+    keyring.onChange(onChange);
+    const check = follow(keyring, told);
+    const old = readKeyFile(keyFileOf(config, 'server-2')).publicKey;
+    await makeKeyFor(config, 'server-2');
+    const { publicKey } = readKeyFile(keyFileOf(config, 'server-2'));
+    await check();
+    expect([keyring.admits('servers', old), keyring.admits('servers', publicKey)]).toEqual([false, true]);
+    writeFileSync(publicKeysFile(config), '{');
+    await check();
+    expect(told[1]).toMatch(/public\.json: not a list of public keys .*; still using the earlier keys$/);
+    expect(keyring.admits('servers', publicKey)).toBe(true);
+    expect(onChange).toHaveBeenCalledTimes(1);
   });
 });
 

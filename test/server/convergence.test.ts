@@ -1,12 +1,10 @@
 /** Lost PUB/SUB messages cost time, but never a line. On real sockets. */
 import type { MessageEvent } from '../../src/client/session/events';
 import { seededRandom } from '../../src/lib/prng';
+import { until } from '../transport/until';
 import { LocalCluster } from './local-cluster';
 
-jest.setTimeout(120_000);
-
 const POSTS = 300;
-const PATIENCE_MS = 60_000;
 
 let cluster: LocalCluster | undefined;
 afterEach(async () => {
@@ -19,31 +17,23 @@ async function converse(running: LocalCluster): Promise<readonly MessageEvent[]>
   const heard: MessageEvent[] = [];
   const joined = new Set<string>();
   let acks = 0;
-  const until = async (what: string, isTrue: () => boolean) => {
-    const deadline = performance.now() + PATIENCE_MS;
-    while (!isTrue()) {
-      if (performance.now() > deadline)
-        throw new Error(`no ${what}: ${acks} acks, ${heard.length} lines, ${[...joined]}`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  };
   const listener = running.client('listener', (event) => {
     if (event.type === 'message') heard.push(event);
     if (event.type === 'presence' && event.event === 'join') joined.add(event.nick);
   });
   listener.post({ type: 'join', room: 'lobby' });
   // The other client has to join later, because nobody is told who was there before.
-  await until('listener', () => joined.has('listener'));
+  await until('the listener has joined', () => joined.has('listener'));
   const speaker = running.client('speaker', (event) => {
     if (event.type === 'ack') acks += 1;
   });
   speaker.post({ type: 'join', room: 'lobby' });
-  await until('speaker', () => joined.has('speaker'));
+  await until('the speaker has joined', () => joined.has('speaker'));
   for (let number = 1; number <= POSTS; number += 1) {
     speaker.post({ type: 'say', room: 'lobby', text: `line ${number}`, kind: 'message' }, String(number));
     if (number % 10 === 0) await new Promise((resolve) => setTimeout(resolve, 10));
   }
-  await until('end', () => acks === POSTS && heard.length === POSTS);
+  await until('all is acknowledged and heard', () => acks === POSTS && heard.length === POSTS);
   return heard;
 }
 

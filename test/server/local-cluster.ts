@@ -5,7 +5,7 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type ClusterReport, look } from '../../src/cli/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
-import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type LimitSettings, limitsOf } from '../../src/config/limits';
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type LimitSettings, type Limits, limitsOf } from '../../src/config/limits';
 import type { ClusterConfig } from '../../src/config/schema';
 import { createLogger } from '../../src/lib/log';
 import { thisMachine } from '../../src/lib/machine';
@@ -18,9 +18,18 @@ import { person } from '../people';
 import { memoryIndex } from '../search/in-memory';
 import { createTestTransport } from '../transport/limits';
 import { type LossPolicy, type LossyTransport, lossyTransport } from '../transport/lossy';
-import { freeAddress } from '../transport/until';
+import { freeAddress, PATIENCE_MS } from '../transport/until';
 
-const PATIENCE_MS = 60_000;
+const NEVER_MS = 3_600_000;
+
+/** With one server there is no other to turn to, and silence only means that the machine is slow. */
+function withoutSilenceTimeouts(limits: Limits): Limits {
+  return {
+    ...limits,
+    balancer: { ...limits.balancer, deadAfterMs: NEVER_MS, clientDeadAfterMs: NEVER_MS },
+    client: { ...limits.client, silenceMs: NEVER_MS },
+  };
+}
 
 export class LocalCluster {
   readonly log = createLogger('test', 'error', (line) => process.stderr.write(line));
@@ -41,6 +50,12 @@ export class LocalCluster {
   ): Promise<LocalCluster> {
     const addresses = await Promise.all(Array.from({ length: 2 + 2 * size }, () => freeAddress()));
     const next = () => addresses.pop() as string;
+    const limits = limitsOf(DEFAULT_TIMEOUTS, {
+      ...DEFAULT_LIMITS,
+      postsPerSecond: 1_000_000,
+      postBurst: 1_000_000,
+      ...settings,
+    });
     const config: ClusterConfig = {
       file: 'test',
       cluster: 'test',
@@ -50,12 +65,7 @@ export class LocalCluster {
       storage: 'memory',
       keys: '',
       access,
-      limits: limitsOf(DEFAULT_TIMEOUTS, {
-        ...DEFAULT_LIMITS,
-        postsPerSecond: 1_000_000,
-        postBurst: 1_000_000,
-        ...settings,
-      }),
+      limits: size === 1 ? withoutSilenceTimeouts(limits) : limits,
     };
     const cluster = new LocalCluster(config);
     const { log } = cluster;

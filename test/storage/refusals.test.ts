@@ -48,7 +48,7 @@ describe('in use', () => {
     const folder = folders.next();
     const writer = spawn(
       process.execPath,
-      ['-r', 'ts-node/register/transpile-only', `${__dirname}/writer.ts`, folder],
+      ['-r', `${__dirname}/../cli/typescript.js`, `${__dirname}/writer.ts`, folder],
       {
         stdio: ['ignore', 'pipe', 'inherit'],
       },

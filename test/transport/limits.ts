@@ -6,6 +6,7 @@ import { INSECURE, type OnRefusal, type SocketSecurity } from '../../src/transpo
 import type { OnDrop } from '../../src/transport/sockets';
 import type { Transport } from '../../src/transport/transport';
 import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { PATIENCE_MS } from './until';
 
 export const TEST_LIMITS: TransportLimits = {
   sendHighWaterMark: 1000,
@@ -19,9 +20,10 @@ export const TEST_LIMITS: TransportLimits = {
   reconnectMs: 5,
   reconnectMaxMs: 40,
   zmtpHeartbeatMs: 1000,
-  zmtpTimeoutMs: 5000,
-  handshakeMs: 5000,
-  unreadMs: 30_000,
+  // A test of one of these timeouts sets it. For all others, a slow machine must not look like a dead peer.
+  zmtpTimeoutMs: PATIENCE_MS,
+  handshakeMs: PATIENCE_MS,
+  unreadMs: PATIENCE_MS,
 };
 
 export function createTestTransport(

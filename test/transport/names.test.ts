@@ -17,9 +17,8 @@ import { INSECURE } from '../../src/transport/security';
 import type { Transport } from '../../src/transport/transport';
 import { createZeroMqTransport, type ZeroMqOptions } from '../../src/transport/zeromq';
 import { TEST_LIMITS } from './limits';
-import { bytes, freeAddress, text, until } from './until';
+import { bytes, freeAddress, PATIENCE_MS, text, until } from './until';
 
-const LONG_MS = 20_000;
 const SILENT: Lookup = { answer: new Promise(() => {}), slow: Promise.resolve() };
 const hasIpv6 = Object.values(networkInterfaces()).some((each) => each?.some((one) => one.address === '::1'));
 const withIpv6 = hasIpv6 ? test : test.skip;
@@ -147,7 +146,7 @@ withIpv6.each(['::1', '127.0.0.1'])('a port on all interfaces is reached by a na
 
 withIpv6.each(['::1', '127.0.0.1', 'localhost'])('localhost leads to a port at %s', async (host) => {
   await listenAt(host);
-  const answer = await create({ lookUp }).connectRequester(at('localhost')).ask(bytes('who?'), LONG_MS);
+  const answer = await create({ lookUp }).connectRequester(at('localhost')).ask(bytes('who?'), PATIENCE_MS);
   expect(text(answer)).toBe(host);
 });
 
@@ -171,7 +170,7 @@ test('each change of a name is logged once', async () => {
     found('::3'),
   ];
   for (const [index, next] of [...news.map(answered), SILENT, SILENT].entries()) {
-    now.mockReturnValue(index * LONG_MS);
+    now.mockReturnValue(index * PATIENCE_MS);
     lookup = next;
     await name.refresh();
   }

@@ -6,10 +6,9 @@ import { INSECURE, newKeyPair, type Refusal, type SocketSecurity } from '../../s
 import type { Frames, Transport } from '../../src/transport/transport';
 import { type Port, TestSecurity } from './keys';
 import { createTestTransport } from './limits';
-import { bytes, freeAddress, text, until } from './until';
+import { bytes, freeAddress, PATIENCE_MS, text, until } from './until';
 import { greeting } from './zmtp';
 
-const LONG_MS = 20_000;
 const ignore = () => {};
 
 const opened: Transport[] = [];
@@ -74,7 +73,8 @@ function connect(kind: Kind, transport: Transport, heard: string[]): () => void 
     });
   } else {
     const requester = transport.connectRequester(address);
-    const ask = () => void requester.ask(bytes('hello'), LONG_MS).then((answer) => answer && heard.push(text(answer)));
+    const ask = () =>
+      void requester.ask(bytes('hello'), PATIENCE_MS).then((answer) => answer && heard.push(text(answer)));
     ask();
     return ask;
   }

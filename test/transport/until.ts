@@ -1,8 +1,8 @@
 /** Waits for a condition, never for a fixed time. */
-import { createServer } from 'node:net';
+import { freePorts } from '../../bench/lib/ports';
 
-/** Generous. If a test waits this long, it has failed. */
-const PATIENCE_MS = 20_000;
+/** No passing test waits this long, even on a busy machine. It is below Jest's timeout, so that the error can name the condition. */
+export const PATIENCE_MS = 90_000;
 
 /** Resolves once the condition holds. @throws Error if it never does */
 export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
@@ -13,19 +13,9 @@ export async function until(what: string, holds: () => boolean | Promise<boolean
   }
 }
 
-/** An address on this host that nobody uses. */
-export function freeAddress(): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      server.close(() => {
-        if (address && typeof address === 'object') resolve(`tcp://127.0.0.1:${address.port}`);
-        else reject(new Error('no address'));
-      });
-    });
-  });
+/** An address on this host that nobody uses, and that no other test can get. */
+export async function freeAddress(): Promise<string> {
+  return `tcp://127.0.0.1:${await freePorts(1)}`;
 }
 
 export const bytes = (text: string): Uint8Array => Buffer.from(text);

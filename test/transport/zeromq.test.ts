@@ -13,10 +13,9 @@ import { receiveAll } from '../../src/transport/sockets';
 import type { LinkState, PeerKey, RouterHandlers, Transport } from '../../src/transport/transport';
 import { createZeroMqTransport } from '../../src/transport/zeromq';
 import { createTestTransport, TEST_LIMITS } from './limits';
-import { bytes, freeAddress, text, until } from './until';
+import { bytes, freeAddress, PATIENCE_MS, text, until } from './until';
 import { greeting, READY } from './zmtp';
 
-const LONG_MS = 20_000;
 const ignore = () => {};
 
 describe('the ZeroMQ transport', () => {
@@ -68,7 +67,7 @@ describe('the ZeroMQ transport', () => {
     });
     opened.push(transport);
     await transport.bindReplier('tcp://203.0.113.7:7101', (question, answer) => answer(question));
-    const answer = await create().connectRequester(address).ask(bytes('here'), LONG_MS);
+    const answer = await create().connectRequester(address).ask(bytes('here'), PATIENCE_MS);
     expect(text(answer as Uint8Array)).toBe('here');
   });
 
@@ -86,7 +85,7 @@ describe('the ZeroMQ transport', () => {
     const published: string[] = [];
     create().connectSubscriber(pub, (payload) => void published.push(text(payload)), ignore);
     await create().bindReplier(rep, (question, answer) => answer(question));
-    expect(text(await create().connectRequester(rep).ask(bytes('who?'), LONG_MS))).toBe('who?');
+    expect(text(await create().connectRequester(rep).ask(bytes('who?'), PATIENCE_MS))).toBe('who?');
     const publishing = setInterval(() => publisher.publish(bytes('news')), 10);
     await until('it is published', () => published.length > 0);
     clearInterval(publishing);
@@ -126,7 +125,7 @@ describe('the ZeroMQ transport', () => {
       },
     });
     const deaf = raw(
-      new zmq.Dealer({ linger: 0, receiveHighWaterMark: 1, receiveBufferSize: 4096, reconnectInterval: LONG_MS }),
+      new zmq.Dealer({ linger: 0, receiveHighWaterMark: 1, receiveBufferSize: 4096, reconnectInterval: PATIENCE_MS }),
     );
     deaf.connect(address);
     await deaf.send('hello');
@@ -266,8 +265,8 @@ describe('the ZeroMQ transport', () => {
   it('neither asks questions nor sends answers that are too large', async () => {
     await create().bindReplier(address, (_, answer) => answer(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1)));
     const requester = create().connectRequester(address);
-    expect(await requester.ask(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1), LONG_MS)).toBeUndefined();
-    expect(await requester.ask(bytes('?'), LONG_MS)).toHaveLength(0);
+    expect(await requester.ask(Buffer.alloc(TEST_LIMITS.maxMessageBytes + 1), PATIENCE_MS)).toBeUndefined();
+    expect(await requester.ask(bytes('?'), PATIENCE_MS)).toHaveLength(0);
     expect(drops.map(({ reason }) => reason)).toEqual(['too-large', 'too-large']);
   });
 
@@ -328,7 +327,7 @@ describe('the ZeroMQ transport', () => {
     const publisher = await create().bindPublisher(address);
     const got: string[] = [];
     create().connectSubscriber(address, (payload) => void got.push(text(payload)), ignore);
-    const foreign = raw(new zmq.Subscriber({ linger: 0, reconnectInterval: LONG_MS }));
+    const foreign = raw(new zmq.Subscriber({ linger: 0, reconnectInterval: PATIENCE_MS }));
     let disconnected = false;
     void readMonitor(foreign, (type) => {
       disconnected ||= type === 'disconnect';
@@ -373,7 +372,7 @@ describe('the ZeroMQ transport', () => {
     await dealer.send(['', 'two', 'frames']);
     expect((await dealer.receive()).map(String)).toEqual(['', '']);
     const requester = create().connectRequester(address);
-    for (let n = 0; n < 3; n += 1) expect(text(await requester.ask(bytes(`${n}`), LONG_MS))).toBe('!');
+    for (let n = 0; n < 3; n += 1) expect(text(await requester.ask(bytes(`${n}`), PATIENCE_MS))).toBe('!');
     expect(questions).toEqual(['0', '1', '2']);
   });
 
@@ -381,7 +380,7 @@ describe('the ZeroMQ transport', () => {
     const answers: (() => void)[] = [];
     await create().bindReplier(address, (question, answer) => answers.push(() => answer(question)));
     const requester = create({ peerQuestions: 3 }).connectRequester(address);
-    const asked = Array.from({ length: 6 }, (_, n) => requester.ask(bytes(`${n}`), LONG_MS));
+    const asked = Array.from({ length: 6 }, (_, n) => requester.ask(bytes(`${n}`), PATIENCE_MS));
     // One question is being asked and three wait. The last two are refused until there is an answer.
     expect(await Promise.all(asked.slice(4))).toEqual([undefined, undefined]);
     const answering = setInterval(() => answers.shift()?.(), 1);
@@ -394,12 +393,16 @@ describe('the ZeroMQ transport', () => {
     const questions: string[] = [];
     const silent = raw(new zmq.Router({ linger: 0 }));
     await silent.bind(address);
-    void receiveAll(silent, (frames) => void questions.push(text(frames.at(-1))));
     const requester = create().connectRequester(address);
+    // One exchange comes first, so that no question times out while the connection is being made.
+    const connected = requester.ask(bytes('hello'), PATIENCE_MS);
+    await silent.send(await silent.receive());
+    await connected;
+    void receiveAll(silent, (frames) => void questions.push(text(frames.at(-1))));
     // All questions are asked at once, so the others time out long before the first one does.
-    const asked = Array.from({ length: 10 }, (_, n) => requester.ask(bytes(`${n}`), n === 0 ? 1000 : 1));
+    const asked = Array.from({ length: 10 }, (_, n) => requester.ask(bytes(`${n}`), n === 0 ? 500 : 1));
     expect(await Promise.all(asked)).toEqual(asked.map(() => undefined));
-    const last = requester.ask(bytes('last'), LONG_MS);
+    const last = requester.ask(bytes('last'), PATIENCE_MS);
     await until('the last is asked', () => questions.includes('last'));
     requester.close();
     expect(await last).toBeUndefined();
@@ -415,7 +418,7 @@ describe('the ZeroMQ transport', () => {
     // More than the socket takes at once, and more than the connection holds when it is closed.
     const load = Buffer.alloc(2000);
     for (let n = 0; n < 3000; n += 1) dealer.send([bytes(String(n)), load]);
-    await leaving.close(LONG_MS);
+    await leaving.close(PATIENCE_MS);
     await until('all arrived', () => heard.length === 3000);
     expect(heard.at(-1)?.frames[0]).toBe('2999');
   });
@@ -424,7 +427,7 @@ describe('the ZeroMQ transport', () => {
     const leaving = create({ sendHighWaterMark: 10 });
     const dealer = leaving.connectDealer(address, ignore, ignore);
     for (let n = 0; n < 1000; n += 1) dealer.send([bytes('to nobody')]);
-    const question = leaving.connectRequester(address).ask(bytes('anyone?'), LONG_MS);
+    const question = leaving.connectRequester(address).ask(bytes('anyone?'), PATIENCE_MS);
     await leaving.close(100);
     expect(await question).toBeUndefined();
   });

@@ -7,7 +7,6 @@ import type { ErrorEvent } from '../../../src/client/session/events';
 import { thisMachine } from '../../../src/lib/machine';
 import { keyText } from '../../../src/lib/signer';
 import { person, personKey } from '../../people';
-import { until } from '../../transport/until';
 import { CLUSTER, ModelTransport } from '../session/model-transport';
 import { LIMITS, NOBODY } from '../session/script';
 
@@ -15,6 +14,30 @@ interface Ended {
   readonly status: number;
   readonly out: string;
   readonly complaints: readonly string[];
+}
+
+// No timeout expires unless a test lets time pass. The model answers by setImmediate.
+beforeEach(() => jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] }));
+afterEach(() => jest.useRealTimers());
+
+/** Gives the client and the model enough turns of the event loop for all that needs no timer. */
+async function settle(): Promise<void> {
+  for (let turn = 0; turn < 50; turn += 1) await new Promise(setImmediate);
+}
+
+/** Lets time pass until the condition holds, but only while there is nothing else to do. */
+async function until(holds: () => boolean): Promise<void> {
+  for (await settle(); !holds(); await settle()) jest.advanceTimersByTime(50);
+}
+
+/** Like `run`, for a client that has to wait for a timeout. */
+async function runOut(...args: Parameters<typeof run>): Promise<Ended> {
+  let hasEnded = false;
+  const running = run(...args).finally(() => {
+    hasEnded = true;
+  });
+  await until(() => hasEnded);
+  return running;
 }
 
 /** Runs it on these lines of input, until it ends by itself. */
@@ -145,7 +168,7 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   const input = Object.assign(new PassThrough(), { isTTY: true });
   const told: string[] = [];
   const complain = (line: string) => told.push(line);
-  const ended = run(input, { complain, limits: { ...LIMITS, queue: 1000 }, timeoutMs: 5000 }, model);
+  const ended = run(input, { complain, limits: { ...LIMITS, queue: 1000 } }, model);
   const kept = () => cluster.chat.roomsByKey.get('lobby')?.retention.count;
   const steps: readonly (readonly [string, () => boolean])[] = [
     ['line\n'.repeat(300), () => said(model).length === 300],
@@ -157,7 +180,7 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
   for (const [line, isDone] of steps) {
     expect(kept() ?? 0).toBe(0);
     input.write(`${line}\n`);
-    while (!isDone()) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until(isDone);
   }
   input.end();
   expect((await ended).status).toBe(0);
@@ -167,9 +190,9 @@ test('a typed /retain deletes lines only when it is entered again', async () => 
 
 test('lines follow their room to its new name, also if another room takes the old one', async () => {
   const [model, input] = [new ModelTransport(), new PassThrough()];
-  const ended = run(input, { room: 'old', timeoutMs: 5000 }, model);
+  const ended = run(input, { room: 'old' }, model);
   input.write('one\n/rename new\n');
-  await until('it is renamed', () => model.cluster.events.some(({ kind }) => kind === 'renamed'));
+  await until(() => model.cluster.events.some(({ kind }) => kind === 'renamed'));
   input.end('two\n/create old\nthree\n');
   const { status, out } = await ended;
   expect([status, out.match(/#\w+ <alice> \w+/g)]).toEqual([
@@ -186,11 +209,11 @@ describe('a post without a confirmation in time', () => {
     ['one\n', '1 post was not confirmed in 0.3 s'],
     ['one\n/topic tea\ntwo\n', '2 posts were not confirmed in 0.3 s'],
   ])('of %j', async (input, expected) => {
-    expect(await run(input, {}, stuck())).toMatchObject({ status: 75, complaints: [expected] });
+    expect(await runOut(input, {}, stuck())).toMatchObject({ status: 75, complaints: [expected] });
   });
 
   test('gives an error that says whether it was sent', async () => {
-    const { out } = await run('{"type":"post","id":"a","text":"x"}\n', { format: jsonFormat }, stuck());
+    const { out } = await runOut('{"type":"post","id":"a","text":"x"}\n', { format: jsonFormat }, stuck());
     expect(errorsIn(out)).toMatchObject([
       { code: 'unconfirmed', message: '1 post was not confirmed in 0.3 s' },
       { code: 'unconfirmed', message: 'not sent', id: 'a', line: 1 },
@@ -200,8 +223,9 @@ describe('a post without a confirmation in time', () => {
   test('is also reported after a signal, which has its own status', async () => {
     const input = new PassThrough();
     input.write('{"type":"post","id":"a","text":"x"}\n');
-    const running = run(input, { format: jsonFormat, timeoutMs: 60_000, connectTimeoutMs: 60_000 }, stuck());
-    setTimeout(() => process.emit('SIGINT'), 100);
+    const running = runOut(input, { format: jsonFormat, timeoutMs: 60_000, connectTimeoutMs: 60_000 }, stuck());
+    await settle();
+    process.emit('SIGINT');
     const { status, out } = await running;
     expect(status).toBe(130);
     expect(errorsIn(out)).toMatchObject([{ code: 'unconfirmed', id: 'a' }]);
@@ -222,7 +246,7 @@ describe('a person', () => {
     const call = () => {
       calls += 1;
     };
-    const running = run(input, { timeoutMs: 60_000, connectTimeoutMs: 60_000, call }, model);
+    const running = run(input, { call }, model);
     input.write('/ignore bob\nalice says alice\n');
     while (said(model).length === 0) await new Promise(setImmediate);
     for (const [at, nick] of ['bob', 'zoe'].entries())
@@ -240,7 +264,7 @@ describe('a person', () => {
 describe('no server reachable', () => {
   test('nothing answers', async () => {
     const model = Object.assign(new ModelTransport(), { answers: false });
-    const { status, complaints } = await run('hi\n', {}, model);
+    const { status, complaints } = await runOut('hi\n', {}, model);
     expect(status).toBe(69);
     expect(complaints).toEqual(['no server reachable: nothing answers at tcp://127.0.0.1:7300 in 0.3 s']);
   });
@@ -250,7 +274,11 @@ describe('no server reachable', () => {
     [1, 75, '1 post was not confirmed in 0.6 s'],
   ])('a balancer with %i of 3 servers', async (connected, expected, complaint) => {
     const wait = { type: 'wait', reason: 'starting', connected, needed: 3 } as const;
-    const { status, complaints } = await run('hi\n', { timeoutMs: 600 }, Object.assign(new ModelTransport(), { wait }));
+    const { status, complaints } = await runOut(
+      'hi\n',
+      { timeoutMs: 600 },
+      Object.assign(new ModelTransport(), { wait }),
+    );
     expect(status).toBe(expected);
     expect(complaints).toEqual([complaint]);
   });
@@ -260,7 +288,7 @@ test('a nick that is in use is named as the reason', async () => {
   const model = new ModelTransport(2);
   const input = new PassThrough();
   const first = run(input, { stay: true }, model);
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await settle();
   const second = { format: jsonFormat, signer: person(2) };
   const { status, out, complaints } = await run('{"type":"post","text":"x"}\n', second, model);
   expect(status).toBe(1);
@@ -288,7 +316,7 @@ test('somebody else on the same device is another person, with another key', asy
 test('only rooms that this client has joined are printed, and each of their lines once', async () => {
   const model = new ModelTransport(2);
   const inputs = [new PassThrough(), new PassThrough()] as const;
-  const windows = inputs.map((input) => run(input, { history: 2, timeoutMs: 5000, connectTimeoutMs: 5000 }, model));
+  const windows = inputs.map((input) => run(input, { history: 2 }, model));
   const post = async (input: PassThrough, text: string) => {
     input.write(`${text}\n`);
     while (!said(model).some((line) => text.endsWith(line.replace(/^.*: /, '')))) await new Promise(setImmediate);
@@ -312,7 +340,7 @@ describe('a joined room', () => {
     const input = new PassThrough();
     const running = run(input, {}, model);
     input.write('/join attic\nin the attic\n/join !\nnowhere\n');
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await settle();
     input.end('in the attic again\n');
     const { status, complaints } = await running;
     expect(status).toBe(1);

@@ -15,6 +15,10 @@ class Terminal extends PassThrough {
   }
 }
 
+// The keyboard ends a paste or an escape sequence after a pause, which a slow machine must not cause.
+beforeEach(() => jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] }));
+afterEach(() => jest.useRealTimers());
+
 function keyboardOf(terminal: Terminal): { keyboard: Keyboard; heard: string[] } {
   const heard: string[] = [];
   const keyboard = new Keyboard(terminal as unknown as ReadStream, {
@@ -65,7 +69,8 @@ test('five lines at once are a paste, even if the terminal does not mark it', as
   terminal.write(Buffer.concat([start, end.subarray(0, 3)]));
   await new Promise(setImmediate);
   terminal.write(end.subarray(3));
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await new Promise(setImmediate);
+  jest.advanceTimersByTime(100);
   terminal.write('a\rb\rc\rd\r');
   await new Promise(setImmediate);
   keyboard.stop();

@@ -1,5 +1,7 @@
 /** What bots, senders and bouncers need of a door. */
+
 import { hashOfCode } from '../../../src/wire/proof';
+import { until } from '../../transport/until';
 import { register, runs, type TestDoor, withDoor, withOperator } from '../test-door';
 
 const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];
@@ -260,7 +262,11 @@ describe('a login', () => {
   test('with a wrong PASS makes nobody a guest, and is slowed down', () =>
     withDoor([], async (door) => {
       const guess = () => door.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);
-      const answers = await Promise.all(Array.from({ length: 8 }, guess));
+      const answers: (readonly string[])[] = [];
+      for (let count = 0; count < 8; count += 1) void guess().then((lines) => answers.push(lines));
+      await until('all but one are refused', () => answers.length === 7);
+      await door.ring(1000);
+      await until('the last one is refused', () => answers.length === 8);
       expect(new Set(answers.map((lines) => commandsIn(lines).join(' ')))).toEqual(new Set(['464 ERROR *closed']));
       expect(answers.filter((lines) => withText(lines, 'Too many tries'))).toHaveLength(2);
     }));

@@ -394,8 +394,10 @@ describe('bad input', () => {
       expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200, 200, 200]);
       const guess = (at: number) =>
         request('me', {}, [...String(at).padStart(24, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join(''));
-      const statuses = await Promise.all(Array.from({ length: 400 }, async (_, at) => (await guess(at)).status));
-      expect(new Set(statuses)).toEqual(new Set([401, 429]));
+      const statuses = await Promise.all(Array.from({ length: 201 }, async (_, at) => (await guess(at)).status));
+      expect(statuses.sort()).toEqual([...Array(200).fill(401), 429]);
       expect((await call('me')).status).toBe(200);
+      door.skip(200);
+      expect([(await guess(201)).status, (await guess(202)).status]).toEqual([401, 429]);
     }));
 });

@@ -15,7 +15,7 @@ import { encodeToServer } from '../../../src/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../../src/wire/peer';
 import { memoryIndex } from '../../search/in-memory';
 import { MemoryNetwork } from '../../transport/memory';
-import { until } from '../../transport/until';
+import { PATIENCE_MS, until } from '../../transport/until';
 
 const LIMITS = defaultLimits();
 const codec = createPeerCodec('test');
@@ -32,7 +32,12 @@ const config: ClusterConfig = {
 };
 
 let server: RunningServer | undefined;
-afterEach(() => server?.close());
+// Time passes in steps of 5 ms, with a turn of the event loop for each. So no question times out because the machine stalls.
+beforeEach(() => jest.useFakeTimers({ advanceTimers: 5, doNotFake: ['setImmediate', 'nextTick'] }));
+afterEach(async () => {
+  await server?.close();
+  jest.useRealTimers();
+});
 
 /**
  * Server 1 with two peers that answer its questions.
@@ -70,7 +75,7 @@ async function withPeers(answerTo: (number: number) => number, as = (id: number)
 }
 
 test('each question has its own number, and an answer with this number is accepted', async () => {
-  // A question that times out is repeated under its number, so the machine gets enough time to answer.
+  // A question that times out is repeated under its number, so the peers get enough time to answer.
   const { numbers, logged } = await withPeers((number) => number, undefined, LIMITS);
   expect(numbers.every((number) => number > 0)).toBe(true);
   expect(new Set(numbers).size).toBe(numbers.length);
@@ -96,7 +101,8 @@ test('peers that were not reached ten seconds after the start are named with the
   const [storage, transport, random] = [memoryStorage(), network.transport(), seededRandom(1)];
   const log = createLogger('test', 'warn', (line) => logged.push(line));
   server = await runServer({ config, id: 1, storage, index: memoryIndex(), transport, machine, random, log });
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  // The network in memory connects within a few turns of the event loop.
+  for (let turn = 0; turn < 20; turn += 1) await new Promise(setImmediate);
   for (const act of late) act();
   expect(logged).toEqual([
     expect.stringMatching(/cannot reach the balancer at tcp:\/\/b:2, server 3 at tcp:\/\/p:3: is it running, and does/),
@@ -125,11 +131,10 @@ test('the vote of a server with another number of members is dropped and logged'
     publisher.publish(codec.encodePeer({ from: 2, birth: '', question: 0, wallMs: 0, message }));
   };
   // Messages that are published before anybody subscribes reach nobody.
-  for (let tries = 0; tries < 1000 && logged.length === 0; tries += 1) {
-    vote(3);
-    vote(5);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+  await until('it is logged', () => {
+    if (logged.length === 0) for (const members of [3, 5]) vote(members);
+    return logged.length > 0;
+  });
   expect(logged).toEqual([
     expect.stringMatching(/dropped a message from server 2: its configuration has 5 servers, ours 3: give/),
   ]);
@@ -168,7 +173,7 @@ test('an answer carries the number of its question, and a question from a strang
   const ask = (from: number, question: number) => {
     // Not a question that `synod backup` may ask.
     const message = { type: 'PreVote', ballot: { counter: 1, server: from }, committed: 0 } as const;
-    return requester.ask(codec.encodePeer({ from, birth: '', question, wallMs: 0, message }), 5000);
+    return requester.ask(codec.encodePeer({ from, birth: '', question, wallMs: 0, message }), PATIENCE_MS);
   };
   for (const number of [7, 9_000_000]) {
     expect(codec.decodePeer((await ask(2, number)) as Uint8Array)).toMatchObject({ from: 1, question: number });
