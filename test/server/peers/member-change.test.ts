@@ -17,13 +17,15 @@ test('a dead server is replaced with the tickets of all future members', () => {
   expect(new ChangeOfMembers([5], [4]).next(reports([5, 3, 2]))).toEqual({ type: 'propose', to: 2, change });
 });
 
+const FOREIGN_LOG = 'has the log of another cluster; stop it, move its data folder away, and start it again';
+
 test.each([
   [{ committed: 50 }, 'is catching up'],
   [{ ticket: undefined }, 'is catching up'],
   [{ restored: 425 }, 'is getting the history: 42 %'],
   [{ linked: [2] }, 'has no connection to server 3'],
-  [{ birth: 'b' }, 'has the log of another cluster'],
-  [{ birth: 'b', committed: 900, generation: 0 }, 'has the log of another cluster'],
+  [{ birth: 'b' }, FOREIGN_LOG],
+  [{ birth: 'b', committed: 900, generation: 0 }, FOREIGN_LOG],
 ])('it waits for a newcomer with %j', (lack, reason) => {
   const step = new ChangeOfMembers([5], [4]).next([...reports([2, 3]), ...reports([5], lack)]);
   expect(step).toEqual({ type: 'wait', reasons: [`server 5 ${reason}`] });
