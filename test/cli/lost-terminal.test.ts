@@ -2,10 +2,10 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type IPty, spawn } from '@lydell/node-pty';
+import { until } from '../transport/until';
 
-const SYNOD = `'${process.execPath}' -r '${path.join(__dirname, 'typescript.js')}' '${path.join(__dirname, '../../src/main.ts')}'`;
+const SYNOD = `'${process.execPath}' '${path.join(__dirname, '../../src/bin.js')}'`;
 
 test.each(['', '--plain', '--json'])(
   'chat %s exits with 129 if its terminal closes, and a window keeps the draft',
@@ -21,11 +21,11 @@ test.each(['', '--plain', '--json'])(
     pty.onData((data) => {
       shown += data;
     });
-    while (!/looking|connecting/.test(shown)) await sleep(20);
+    await until('it has started', () => /looking|connecting/.test(shown));
     pty.write('unfinished');
-    while (!shown.includes('unfinished')) await sleep(20);
+    await until('the draft is shown', () => shown.includes('unfinished'));
     pty.destroy();
-    while (!existsSync(status) || readFileSync(status, 'utf8') === '') await sleep(20);
+    await until('it has ended', () => existsSync(status) && readFileSync(status, 'utf8') !== '');
     expect(readFileSync(status, 'utf8')).toBe('129\n');
     const state = path.join(folder, 'synod');
     const kept = readdirSync(state).filter((file) =>

@@ -73,19 +73,24 @@ test('pages of other web sites are only let in where people have to log in', asy
 });
 
 test('a door closes though a client does not read', async () => {
+  let hasSent = false;
   listener = await listenForIrc(
     PLACE,
     (socket) => {
       socket.send(Array.from({ length: 20_000 }, () => 'x'.repeat(500)));
+      hasSent = true;
       return SILENT;
     },
     warn,
   );
   const client = connect(listener.port, PLACE.host).pause();
   await new Promise((resolve) => client.once('connect', resolve));
-  // Time to fill the buffers of the system.
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  await listener.close();
+  await until('the buffers of the system are being filled', () => hasSent);
+  jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
+  const closed = listener.close();
+  jest.runAllTimers();
+  jest.useRealTimers();
+  await closed;
   listener = undefined;
   client.destroy();
 });

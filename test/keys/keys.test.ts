@@ -1,6 +1,7 @@
 import {
   chmodSync,
   chownSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -30,10 +31,13 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 let made = 0;
 let config: ClusterConfig;
-beforeEach(async () => {
+// Each test gets a copy, because `init` waits for the disk many times.
+const original = path.join(root, 'original');
+beforeAll(() => init({ servers: 3, basePort: 40_000, out: original }));
+beforeEach(() => {
   made += 1;
   const out = path.join(root, `cluster-${made}`);
-  await init({ servers: 3, basePort: 40_000, out });
+  cpSync(original, out, { recursive: true });
   config = loadConfig(path.join(out, 'cluster.json'));
 });
 

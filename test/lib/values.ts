@@ -26,7 +26,16 @@ export function valuesOf<Described extends Schema<unknown>>(schema: Described): 
   return arbitraryOf(schema) as fc.Arbitrary<Of<Described>>;
 }
 
+/** Many schemas share their parts, and an arbitrary for a pattern takes long to build. */
+const built = new Map<Schema<unknown>, fc.Arbitrary<unknown>>();
+
 function arbitraryOf(schema: Schema<unknown>): fc.Arbitrary<unknown> {
+  const arbitrary = built.get(schema) ?? build(schema);
+  built.set(schema, arbitrary);
+  return arbitrary;
+}
+
+function build(schema: Schema<unknown>): fc.Arbitrary<unknown> {
   const { holds } = schema;
   switch (holds.kind) {
     case 'count':
