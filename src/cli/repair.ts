@@ -31,7 +31,7 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
     if (!plan) return done;
     const { lost, keptUntilMs } = plan;
     const unneeded = await plan.apply();
-    const files = [...(await storage.list('snapshots')), ...(await storage.list('history'))].map(({ name }) => name);
+    const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
     const old = [...(keptUntilMs === undefined ? [] : journal), ...files.filter((name) => unneeded.includes(name))];
     done.push(...lost.map(lostInWords));
     if (keptUntilMs !== undefined) {

@@ -24,7 +24,7 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   const log = await storage.load();
   if (!log) return NOTHING_STORED;
   const erased = await storage.erased();
-  const files = new Set((await storage.list('history')).map(({ name }) => name));
+  const files = new Set(await storage.names('history'));
   let damage = 'there is none';
   const lacking: StoredServer[] = [];
   for (const file of (await storage.list('snapshots')).toReversed()) {
@@ -39,12 +39,16 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     lacking.push({ log, snapshot, missing, erased });
   }
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
-  // One that is ahead of the log may have come from a peer, without its volumes yet. It counts only if there is no other.
-  const within = lacking.filter(({ snapshot }) => (snapshot?.round ?? 0) <= log.state.committed);
-  const [best] = (within.length > 0 ? within : lacking).toSorted((a, b) => a.missing.length - b.missing.length);
-  if (best) return best;
+  // A newer snapshot may have come from a peer, without all of its segments yet. So it counts only if it lacks nothing that
+  // the older one has. The log leads from the older one to the same state.
+  if (lacking.length > 0) return lacking.reduceRight((older, newer) => (lacksMore(newer, older) ? older : newer));
   const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
   throw new StorageError('corrupt', what);
+}
+
+function lacksMore(one: StoredServer, other: StoredServer): boolean {
+  const lacked = new Set(other.missing.map(({ name }) => name));
+  return one.missing.some(({ name }) => !lacked.has(name));
 }
 
 /** Opens a snapshot in the store. */

@@ -3,7 +3,7 @@
  * order in which it lies there.
  */
 import type { Floor } from '../chat/erasure';
-import { call, unlessDamaged, type Work } from '../storage/work';
+import { call, type Work } from '../storage/work';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
 import type { VolumeInfo } from './volume';
@@ -75,7 +75,7 @@ export function* checkHistory(volumes: readonly VolumeInfo[], rooms: readonly Ro
   for (const info of volumes) {
     if (!(yield* readBlocks(info, onBlock))) damaged.push(info);
     // With the right checksums and the wrong hash, nothing tells which of its lines can be trusted.
-    else if (!(yield* unlessDamaged(call('hasItsHash', info.name)))) {
+    else if (!(yield* call('hasItsHash', info.name))) {
       problems.push(`${info.name} does not have the hash in its name`);
     }
   }

@@ -9,7 +9,7 @@ import { crc32 } from 'node:zlib';
 import { errorCode } from '../lib/files';
 import { type Disk, type DiskFile, using } from './disk';
 import { failure, systemFailure } from './failures';
-import { CHUNK_EXTRA_BYTES, type FileKind, type KeptFile } from './storage';
+import { CHUNK_EXTRA_BYTES, type FileKind, isDamagedFile, type KeptFile } from './storage';
 
 export const KINDS: readonly FileKind[] = ['history', 'snapshots'];
 
@@ -48,8 +48,12 @@ export class KeptFiles {
     protected readonly place: string,
   ) {}
 
+  async names(kind: FileKind): Promise<readonly string[]> {
+    return (await this.during(this.disk.list(kind))).map((name) => `${kind}/${name}`).filter((name) => NAME.test(name));
+  }
+
   async list(kind: FileKind): Promise<readonly KeptFile[]> {
-    const names = (await this.disk.list(kind)).map((name) => `${kind}/${name}`).filter((name) => NAME.test(name));
+    const names = await this.names(kind);
     const files: KeptFile[] = [];
     for (const name of names) files.push({ name, bytes: await this.reading(name, (file) => file.size()) });
     return files;
@@ -92,7 +96,8 @@ export class KeptFiles {
   }
 
   hasItsHash(name: string): Promise<boolean> {
-    return this.reading(name, async (file) => name.endsWith(await hashOf(file, await file.size())));
+    const compare = async (file: DiskFile) => name.endsWith(await hashOf(file, await file.size()));
+    return this.reading(name, compare).catch((error) => (isDamagedFile(error) ? false : Promise.reject(error)));
   }
 
   receive(name: string, offset: number, piece: Uint8Array): Promise<void> {
@@ -139,8 +144,7 @@ export class KeptFiles {
         return true;
       });
       if (isWhole && isDurable) return true;
-      if (!isWhole) await this.disk.remove(path);
-      else if (path !== name) await this.disk.rename(path, name);
+      if (path !== name) await (isWhole ? this.disk.rename(path, name) : this.disk.remove(path));
       await this.disk.syncFolder(kind);
       return isWhole;
     });

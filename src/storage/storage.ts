@@ -25,6 +25,11 @@ export interface KeptFile {
   readonly bytes: number;
 }
 
+/** The number in a file's name: the round of a snapshot, or the position after which a segment begins. */
+export function numberOf(name: string): number {
+  return Number.parseInt(name.slice(name.indexOf('/') + 1), 10);
+}
+
 /** What a chunk takes in its file besides its content: a CRC-32. */
 export const CHUNK_EXTRA_BYTES = 4;
 
@@ -62,6 +67,8 @@ export interface Storage {
 
   /** The complete files of a kind, ascending by number. */
   list(kind: FileKind): Promise<readonly KeptFile[]>;
+  /** The names of these files. Unlike `list`, this opens none of them. */
+  names(kind: FileKind): Promise<readonly string[]>;
   /**
    * Makes a file out of chunks, which are taken one at a time while others work. Resolves once it is durable. A file
    * with the same content may be there.
@@ -77,13 +84,14 @@ export interface Storage {
   readLast(name: string): Promise<Uint8Array>;
   /** A piece of a file as it lies on the disk, for a peer; shorter at the end. @throws StorageError `damaged-file` */
   readPiece(name: string, offset: number, length: number): Promise<Uint8Array>;
-  /** Reads all of a file, and compares it with the hash in its name. @throws StorageError `damaged-file` */
+  /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
   /** A piece of a file that a peer sends, in any order. */
   receive(name: string, offset: number, piece: Uint8Array): Promise<void>;
   /**
    * All pieces were received, or the file may be there from before: checks its hash, and from here on it counts.
-   * @returns false if it is not what its name says; then it is gone
+   * @returns false if it is not what its name says. Then the pieces are gone. A damaged file from before stays until a
+   * whole copy replaces it, because most of it may still be readable
    */
   complete(file: KeptFile): Promise<boolean>;
   /** Removes all files of a kind but these, pieces of others, and what a killed process has left. */

@@ -7,6 +7,7 @@
 import { isDamagedFile, type Storage } from './storage';
 
 type FileCall =
+  | 'names'
   | 'read'
   | 'readLast'
   | 'readPiece'

@@ -75,6 +75,10 @@ export class FaultyStorage implements Storage {
     return this.inner.readLast(name);
   }
 
+  names(kind: FileKind) {
+    return this.inner.names(kind);
+  }
+
   hasItsHash(name: string) {
     return this.inner.hasItsHash(name);
   }

@@ -73,7 +73,8 @@ test('a snapshot that lacks volumes gives way to an older one that has them: the
   await storage.keep('snapshots', 8, snapshotChunks(head, chat.beginSnapshot()));
   expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });
   await disk.remove(`history/${own}`);
-  expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: volumes });
+  // The newer one lacks the events after round 5 as well.
+  expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [{ name: `history/${own}` }] });
 });
 
 test('the only snapshot after an erasure counts, though it lacks a volume and the log on disk is not as far', async () => {

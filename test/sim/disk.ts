@@ -170,16 +170,6 @@ export class VirtualDisk {
     return this.files.paths('history').some((one) => areVersions(one, path) && this.hasWhole(one));
   }
 
-  /**
-   * A server that is killed while it mends volumes may start from the snapshot that it had fetched for that. It may lack as many of
-   * that one's volumes as were damaged and are not among them. Those count as damaged from then on.
-   */
-  passDamageOn(volumes: readonly string[]): void {
-    const replaced = this.damagedFiles.filter((path) => path.startsWith('history/') && !volumes.includes(path));
-    const lacking = volumes.filter((path) => !this.files.has(path) && !this.isDamaged(path));
-    if (lacking.length <= replaced.length) for (const path of lacking) this.damaged.set(path, new VirtualFile());
-  }
-
   /** It was damaged or removed, and not replaced since. */
   readonly isDamaged = (path: string): boolean => {
     const file = this.damaged.get(path);

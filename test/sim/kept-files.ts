@@ -50,7 +50,6 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    if (!before) disk?.passDamageOn(volumes.map(({ name }) => name));
     const missing = [file, ...volumes].find(({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name));
     if (!missing) return true;
     throw new Violation('nothing is left out', `server ${id} has a snapshot at round ${round} without ${missing.name}`);

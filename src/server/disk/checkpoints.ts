@@ -12,6 +12,8 @@
  *
  * Files are written in small steps, while the service continues. Two snapshots are kept, so that a server that is a
  * little behind still finds the rounds that it misses. But none is kept from before the last erasure.
+ *
+ * A segment is removed only if the one that replaces it is on this disk and has the hash in its name.
  */
 import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { SnapshotWalk } from '../../chat/snapshot';
@@ -19,7 +21,7 @@ import { checkSnapshot, type Snapshot, snapshotChunks } from '../../data-folder/
 import { rewrite } from '../../history/erasing';
 import type { History } from '../../history/history';
 import { type Events, type VolumeInfo, writeVolume } from '../../history/volume';
-import type { KeptFile } from '../../storage/storage';
+import { type KeptFile, numberOf } from '../../storage/storage';
 import { call, type Work } from '../../storage/work';
 import type { ServerParts } from '../parts';
 
@@ -30,6 +32,9 @@ const MOST_SKIPPED = 4;
 const MOST_DUE = 8;
 /** How much of a round's work counts. Work is measured as deliveries need it, and the history is more compact. */
 const WORK_SHARE = 1 / 2;
+
+/** Delay before trying again to remove files that may still have deleted text. */
+const TIDY_RETRY_MS = 2000;
 
 /** A round after which files are due, with everything that they need. */
 interface Checkpoint {
@@ -75,8 +80,11 @@ export class Checkpoints {
   /** How many checkpoints are being written. Those that a peer's snapshot has overtaken count until they notice it. */
   private writing = 0;
   private isTidying = false;
-  /** No file is left from before this erasure. */
+  private tidyAtMs = 0;
+  /** The last erasure after which unused files were removed. No snapshot from before it is left. */
   tidied = NEVER_ERASED;
+  /** Whether a segment may still have text that `tidied` deletes, because it is damaged or its replacement is. */
+  hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
   /** Whether files are being removed. */
@@ -172,9 +180,11 @@ export class Checkpoints {
   }
 
   /** Removes the files from before the last erasure, if no checkpoint has done that: after a start, or with a peer's snapshot. */
-  tidy(): void {
-    const isDone = this.tidied.round === (this.latest?.lastErasure.round ?? 0);
-    if (isDone || this.writing > 0 || this.isTidying || this.keepsAll) return;
+  tidy(nowMs: number): void {
+    const isNew = this.tidied.round !== (this.latest?.lastErasure.round ?? 0);
+    const isDue = isNew || (this.hasUnerased && nowMs >= this.tidyAtMs);
+    if (!isDue || this.writing > 0 || this.isTidying || this.keepsAll) return;
+    this.tidyAtMs = nowMs + TIDY_RETRY_MS;
     this.isTidying = true;
     this.parts.files.run(
       () => this.removeUnused(),
@@ -277,9 +287,28 @@ export class Checkpoints {
     const { latest, writing } = this;
     this.removing = true;
     yield* call('removeOthers', 'snapshots', new Set(this.kept.map((one) => one.file.name)));
-    yield* call('removeOthers', 'history', new Set(this.usedVolumes().map(({ name }) => name)));
+    const unreplaced = yield* this.unreplacedSegments();
+    yield* call('removeOthers', 'history', new Set([...this.usedVolumes().map(({ name }) => name), ...unreplaced]));
     this.removing = false;
-    if (latest && writing <= 1) this.tidied = latest.lastErasure;
+    if (!latest || writing > 1) return;
+    this.tidied = latest.lastErasure;
+    this.hasUnerased = !latest.isErased || unreplaced.length > 0;
+  }
+
+  /** The unused segments whose replacement is missing or damaged. Starts the repair of each such replacement. */
+  private *unreplacedSegments(): Work<readonly string[]> {
+    const { history, files } = this.parts;
+    const stored = yield* call('names', 'history');
+    const used = new Set(this.usedVolumes().map(({ name }) => name));
+    const unused = stored.filter((name) => !used.has(name));
+    const unreplaced: string[] = [];
+    for (const { name, after, through } of history.volumes) {
+      const replaced = unused.filter((file) => numberOf(file) >= after && numberOf(file) < through);
+      if (replaced.length === 0 || (yield* call('hasItsHash', name))) continue;
+      unreplaced.push(...replaced);
+      files.onDamaged(name);
+    }
+    return unreplaced;
   }
 
   /** Also those that were replaced since the older snapshot. Readings may still use them, and peers fetch them. */

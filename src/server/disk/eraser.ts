@@ -33,7 +33,7 @@ export class Eraser {
     { snapshot, erased }: StoredServer,
   ) {
     const last = snapshot?.chat.lastErasure;
-    if (last && erased === markOf(last)) checkpoints.tidied = this.finished = last;
+    if (last && erased === markOf(last) && snapshot.owed.length === 0) checkpoints.tidied = this.finished = last;
   }
 
   positionOn(server: number): number {
@@ -47,11 +47,11 @@ export class Eraser {
   tick(nowMs: number): void {
     const { parts, checkpoints, finished } = this;
     this.maybePropose(nowMs);
-    checkpoints.tidy();
+    checkpoints.tidy(nowMs);
     if (checkpoints.tidied.round > finished.round) this.maybeFinish(checkpoints.tidied, nowMs);
-    const { latest } = checkpoints;
-    if (latest?.isErased && latest.lastErasure.round === finished.round && this.indexer.hasErased(finished.round))
-      this.onTold(parts.options.id, finished.position);
+    const { latest, hasUnerased } = checkpoints;
+    const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
+    if (isErased && this.indexer.hasErased(finished.round)) this.onTold(parts.options.id, finished.position);
   }
 
   /** The leader waits for its own last erasure. So erasures never come faster than a server can write them. */
@@ -75,8 +75,10 @@ export class Eraser {
     if (committed < erasure.round || (isNeeded && nowMs < this.cutAtMs)) return;
     cut(erasure.round);
     this.isFinishing = true;
+    // With another mark, the server goes on with this erasure after a restart.
+    const mark = this.checkpoints.hasUnerased ? `in part: ${markOf(erasure)}` : markOf(erasure);
     files.run(
-      () => call('erase', erasure.round, markOf(erasure)),
+      () => call('erase', erasure.round, mark),
       (isDone) => {
         this.isFinishing = false;
         if (!isDone) return;

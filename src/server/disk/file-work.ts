@@ -40,7 +40,7 @@ export class FileWork {
   constructor(
     private readonly send: (effect: ServerEffect) => void,
     private readonly limits: Pick<ServerLimits, 'readings' | 'readingsAtOnce'>,
-    private readonly onDamaged: (file: string) => void,
+    readonly onDamaged: (file: string) => void,
   ) {}
 
   /**

@@ -1,0 +1,130 @@
+/** A server keeps each segment until it holds the one that replaces it, wherever it is killed. */
+import { loadStored } from '../../../src/data-folder/stored';
+import type { Opened } from '../../sim/checks';
+import { VirtualCluster } from '../virtual';
+
+const LINES = 800;
+/** One message in each of the first two segments. Line n has the index n - 1. */
+const DELETED = [11, 491];
+
+const startOf = (name: string) => name.split('-')[0];
+
+async function contentOf(cluster: VirtualCluster, server: number, name: string): Promise<Buffer> {
+  const file = await cluster.disk(server).open(`history/${name}`, false);
+  return file.read(0, await file.size());
+}
+
+async function hasDeletedText(cluster: VirtualCluster, server: number): Promise<boolean> {
+  const names = await cluster.disk(server).list('history');
+  const contents = await Promise.all(names.map((name) => contentOf(cluster, server, name)));
+  return contents.some((content) => DELETED.some((line) => content.includes(`line ${line}line`)));
+}
+
+/**
+ * A follower loses its first segment. Its peers then rewrite that one and the next, so it needs their snapshot.
+ * @returns a copy of its folder after each change during the repair
+ */
+async function repaired() {
+  let [own, isCutOff] = [0, false];
+  const cluster = await VirtualCluster.start({
+    limits: { snapshotBytes: 4000, pieceBytes: 1000, erasePauseMs: 3000 },
+    loses: (_, to, { type }) => isCutOff && to === own && (type === 'FilePiece' || type === 'LatestSnapshot'),
+    taskMs: (server) => (server === own ? 10 : 0),
+  });
+  const leader = cluster.leader();
+  await cluster.enter(leader, 1);
+  await cluster.say(leader, 1, 2, LINES);
+  // The first erasure makes the next one wait, so that it has both deletions.
+  await cluster.do(leader, 1, LINES + 2, { type: 'delete', room: 'lobby', index: LINES });
+  own = cluster.ids.find((id) => id !== leader) ?? 0;
+  const peers = cluster.ids.filter((id) => id !== own);
+  const [lost = '', ...intact] = await cluster.disk(own).list('history');
+  await cluster.disk(own).remove(`history/${lost}`);
+  isCutOff = true;
+  for (const [at, line] of DELETED.entries())
+    await cluster.do(leader, 1, LINES + 3 + at, { type: 'delete', room: 'lobby', index: line - 1 });
+  await cluster.pass(5000);
+  expect([await hasDeletedText(cluster, leader), await hasDeletedText(cluster, own)]).toEqual([false, true]);
+  isCutOff = false;
+  const files = async (id: number) => [
+    await cluster.disk(id).list('history'),
+    await cluster.disk(id).list('snapshots'),
+  ];
+  const copies = new Map<string, () => void>();
+  for (let now = ''; now !== String(await files(leader)); await cluster.pass(10)) {
+    now = String(await files(own));
+    if (!copies.has(now)) copies.set(now, await cluster.save(own));
+    expect(cluster.nowMs).toBeLessThan(120_000);
+  }
+  for (const id of cluster.ids) cluster.kill(id);
+  return { cluster, own, peers, lost, intact, copies: [...copies.values()] };
+}
+
+test('a server that is killed at any step of a repair, and starts alone, still uses all that it had', async () => {
+  const { cluster, own, lost, intact, copies } = await repaired();
+  expect(copies.length).toBeGreaterThan(3);
+  /** Which of the original segments it has in some version. */
+  const starts = async () => {
+    const names = (await cluster.disk(own).list('history')).filter((name) => !name.endsWith('.part'));
+    return [lost, ...intact].map(startOf).filter((start) => names.map(startOf).includes(start));
+  };
+  for (const putBack of copies) {
+    putBack();
+    const { missing } = await loadStored(await cluster.storage(own));
+    expect(missing.filter(({ name }) => name !== `history/${lost}`)).toEqual([]);
+    const before = await starts();
+    await cluster.startServer(own);
+    await cluster.pass(500);
+    cluster.kill(own);
+    expect(await starts()).toEqual(before);
+  }
+});
+
+test.each(['missing', 'damaged'])('a segment stays while its replacement is %s, and is erased later', async (how) => {
+  const { cluster, own, peers, intact, copies } = await repaired();
+  const [old = ''] = intact;
+  const names = await cluster.disk(peers[0] ?? 0).list('history');
+  const replacement = names.find((name) => startOf(name) === startOf(old)) ?? '';
+  for (const putBack of copies) {
+    putBack();
+    const present = await cluster.disk(own).list('history');
+    if (names.every((name) => present.includes(name))) break;
+  }
+  const disk = cluster.disk(own);
+  for (const name of (await disk.list('snapshots')).slice(0, -1)) await disk.remove(`snapshots/${name}`);
+  if (how === 'missing') await disk.remove(`history/${replacement}`);
+  else await (await disk.open(`history/${replacement}`, false)).write(20, [Buffer.from('damage')]);
+  await cluster.startServer(own);
+  await cluster.pass(1000);
+  cluster.kill(own);
+  await cluster.startServer(own);
+  await cluster.pass(1000);
+  expect(await disk.list('history')).toContain(old);
+  const erasedOn = (id: number) => (cluster.core(id) as unknown as Opened).parts.erasedOn(id);
+  expect(erasedOn(own)).toBe(0);
+  for (const id of peers) await cluster.startServer(id);
+  await cluster.until('the erasure', () => erasedOn(own) > 0);
+  expect(await disk.list('history')).toEqual(names);
+  expect(await hasDeletedText(cluster, own)).toBe(false);
+});
+
+test('a segment with one damaged chunk stays until a peer has sent a whole copy', async () => {
+  let isCutOff = true;
+  const cluster = await VirtualCluster.start({
+    limits: { snapshotBytes: 4000 },
+    loses: (_from, _to, { type }) => isCutOff && type === 'FilePiece',
+  });
+  const own = cluster.leader();
+  await cluster.enter(own, 1);
+  await cluster.say(own, 1, 2, LINES);
+  const [name = ''] = await cluster.disk(own).list('history');
+  const whole = await contentOf(cluster, own, name);
+  await (await cluster.disk(own).open(`history/${name}`, false)).write(20, [Buffer.from('damage')]);
+  cluster.request(own, 1, { type: 'history', id: 1, room: 'lobby', before: 5, limit: 3 });
+  await cluster.pass(500);
+  expect(cluster.sent.get('FetchPiece')).toBeGreaterThan(0);
+  expect(await cluster.disk(own).list('history')).toContain(name);
+  isCutOff = false;
+  await cluster.until('the page', () => cluster.told.some(({ message }) => message.type === 'history'));
+  expect(await contentOf(cluster, own, name)).toEqual(whole);
+});
