@@ -34,6 +34,8 @@ export const KINDS: ReadonlyMap<EventKind, Description> = new Map(
 
 /** The kinds that count as lines of a room: they have an index and can be paged through. */
 export const LINES = kindsThat(({ line }) => line !== undefined);
+/** The kinds with a text that a search can find. */
+export const SEARCHED: typeof LINES = new Set([...LINES, 'edit']);
 export const BINARY = kindsThat(({ isBinary }) => isBinary === true);
 export const WITH_ERASED_TEXT = kindsThat(({ isTextErased }) => isTextErased === true);
 const POSTED = kindsThat(({ line }) => line === 'posted');

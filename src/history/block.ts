@@ -73,7 +73,7 @@ export class BlockWriter {
 
   /** What was added since the last full block; undefined: nothing. */
   get block(): Block | undefined {
-    return this.events > 0 ? this.blockOf(this.writer.copy()) : undefined;
+    return this.events > 0 ? this.blockOf(this.writer.view()) : undefined;
   }
 
   /** @returns the block, if it is full now; what comes is in another one */
@@ -148,9 +148,28 @@ export class BlockWriter {
   }
 }
 
+/** @param runs of one room, in order */
+export function blocksOfRuns(runs: readonly EventRun[]): Block[] {
+  const writer = new BlockWriter();
+  const full = runs.flatMap((run) => writer.add(run) ?? []);
+  const { block } = writer;
+  return block ? [...full, block] : full;
+}
+
+/** Blocks as `blocksIn` reads them, in a buffer that is allocated once. */
+export function encodeBlocks(blocks: readonly Block[]): Uint8Array {
+  const writer = new ByteWriter(blocks.reduce((sum, block) => sum + maxBytesOf(block), 0));
+  for (const block of blocks) writeBlock(block, writer);
+  return writer.view();
+}
+
+function maxBytesOf({ room, bytes }: Block): number {
+  return NUMBERS_BYTES + UNIT_BYTES * room.length + bytes;
+}
+
 export function writeBlock(block: Block, writer: ByteWriter): void {
   const { room, bytes } = block;
-  writer.reserve(NUMBERS_BYTES + UNIT_BYTES * room.length + bytes);
+  writer.reserve(maxBytesOf(block));
   writer.text(room);
   writer.number(block.linesBefore);
   writer.number(block.lines - block.linesBefore);

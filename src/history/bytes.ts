@@ -16,6 +16,8 @@ const ID_BYTES = 8;
 export class ByteWriter {
   length = 0;
   private bytes: Buffer;
+  /** Whether `view` has given out a part of `bytes`, which then must not be overwritten. */
+  private isShared = false;
 
   constructor(size: number) {
     this.bytes = Buffer.allocUnsafe(size);
@@ -63,8 +65,10 @@ export class ByteWriter {
     this.length += bytes.length;
   }
 
-  copy(): Uint8Array {
-    return new Uint8Array(this.bytes.subarray(0, this.length));
+  /** What was written so far, without a copy. It stays valid while more is written, and after `take`. */
+  view(): Uint8Array {
+    this.isShared = true;
+    return this.bytes.subarray(0, this.length);
   }
 
   /** A view of what was written. It is only valid until something else is written, which begins anew. */
@@ -79,8 +83,9 @@ export class ByteWriter {
     const { bytes, length } = this;
     // A view keeps all of the memory.
     const isFull = 4 * length >= 3 * bytes.length;
-    const taken = isFull ? bytes.subarray(0, length) : this.copy();
-    if (isFull) this.bytes = Buffer.allocUnsafe(bytes.length);
+    const taken = isFull ? bytes.subarray(0, length) : new Uint8Array(bytes.subarray(0, length));
+    if (isFull || this.isShared) this.bytes = Buffer.allocUnsafe(bytes.length);
+    this.isShared = false;
     this.length = 0;
     return taken;
   }

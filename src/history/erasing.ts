@@ -4,7 +4,7 @@
 import { isOfFile, keyOfFile } from '../chat/attachments';
 import type { Erasure, MovedFloor } from '../chat/erasure';
 import { unlessDamaged, type Work } from '../storage/work';
-import { type Block, BlockWriter, runsOf } from './block';
+import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
 import { INDEXED_LINES, indexKey, roomOfIndex } from './targets';
@@ -76,9 +76,7 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
   const runs = runsOf(block);
   const left = runs.flatMap((run) => erasure.scrub(run, room));
   if (left.length === runs.length && left.every((run, at) => run === runs[at])) return [block];
-  const writer = new BlockWriter();
-  const full = left.flatMap((run) => writer.add(run) ?? []);
-  return writer.block ? [...full, writer.block] : full;
+  return blocksOfRuns(left);
 }
 
 /** The volumes that may have something to erase: lines, later events about them, or pieces of files. */

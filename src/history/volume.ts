@@ -15,10 +15,11 @@
 
 import { Digest } from '../chat/digest';
 import { type EventRun, lastPositionOf, sliceRun } from '../chat/events';
+import { SEARCHED } from '../chat/kinds';
 import { count, type Of, record, text } from '../lib/schema';
 import { CHUNK_EXTRA_BYTES } from '../storage/storage';
 import { call, type Work } from '../storage/work';
-import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, writeBlock } from './block';
+import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, blocksOfRuns, writeBlock } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 import { indexKey, isIndex, TargetIndex } from './targets';
 
@@ -185,8 +186,8 @@ interface RoomEvents {
   readonly writer: BlockWriter;
   /** Only if this is no room, but an index of one. Then it has the events. */
   readonly index: TargetIndex | undefined;
-  /** The position of its last event; 0 for an index. */
-  last: number;
+  /** The position of its last event that a search can find; 0 if there is none, and for an index. */
+  lastSearched: number;
 }
 
 /** What happened since a boundary, by room. It can be read like a volume. */
@@ -209,7 +210,7 @@ export class Events {
     this.last = lastPositionOf(run);
     if (target) this.eventsOf(indexKey(room, target)).index?.add(run);
     const events = this.eventsOf(room);
-    events.last = this.last;
+    if (SEARCHED.has(run.kind)) events.lastSearched = this.last;
     for (const part of cut(run)) {
       const block = events.writer.add(part);
       if (block) events.blocks.push(block);
@@ -220,7 +221,7 @@ export class Events {
     const known = this.rooms.get(room);
     if (known) return known;
     const [hash, index] = [hashOf(room), isIndex(room) ? new TargetIndex(room) : undefined];
-    const events = { room, hash, blocks: [], writer: new BlockWriter(), index, last: 0 };
+    const events = { room, hash, blocks: [], writer: new BlockWriter(), index, lastSearched: 0 };
     this.rooms.set(room, events);
     this.heaps[Math.floor((hash * HEAPS) / 2 ** HASH_BITS)]?.push(events);
     return events;
@@ -237,10 +238,10 @@ export class Events {
     return [{ pieces: 1, pieceAt: () => 0, pieceWith: () => 0, startOf: () => this.after, read }];
   }
 
-  /** The blocks of rooms that have events above a position, in any order. */
-  blocksAfter(position: number): readonly Block[] {
+  /** The blocks above a position, of those rooms that have something there that a search can find. In any order. */
+  searchedAfter(position: number): readonly Block[] {
     return [...this.rooms.values()]
-      .filter(({ last }) => last > position)
+      .filter(({ lastSearched }) => lastSearched > position)
       .flatMap((events) => blocksOf(events).filter(({ last }) => last > position));
   }
 
@@ -252,12 +253,10 @@ export class Events {
   }
 }
 
-function blocksOf(events: RoomEvents): readonly Block[] {
-  const { index } = events;
-  const writer = index ? new BlockWriter() : events.writer;
-  const full = index ? index.runs.flatMap((run) => writer.add(run) ?? []) : events.blocks;
+function blocksOf({ index, blocks, writer }: RoomEvents): readonly Block[] {
+  if (index) return blocksOfRuns(index.runs);
   const { block } = writer;
-  return block ? [...full, block] : full;
+  return block ? [...blocks, block] : blocks;
 }
 
 /** A run that is larger than a block, in parts. */

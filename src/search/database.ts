@@ -13,7 +13,7 @@ import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import { Digest } from '../chat/digest';
 import { Erasure, type StoredErasure, withoutErased } from '../chat/erasure';
 import { type ChatEvent, eventsOf, lastPositionOf } from '../chat/events';
-import { decodeDetails, LINES } from '../chat/kinds';
+import { decodeDetails, LINES, SEARCHED } from '../chat/kinds';
 import { fold } from '../chat/names';
 import { blocksIn, runsOf } from '../history/block';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Place, type Progress } from './tasks';
@@ -182,7 +182,7 @@ class Opened {
   private add({ blocks, position: through, erasures }: Extract<IndexTask, { type: 'add' }>): void {
     const after = this.progress.position;
     const runs = blocksIn(blocks).flatMap((block) =>
-      runsOf(block).filter((run) => lastPositionOf(run) > after && run.position <= through),
+      runsOf(block).filter((run) => SEARCHED.has(run.kind) && lastPositionOf(run) > after && run.position <= through),
     );
     const kept = withoutErased(
       runs,

@@ -5,8 +5,7 @@ import path from 'node:path';
 import { Erasure, type StoredErasure } from '../../src/chat/erasure';
 import { runOf } from '../../src/chat/events';
 import { NO_SESSION } from '../../src/chat/ids';
-import { writeBlock } from '../../src/history/block';
-import { ByteWriter } from '../../src/history/bytes';
+import { encodeBlocks } from '../../src/history/block';
 import { Events } from '../../src/history/volume';
 import { IndexDatabase } from '../../src/search/database';
 import { ANYTHING } from '../../src/search/query';
@@ -41,9 +40,7 @@ function add(from: number, to: number, erasures: readonly StoredErasure[] = []):
       }),
     );
   }
-  const writer = new ByteWriter(0);
-  for (const block of events.blocksAfter(0)) writeBlock(block, writer);
-  database.run({ type: 'add', blocks: writer.copy(), position: to, epoch: '', erasures });
+  database.run({ type: 'add', blocks: encodeBlocks(events.searchedAfter(0)), position: to, epoch: '', erasures });
 }
 
 function find(text: string, before = 1e9) {

@@ -10,8 +10,8 @@ import { isOfFile } from '../../chat/attachments';
 import { isBorn } from '../../chat/birth';
 import type { StoredErasure } from '../../chat/erasure';
 import type { Applied } from '../../chat/events';
-import { type Block, writeBlock } from '../../history/block';
-import { ByteWriter } from '../../history/bytes';
+import { SEARCHED } from '../../chat/kinds';
+import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../history/block';
 import { readBlocks } from '../../history/damage';
 import { isIndex } from '../../history/targets';
 import { Events, type VolumeInfo } from '../../history/volume';
@@ -19,8 +19,10 @@ import type { Find, IndexResult, IndexTask, Progress } from '../../search/tasks'
 import type { Work } from '../../storage/work';
 import type { ServerParts } from '../parts';
 
-/** Events in one task. A search waits for the task before it. */
+/** Events in one task, unless `endOfStep` needs more. A search waits for the task before it. */
 const STEP_EVENTS = 4096;
+/** A block with no more bytes than this for each of its messages goes to the index as it is. */
+const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
 const PAUSE_MS = 5000;
 /** With more events in a second, the processor is left to them. */
@@ -48,7 +50,7 @@ export class Indexer {
   private second = { untilMs: 0, position: Number.POSITIVE_INFINITY, isFlood: false };
   /** Those that the index may not have done. `after`: the round of the one before. */
   private erasures: { readonly after: number; readonly round: number; readonly erasure: StoredErasure }[] = [];
-  /** The volume that is being added, without indexes and files. */
+  /** The volume that is being added: only what a search can find. */
   private volume: { readonly name: string; readonly blocks: readonly Block[] } | undefined;
   private waiting: readonly Waiting[] = [];
   private readonly running = new Map<number, (result: IndexResult) => void>();
@@ -151,15 +153,15 @@ export class Indexer {
   private nextLines(after: number, nowMs: number): IndexTask | undefined {
     const { history, chat } = this.parts;
     const source = history.sources.find(({ through }) => through > after) as VolumeInfo | Events;
-    const all = source instanceof Events ? source.blocksAfter(after).filter(isOfRoom) : this.blocksOf(source);
+    const all = source instanceof Events ? source.searchedAfter(after).filter(isOfRoom) : this.blocksOf(source);
     if (!all) return undefined;
-    const position = Math.min(source.through, Math.max(after, source.after) + STEP_EVENTS);
-    const writer = new ByteWriter(0);
-    for (const block of all) if (block.last > after && block.position <= position) writeBlock(block, writer);
+    const left = all.filter(({ last }) => last > after);
+    const position = Math.min(source.through, endOfStep(left, Math.max(after, source.after)));
+    const blocks = encodeBlocks(left.filter((block) => block.position <= position).flatMap(searchedPartOf));
     if (position === source.through) this.volume = undefined;
     if (position === history.position && this.isChecked) this.addAtMs = nowMs + PAUSE_MS;
     const erasures = history.owed.map(({ stored }) => stored);
-    return { type: 'add', blocks: writer.copy(), position, epoch: chat.epochs.at(position), erasures };
+    return { type: 'add', blocks, position, epoch: chat.epochs.at(position), erasures };
   }
 
   /** A volume that is written again gets another name. So these blocks have nothing that is erased and no longer owed. */
@@ -195,12 +197,36 @@ export class Indexer {
   }
 }
 
+/**
+ * The last position of the next task. A task carries whole blocks, and if events alternate between many rooms, each block spans
+ * many steps. So the task goes on until half of the bytes of its first blocks are done with, and need not be copied again.
+ */
+function endOfStep(blocks: readonly Block[], after: number): number {
+  const end = after + STEP_EVENTS;
+  const begun = blocks.filter(({ position }) => position <= end).sort((a, b) => a.last - b.last);
+  let half = begun.reduce((sum, { bytes }) => sum + bytes, 0) / 2;
+  for (const { bytes, last } of begun) {
+    half -= bytes;
+    if (half <= 0) return Math.max(end, last);
+  }
+  return end;
+}
+
+/** Leaves out events that no search finds, such as nick changes. Most blocks are dense with messages, and are not even decoded. */
+function searchedPartOf(block: Block): readonly Block[] {
+  if (block.bytes <= DENSE_BYTES * (block.lines - block.linesBefore)) return [block];
+  const runs = runsOf(block);
+  const searched = runs.filter(({ kind }) => SEARCHED.has(kind));
+  return searched.length === runs.length ? [block] : blocksOfRuns(searched);
+}
+
 function isOfRoom({ room }: Block): boolean {
   return !isIndex(room) && !isOfFile(room);
 }
 
 function* readRooms(volumes: readonly VolumeInfo[]): Work<readonly Block[]> {
   const blocks: Block[] = [];
-  for (const info of volumes) yield* readBlocks(info, (block) => isOfRoom(block) && blocks.push(block));
+  for (const info of volumes)
+    yield* readBlocks(info, (block) => isOfRoom(block) && blocks.push(...searchedPartOf(block)));
   return blocks;
 }

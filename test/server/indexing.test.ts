@@ -1,0 +1,34 @@
+/** What a server copies for its search index stays in proportion to the messages, however many rooms they are spread over. */
+import type { Command } from '../../src/chat/commands';
+import { blocksIn, runsOf } from '../../src/history/block';
+import { searchRequest } from '../search/in-memory';
+import { ServerHarness, say } from './harness';
+
+const ROOMS = Array.from({ length: 128 }, (_, at) => `r${at}`);
+const IN_EACH_ROOM = ROOMS.map((room) => say('hello', room));
+
+/** @returns how many events the index was given to catch up after these groups of commands */
+async function copiedAfter(groups: readonly (readonly Command[])[]): Promise<number> {
+  const server = new ServerHarness({ snapshotBytes: 1e9, snapshotRounds: 1e9 });
+  server.enter(1, 1, 'ann');
+  let seq = 2;
+  for (const group of [ROOMS.map((room) => ({ type: 'join', room }) as const), ...groups, [say('the last message')]]) {
+    server.submit(1, 1, seq, group, seq - 1);
+    seq += group.length;
+  }
+  server.request(1, searchRequest('last'));
+  await server.work();
+  expect(server.toldTo(1, 'found')).toMatchObject([{ indexed: 100, runs: [{ index: 1 }] }]);
+  const tasks = server.effects.flatMap((effect) => (effect.type === 'index' ? [effect.task] : []));
+  return tasks.flatMap((task) => (task.type === 'add' ? blocksIn(task.blocks).flatMap(runsOf) : [])).length;
+}
+
+test('nick changes between the messages are not copied', async () => {
+  const changes = Array.from({ length: 50 }, (_, at) => [{ type: 'nick', nick: `ann${at % 2}` } as const]);
+  expect(await copiedAfter([...changes, IN_EACH_ROOM])).toBeLessThan(2 * ROOMS.length);
+});
+
+test('messages that alternate between many rooms are not copied again for each step', async () => {
+  const groups = Array.from({ length: 100 }, () => IN_EACH_ROOM);
+  expect(await copiedAfter(groups)).toBeLessThan(2 * groups.flat().length);
+});
