@@ -1,7 +1,7 @@
 /**
  * Begins a cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
  *
- * All files follow from the backup and the ids of the servers, so each host can restore by itself. The log gets the first half
+ * All files follow from the backup, the ids of the servers and `fenceAbove`, so each host can restore by itself. The log gets the first half
  * of a new birth id here, so hosts that were given different backups do not mix them. The servers add the second half when they
  * start (server/peers/founding.ts), so no two restores have the same one.
  */
@@ -20,9 +20,20 @@ import { type Storage, StorageError, type StorageIdentity } from '../storage/sto
 import { finish } from '../storage/work';
 import { type Backup, keepSnapshot } from './folder';
 
-/** Fills the data folder of one server. @returns what it starts from @throws ExitError, StorageError */
-export async function restoreServer(backup: Backup, dataDir: string, identity: StorageIdentity): Promise<Snapshot> {
+/**
+ * Fills the data folder of one server.
+ * @param fenceAbove all new fencing numbers are greater than this
+ * @returns what it starts from
+ * @throws ExitError, StorageError
+ */
+export async function restoreServer(
+  backup: Backup,
+  dataDir: string,
+  identity: StorageIdentity,
+  fenceAbove = 0,
+): Promise<Snapshot> {
   const snapshot = await backup.load();
+  snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
   await refuseUsedFolder(dataDir, identity);
   return createStorage(dataDir, identity, (storage) => restoreInto(storage, snapshot, backup.files, identity));
 }
@@ -68,14 +79,19 @@ export async function restoreInto(
   return { ...snapshot, file };
 }
 
-/** Resets everything in the state that is about the servers of the old cluster, and ends all links. */
+/** Resets everything in the state that is about the servers of the old cluster, and ends all links and locks. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
-  chat.birth = restoredFrom(new Digest().row([file.name, cluster, members]).hex());
+  chat.birth = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
   chat.cluster = NEW_CLUSTER;
   const application = new Application(chat, round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // They may have been used or taken back since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
+  // Any lock may have changed hands since the backup. A leased one stays taken until its program has stopped or the lease is over.
+  for (const { name, claims } of [...chat.locks.byName.values()]) {
+    const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);
+    chat.setLock({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
+  }
 }
 
 /** All servers count as having voted before. So a majority can begin, and one without data recovers from it. */

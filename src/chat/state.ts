@@ -284,7 +284,7 @@ export class ChatState {
     return added;
   }
 
-  /** Numbers follow the log's time. So a log that is restored from an old backup does not give one out again. */
+  /** Numbers follow the log's time. So a restored log does not give one out again, unless a clock was wrong (`--fence-above`). */
   newNumber(): number {
     this.lastNumber = Math.max(this.lastNumber + 1, this.time);
     return this.lastNumber;

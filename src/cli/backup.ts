@@ -20,6 +20,9 @@ import { identityOf, openFolderOf } from './folders';
 import { type SecurityFlags, statusKeys } from './security';
 import { isOnThisHost } from './verify';
 
+/** Numbers that are given out within one millisecond run a little ahead of the clock. */
+const CLOCK_SLACK_MS = 60_000;
+
 export interface BackupFlags extends ConfigFlags, SecurityFlags {
   readonly withoutMajority?: boolean;
   readonly id?: number;
@@ -75,8 +78,13 @@ function noServer({ file, servers }: ClusterConfig, what: string): ExitError {
   return new ExitError(EXIT.usage, `${file}: no server ${what}; name one of ${ids} with --id`);
 }
 
+interface RestoreFlags extends ConfigFlags {
+  readonly id?: number;
+  readonly fenceAbove?: number;
+}
+
 /** @returns what to print */
-export async function restore(folder: string, flags: ConfigFlags & { readonly id?: number }): Promise<string> {
+export async function restore(folder: string, flags: RestoreFlags): Promise<string> {
   const config = configOf(flags);
   if (config.storage === 'memory') {
     throw new ConfigError([`${config.file}: storage: found "memory", but a restored cluster needs "disk"`]);
@@ -89,11 +97,11 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
   const lines: string[] = [];
-  let time = 0;
+  let [time, lastNumber] = [0, 0];
   await withBackup(folder, 'read', async (from) => {
     for (const server of here) {
-      const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server));
-      time = snapshot.chat.time;
+      const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server), flags.fenceAbove);
+      ({ time, lastNumber } = snapshot.chat);
       if (lines.length === 0) lines.push(`${folder}: ${contentOf(snapshot)}`);
       lines.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.birth)}`);
     }
@@ -104,8 +112,24 @@ export async function restore(folder: string, flags: ConfigFlags & { readonly id
     '  people and devices that were removed since, and devices from before a recover, get in again; remove them again',
     '  whoever used an invitation or added a device since is out, and needs a new link',
     '  all open invitations have ended',
+    '  all locks have ended; people who held one have to take it again',
   ];
-  return [...lines, ...undone, `${others} start the cluster`].join('\n');
+  return [...lines, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
+}
+
+/** A backup cannot know who took a lock after it was made, or with which fencing number. So the operator has to see to both. */
+function lockAdvice(lastNumber: number): readonly string[] {
+  const nowMs = thisMachine.clock.wallMs();
+  const isAhead = lastNumber > nowMs + CLOCK_SLACK_MS;
+  return [
+    'if programs use locks, then before you start the cluster:',
+    '  stop every program that holds a lock, or wait until its lease is over (30 s by default, at most an hour):',
+    '    a holder stops by itself only when it reaches the restored cluster, and the next one may begin before that',
+    `  fencing numbers go on above ${lastNumber}, and above the servers' clocks in milliseconds (here ${nowMs})`,
+    ...(isAhead ? ['    WARNING: they are ahead of this clock, so the clock does not keep them from going back'] : []),
+    '    if a clock was ever ahead or is behind now, a higher number may have been given out since the backup;',
+    '    find the highest that your programs have seen, and restore again on every host with --fence-above NUMBER',
+  ];
 }
 
 /** A host may not know itself by the name that the others use. But its folder has the key of only one server. */

@@ -367,6 +367,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .argument('<folder>', 'what synod backup or import made')
     .addOption(config())
     .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
+    .option('--fence-above <n>', 'fencing numbers go on above this; the same on all hosts', wholeNumber(0, 1e15))
     .action(async (folder, flags) => say(await (await import('./backup')).restore(folder, flags)));
   program
     .command('export')

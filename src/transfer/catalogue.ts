@@ -49,6 +49,8 @@ export class Catalogue {
   private readonly people = new Entries<PersonEntry>();
   private readonly rooms = new Entries<RoomEntry>();
   readonly rulings: RecordOf<'ruling'>[] = [];
+  /** No fencing number of the exported chats is higher. */
+  fenceAbove = 0;
 
   constructor(private readonly limits: ChatLimits) {}
 
@@ -58,7 +60,8 @@ export class Catalogue {
 
   /** @throws ExitError */
   add(record: ChatRecord, origin: Origin, where: string): void {
-    if (record.type === 'ruling') this.rulings.push(record);
+    if (record.type === 'synod') this.fenceAbove = Math.max(this.fenceAbove, record.fenceAbove ?? 0);
+    else if (record.type === 'ruling') this.rulings.push(record);
     else if (record.type === 'person') describe(this.addPerson(origin, record.nick), record, where);
     else if (record.type === 'room' && !isAudit(origin, record.name)) {
       describe(this.rooms.add(origin, record.name), record, where);

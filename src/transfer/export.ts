@@ -20,7 +20,7 @@ import { isExported, LINE_KINDS, VERSION, type WrittenRecord } from './records';
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
   const { chat, volumes } = await backup.load();
-  yield { type: 'synod', version: VERSION };
+  yield { type: 'synod', version: VERSION, fenceAbove: chat.lastNumber };
   yield* peopleOf(chat);
   yield* roomsOf(chat);
   const history = new History(volumes, chat.position);

@@ -62,6 +62,7 @@ export class NewChat {
     const { limits, access, machine } = options;
     state.birth = hexOf(machine.randomBytes(8));
     state.time = state.steady = machine.clock.wallMs();
+    state.lastNumber = catalogue.fenceAbove;
     state.limits = limits;
     this.naming = new Naming(limits, options.tell);
     const { people, rooms, importer } = catalogue.settle(options.me.nick);

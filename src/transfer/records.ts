@@ -49,6 +49,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('synod'),
     version: z.literal(VERSION),
+    // Later numbers need room below 2^53.
+    fenceAbove: count.max(2 ** 52).optional(),
     access: z.enum(['open', 'listed']).optional(),
   }),
   z.strictObject({

@@ -5,15 +5,18 @@ import { restoreServer } from '../../src/backup/restore';
 import { restore as restoreCommand } from '../../src/cli/backup';
 import { init } from '../../src/cli/init';
 import { examine } from '../../src/data-folder/examine';
+import type { Snapshot } from '../../src/data-folder/snapshot-file';
 import { loadStored } from '../../src/data-folder/stored';
 import { createStorage, openStorage } from '../../src/storage/server-storage';
-import { ALICE, BOB, code, id, World } from '../chat/world';
+import { ALICE, BOB, code, id, verdicts, World } from '../chat/world';
 import { keyFor } from '../people';
 import { backupOf, damage, load, newFolder } from './folders';
 
 const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
-const restore = (from: string, to = newFolder(), server = 4) =>
-  withBackup(from, 'read', (backup) => restoreServer(backup, to, identityOf(server)));
+const restore = (from: string, to = newFolder(), server = 4, fenceAbove = 0) =>
+  withBackup(from, 'read', (backup) => restoreServer(backup, to, identityOf(server), fenceAbove));
+const lock = (name: string, claim = '') =>
+  ({ type: 'lock', name, claim, room: '', text: '', leaseMs: claim === '' ? 0 : 5000, wait: true }) as const;
 
 function talked(): World {
   const world = World.withTwo();
@@ -61,6 +64,36 @@ test('a restore ends all links and codes, but no password', async () => {
   const { chat } = await restore(await backupOf(world));
   const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.steady));
   expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
+});
+
+/** Alice opens a new session in a restored chat, at the time of the backup. */
+function worldOf({ chat, round }: Snapshot): World {
+  chat.birth += id(1);
+  const world = Object.assign(new World(), { state: chat, round, timeMs: chat.time });
+  world.open(id(5), 'alice', { key: keyFor(ALICE) });
+  return world;
+}
+
+test('a restore ends all claims to locks, but a lease keeps its lock taken until its program has stopped', async () => {
+  const world = talked();
+  world.does(ALICE, lock('staging', 'holder'), lock('staging', 'waiter'), lock('by-hand'), lock('forever'));
+  const later = worldOf(await restore(await backupOf(world)));
+  expect([...later.state.locks.byName.keys()]).toEqual(['staging']);
+  const renew = (claim: string) => ({ type: 'renew', name: 'staging', claim }) as const;
+  const next = { ...lock('staging', 'next'), wait: false };
+  const unlock = { type: 'unlock', name: 'staging', claim: 'holder', nick: '' } as const;
+  const done = later.does(id(5), renew('holder'), renew('waiter'), lock('staging', 'holder'), next, unlock, next);
+  expect(verdicts(done)).toEqual(['no-claim', 'no-claim', 'locked', 'locked', 'ok', 'ok']);
+});
+
+test('fencing numbers continue above the number that the operator gives, whatever the clock says', async () => {
+  const backup = await backupOf(talked());
+  const [plain, raised] = [await restore(backup), await restore(backup, newFolder(), 4, 5e12)];
+  // Hosts that were given different numbers must not form one cluster.
+  expect(raised.chat.birth).not.toBe(plain.chat.birth);
+  const later = worldOf(raised);
+  later.does(id(5), lock('staging'));
+  expect(later.state.locks.byName.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
 });
 
 test('hosts get the same files from the same backup, and another birth from another one', async () => {
@@ -125,7 +158,13 @@ test('a host that does not know its name restores the server whose key it has, a
   const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
   expect(told.match(/^server \d/gm)).toEqual(['server 2']);
   expect(told).toContain('all that happened after 1970-01-01T00:00:00.001Z is undone');
-  for (const words of ['removed since', 'used an invitation', 'all open invitations have ended'])
+  for (const words of [
+    'removed since',
+    'used an invitation',
+    'all open invitations have ended',
+    'all locks have ended',
+    '--fence-above',
+  ])
     expect(told).toContain(words);
   await expect(restoreCommand(from, { config: out })).rejects.toThrow('no server is on this host');
 });

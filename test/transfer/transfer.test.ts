@@ -19,6 +19,9 @@ const DAY_MS = 86_400_000;
 const time = '2024-05-17T09:30:00.000Z';
 const line = (more: object) => ({ type: 'line', room: 'lobby', time, nick: 'bob', text: 'hi', ...more });
 
+/** An import gives out numbers of its own, so only `fenceAbove` differs in its export. */
+const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
+
 describe('JSON Lines', () => {
   test('an imported export gives the same export, which lacks deleted lines', async () => {
     const world = World.withTwo().governedBy(ALICE);
@@ -46,7 +49,7 @@ describe('JSON Lines', () => {
     );
     const records = await exported(await backupOf(world));
     const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
-    expect(await exported(folder)).toEqual(records);
+    expect(await exported(folder)).toEqual(exportedAgain(records));
     expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',
@@ -78,7 +81,7 @@ describe('JSON Lines', () => {
     world.does(BOB, say('lobby', 'good'), { type: 'remove-bot', nick: 'old' });
     const records = await exported(await backupOf(world));
     const { folder, chat } = await imported({ all: jsonl(...records) });
-    expect(await exported(folder)).toEqual(records);
+    expect(await exported(folder)).toEqual(exportedAgain(records));
     expect(records.filter((one) => 'bot' in one)).toMatchObject([{ text: 'passed', bot: true }]);
     const bots = [...chat.people.values()].slice(2);
     expect(bots.map(({ nick, role, state, inviter }) => [nick, role, state, chat.nickOf(inviter)])).toEqual([
@@ -87,6 +90,13 @@ describe('JSON Lines', () => {
       ['alerts', 'hook', 'active', 'bob'],
     ]);
     expect(chat.invitedBy(code('alerts'), chat.steady)?.nick).toBe('alerts');
+  });
+
+  test('fencing numbers do not go back in an import, even if they were ahead of the clock', async () => {
+    const world = World.withTwo();
+    world.state.lastNumber = 5e12;
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(chat.newNumber()).toBeGreaterThan(5e12);
   });
 
   test('nobody becomes a bot by a link or by --me', async () => {
@@ -113,7 +123,7 @@ describe('JSON Lines', () => {
     );
     const records = await exported(await backupOf(world));
     const { folder, said, chat } = await imported({ all: jsonl(...records) });
-    expect(await exported(folder)).toEqual(records);
+    expect(await exported(folder)).toEqual(exportedAgain(records));
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'Hall message alice: before',
       'Hall message alice: after',

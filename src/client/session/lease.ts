@@ -4,7 +4,7 @@
  */
 import { type Cancel, type Machine, settledWithin } from '../../lib/machine';
 import type { ChatSession } from './chat-session';
-import type { ClientEvent, ErrorEvent } from './events';
+import { type ClientEvent, type ErrorEvent, isOtherLog } from './events';
 
 export const DEFAULT_LEASE_MS = 30_000;
 /** Shares of the lease, from the last renewal that was confirmed: until the next one, and until the work has to stop. */
@@ -67,8 +67,14 @@ export class Lease {
     return this.sinceMs + this.options.leaseMs;
   }
 
-  /** To be called with each event of the session. They only make it faster: it looks at the lock with each renewal anyway. */
+  /** To be called with each event of the session. */
   onEvent(event: ClientEvent): void {
+    if (event.type === 'error' && isOtherLog(event.code)) {
+      // The other log may not know of this claim, and may give the lock to somebody else at any moment.
+      const message = `the lock ${this.options.name} was lost, because the cluster was restored or set up anew`;
+      return this.stop({ ...event, message });
+    }
+    // Events about the lock only save time: the lease looks at the lock with each renewal anyway.
     if (event.type !== 'presence' || (event.event !== 'locked' && event.event !== 'unlocked')) return;
     if (event.lock !== this.options.name.toLowerCase()) return;
     if (this.state === 'held' && !(event.event === 'unlocked' && event.how === 'stopping')) return;

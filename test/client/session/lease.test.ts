@@ -68,6 +68,15 @@ test('it goes on while renewals are confirmed, and is lost when one is refused',
   expect(world.told).toEqual([7, 'no-claim']);
 });
 
+test.each(['other-birth', 'log-put-back'])('a holder and a waiter stop at once at the error %s', async (code) => {
+  const [holder, waiter] = [leaseOf(), leaseOf(true)];
+  await pass(1);
+  for (const { lease } of [holder, waiter]) lease.onEvent({ type: 'error', code, message: '' });
+  expect(holder.told).toEqual([7, code]);
+  await pass(LEASE_MS);
+  expect([waiter.told, holder.sent]).toEqual([['waits for bob', code], ['lock']]);
+});
+
 test('a waiter renews, asks again when it has expired, and hears of its turn', async () => {
   const world = leaseOf(true);
   await pass(1500);

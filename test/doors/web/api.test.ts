@@ -256,6 +256,18 @@ describe('the API', () => {
       expect(await call('renew', claim('a'))).toMatchObject({ status: 409, code: 'no-claim' });
     }));
 
+  test('a claim is not renewed once the gateway has learned that the log was rolled back', () =>
+    withPrograms(async ({ call, room, door, token }) => {
+      const claim = { name: room, claim: 'a' };
+      await call('lock', { ...claim, leaseMs: 600_000 });
+      const caller = (await door.api.callerOf(`Bearer ${token}`, '')) as unknown as { onEvent(event: object): void };
+      caller.onEvent({ type: 'error', code: 'log-put-back', message: '' });
+      expect(await call('renew', claim)).toMatchObject({ status: 409, code: 'no-claim' });
+      await call('unlock', claim);
+      await call('lock', { ...claim, leaseMs: 600_000 });
+      expect(await call('renew', claim)).toMatchObject({ holds: true });
+    }));
+
   test('a file is posted with its line', () =>
     withPrograms(async ({ request, call, room }) => {
       const answer = await request(`upload?room=${room}&name=a.txt&text=report`, { method: 'POST', body: 'abc' });

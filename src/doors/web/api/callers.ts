@@ -3,7 +3,7 @@ import { createHmac } from 'node:crypto';
 import type { Command } from '../../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
 import { Client } from '../../../client/session/client';
-import type { ClientEvent } from '../../../client/session/events';
+import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { refusalOf } from '../../../client/session/posts';
 import { keyOfToken, parseToken } from '../../../keys/token';
 import { Alarm, settledWithin } from '../../../lib/machine';
@@ -113,6 +113,8 @@ export class Caller {
   isSlowed = false;
   /** The indexes of its latest lines, by their positions. */
   readonly indexes = new Map<number, number>();
+  /** Its latest claims to locks, by name and id: whether the cluster has gone on with another log since the claim was made. */
+  readonly lostClaims = new Map<string, boolean>();
   private readonly signer: Signer;
   private readonly idle: Alarm;
   private usedMs = 0;
@@ -196,6 +198,8 @@ export class Caller {
   private onEvent(event: ClientEvent): void {
     if (event.type === 'message' && event.session === this.session.id)
       remember(this.indexes, event.position, event.index, MOST.waiting);
+    if (event.type === 'error' && isOtherLog(event.code))
+      for (const claim of this.lostClaims.keys()) this.lostClaims.set(claim, true);
     if (event.type === 'ended') {
       const why = this.session.problem;
       this.refusal = OF_TOKEN.includes(why.code) ? BAD_TOKEN : why;

@@ -25,6 +25,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
+import { remember } from '../../remember';
 import { badRequest, detailsOf, type Problem } from './answers';
 import type { Caller } from './callers';
 import type { Request } from './exchange';
@@ -130,7 +131,15 @@ async function indexOf({ indexes, session }: Caller, { room }: Values, position:
   return place.type === 'place' ? { index: place.index } : {};
 }
 
-async function claimOf({ session }: Caller, values: Values): Promise<object | Problem> {
+/** For each token. A person cannot have more claims at once. */
+const REMEMBERED_CLAIMS = 100;
+
+/** A log that was rolled back to an older copy may still have the claim, though the lock has changed hands since that copy. */
+async function claimOf({ session, lostClaims }: Caller, values: Values, type: string): Promise<object | Problem> {
+  const key = `${(values.name as string).toLowerCase()} ${values.claim}`;
+  if (type === 'renew' && lostClaims.get(key))
+    return { code: 'no-claim', message: 'the cluster was rolled back, so your claim has ended; stop, and unlock it' };
+  remember(lostClaims, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
   if (!rows) return { code: 'unconfirmed', message: 'the claim is made, but its state is not known; ask again' };
   const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
@@ -158,7 +167,9 @@ const COMMANDS = [
   ),
   command(READ, 'say that you have read a room up to a line'),
   ...PUBLIC_COMMANDS.map(({ type }) =>
-    type in WITH_CLAIM ? command(formOf(type), WITH_CLAIM[type], CLAIM, claimOf) : command(formOf(type)),
+    type in WITH_CLAIM
+      ? command(formOf(type), WITH_CLAIM[type], CLAIM, (caller, values) => claimOf(caller, values, type))
+      : command(formOf(type)),
   ),
 ];
 
