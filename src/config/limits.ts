@@ -35,7 +35,7 @@ export const LIMIT_SETTINGS = {
   textBytes: [64, 65_536, 65_536],
   /** The largest file, in bytes. With 0, nobody can send one. */
   fileBytes: [...CHAT_BOUNDS.fileBytes, FIRST_LIMITS.fileBytes],
-  /** The most bytes of all files of one person. All guests together count as one. */
+  /** The most bytes of all files of one person and their bots. All guests together count as one. */
   fileQuotaPerPerson: [...CHAT_BOUNDS.fileQuotaPerPerson, FIRST_LIMITS.fileQuotaPerPerson],
   /** The most bytes of all files. Each server has all of them. */
   fileQuota: [...CHAT_BOUNDS.fileQuota, FIRST_LIMITS.fileQuota],
@@ -47,7 +47,7 @@ export const LIMIT_SETTINGS = {
   roomsPerPerson: [1, 4096, 256],
   /** The most sessions of one person. */
   sessionsPerPerson: [1, 200_000, FIRST_LIMITS.sessionsPerPerson],
-  /** The most people that one member may invite. With 0, only operators invite. */
+  /** The most people that one member may invite, also through others. With 0, only operators invite. */
   invitedPerPerson: [0, 200_000, FIRST_LIMITS.invitedPerPerson],
   /** The longest room name or nick, in characters. */
   nameChars: [16, 128, FIRST_LIMITS.nameChars],

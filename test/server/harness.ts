@@ -178,7 +178,8 @@ export class ServerHarness {
   /** The messages of an attachment have consecutive numbers. */
   private tell(to: readonly Addressee[], message: ServerMessage): void {
     for (const { attachment, number } of to) {
-      expect([attachment, number]).toEqual([attachment, (this.numbers.get(attachment) ?? 0) + 1]);
+      const expected = (this.numbers.get(attachment) ?? 0) + 1;
+      if (number !== expected) throw new Error(`attachment ${attachment} got message ${number}, not ${expected}`);
       this.numbers.set(attachment, number);
     }
     this.told.push({ attachments: to.map(({ attachment }) => attachment), message });

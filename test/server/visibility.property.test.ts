@@ -324,6 +324,8 @@ class Scene {
     server.pass(20);
     server.request(device.number, { type: 'read', after: server.core.status().position });
     this.sends(device, subscribing(nick));
+    // A consumer keeps an account's past memberships, so that it can replay them.
+    this.sends(device, { type: 'add-consumer', name: 'main' });
   }
 
   private sends(device: Device, command: Command): boolean {
