@@ -1,6 +1,6 @@
 /**
  * A door without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. Their clock
- * stands still and their timeouts do not expire until the test says so, so the speed of the machine changes no result.
+ * stands still and their timeouts expire only when the test says so. Only the chat clients of IRC connections run in real time.
  */
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
@@ -206,6 +206,8 @@ export class TestDoor {
       connect: ({ nick, key, guest, code = '' }, hooks) => {
         const client = new Client({
           ...fixed,
+          // A client asks again until the servers have erased a message, so its time has to pass.
+          machine: { ...thisMachine, timers: { ...timers, soon: machine.timers.soon } },
           code,
           ...hooks,
           nick,
