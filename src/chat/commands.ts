@@ -94,6 +94,11 @@ export function carriedBy<One extends Command | GroupCommand>(
   return command.type === 'advance' ? command.answers : [command as never];
 }
 
+/** Whether a command was refused only because it lacks `confirmed`. The message then says what it would do. */
+export function asksForConfirmation(code: string): boolean {
+  return code === 'deletes-lines' || code === 'needs-confirmation';
+}
+
 /** How many sequence numbers a command of a group takes. */
 export function countOf(command: GroupCommand): number {
   return command.type === 'lines' ? command.texts.count : 1;

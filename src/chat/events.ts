@@ -104,11 +104,6 @@ export const RefusalCode = oneOf([
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
 
-/** Whether a command was refused only because it lacks `confirmed`. The message then says what it would do. */
-export function asksForConfirmation(code: string): boolean {
-  return code === 'deletes-lines' || code === 'needs-confirmation';
-}
-
 export const Refusal = record({ code: RefusalCode, message: text });
 export type Refusal = Of<typeof Refusal>;
 

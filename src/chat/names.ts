@@ -12,6 +12,7 @@
  */
 
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../generated/name-data';
+import { counted } from '../lib/format';
 import { rememberingLast } from '../lib/remembering';
 import type { Refusal } from './events';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
@@ -306,4 +307,18 @@ function normalizeSkeleton(skeleton: string): string {
 /** `#room`, and `@nick` for a conversation; '' for none. */
 export function roomLabel(name: string): string {
   return isConversation(name) || name === '' ? name : `#${name}`;
+}
+
+/** What people call a bot or a webhook. */
+export function kindOfBot({ role }: { readonly role: string }): 'bot' | 'webhook' {
+  return role === 'hook' ? 'webhook' : 'bot';
+}
+
+/** The rooms of a bot, as `#lobby, #ops, 3 other rooms`. */
+export function formatRooms(
+  { rooms, moreRooms }: { readonly rooms: readonly string[]; readonly moreRooms: number },
+  separator = ', ',
+): string {
+  const all = [...rooms.map((room) => `#${room}`), ...(moreRooms > 0 ? [counted(moreRooms, 'other room')] : [])];
+  return all.join(separator) || 'no room';
 }

@@ -2,10 +2,12 @@
  * Whoever has the token of a bot reads what it reads. So a bot with a token is in a private room only while its owner is in it, too, or is an
  * operator of the cluster. A hook reads nothing. It stays when its owner leaves, so that no alert is lost.
  */
+
 import { pushTo } from '../lib/multimap';
 import type { Application, Author } from './apply';
 import { type PersonKey, withoutCommand } from './ids';
 import type { Happening } from './kinds';
+import { kindOfBot } from './names';
 import { type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Room } from './rooms';
 import type { ChatState } from './state';
@@ -83,11 +85,6 @@ export function announceStopped(
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;
     application.addEvent(state.editRoom(room), withoutCommand(by.nick, by.number), notice);
   }
-}
-
-/** What people call a bot or a webhook. */
-export function kindOfBot({ role }: Pick<Person, 'role'>): 'bot' | 'webhook' {
-  return role === 'hook' ? 'webhook' : 'bot';
 }
 
 function removeBots(

@@ -1,8 +1,6 @@
 /** What happens to somebody's webhooks and bots when `synod people` removes them or recovers their account. */
 
-import { formatRooms } from '../chat/features/bots';
-import { fold } from '../chat/names';
-import { kindOfBot } from '../chat/owners';
+import { fold, formatRooms, kindOfBot } from '../chat/names';
 import { EXIT, ExitError } from '../lib/exit';
 import { tell } from './context';
 import type { OwnSession } from './own-session';

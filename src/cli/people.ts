@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from '../chat/commands';
-import { asksForConfirmation } from '../chat/events';
+import { asksForConfirmation } from '../chat/commands';
 import { PEOPLE_ROWS } from '../chat/limits';
 import type { RowOf } from '../chat/queries';
 import type { AnswerEvent } from '../client/session/events';

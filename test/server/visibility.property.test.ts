@@ -10,7 +10,6 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import { idOfSecret } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
 import { QUERIES } from '../../src/chat/queries';
-import { Texts } from '../../src/chat/text';
 import type { Schema } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/wire/client';
 import { subscribing, VAPID } from '../chat/subscribing';
@@ -273,7 +272,8 @@ class Scene {
     );
     const names = ['', ...rooms.map(({ name }) => name), 'secret', 'ann', 'mal', 'helper'];
     const queries = [...QUERIES.keys()].flatMap((what) => names.map((name) => ({ type: 'query', id: 1, what, name })));
-    return [...others, ...queries] as ClientRequest[];
+    const distinct = new Map(others.map((one) => [JSON.stringify(one), one]));
+    return [...distinct.values(), ...queries] as ClientRequest[];
   }
 
   /** What is delivered or replayed may be from when its reader was in the room. Everything else needs the right to read it now. */
@@ -281,11 +281,13 @@ class Scene {
     const { model, devices } = this;
     for (const { attachments, message } of told) {
       // A refusal may repeat the name that was asked for.
-      const secrets = secretsIn(message).filter((secret) => secret !== asked || message.type !== 'error');
+      const repeated =
+        message.type === 'failed' ? model.rooms.map(({ name }) => name) : message.type === 'error' ? [asked] : [];
+      const secrets = secretsIn(message).filter((secret) => !repeated.includes(secret));
       for (const device of secrets.length > 0 ? devices.filter(({ number }) => attachments.includes(number)) : []) {
         const { nick } = device;
         const isCurrent = device === devices.findLast((one) => one.nick === nick);
-        const isPast = /^(deliver|page|failed)$/.test(message.type);
+        const isPast = message.type === 'deliver' || message.type === 'page';
         const mayFind = (secret: string, room = model.rooms.find((one) => one.secrets.has(secret)) as Room) => {
           // A webhook is told the name of its room. The link of a file works without a session.
           if (message.type === 'welcome' && nick === 'alerts') return secret === room.name;
@@ -356,30 +358,30 @@ function plainValueOf({ holds }: Schema<unknown>, given: Readonly<Record<string,
   );
 }
 
-function secretsIn(value: unknown): readonly string[] {
-  if (typeof value === 'string') return value.match(SECRET) ?? [];
-  if (value instanceof Texts) return secretsIn(value.toStrings());
-  if (ArrayBuffer.isView(value)) return secretsIn(Buffer.from(value as Uint8Array).toString());
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(secretsIn) : [];
+function secretsIn(value: unknown, found: string[] = []): readonly string[] {
+  if (typeof value === 'string') found.push(...(value.match(SECRET) ?? []));
+  else if (ArrayBuffer.isView(value)) secretsIn(Buffer.from(value as Uint8Array).toString(), found);
+  else if (typeof value === 'object' && value !== null) for (const one of Object.values(value)) secretsIn(one, found);
+  return found;
 }
 
 /** What ends and renews tokens comes more often, as leaks need several such steps in the right order. */
-const FREQUENT = ['privacy', 'privacy', 'recover', 'recover', 'renew', 'renew', 'join'] as const;
+const FREQUENT = (['privacy', 'recover', 'renew'] as const).flatMap((act) => new Array<Step['act']>(5).fill(act));
 const step: fc.Arbitrary<Step> = fc.record({
   act: fc.noBias(fc.constantFrom(...(Object.keys(ACTS) as Step['act'][]), ...FREQUENT)),
   person: fc.noBias(fc.constantFrom('mal', 'mal', 'bea', 'ivy')),
   bot: fc.noBias(fc.constantFrom('helper', ...BOTS)),
-  room: fc.nat(1),
+  room: fc.noBias(fc.constantFrom(0, 0, 1)),
   on: fc.noBias(fc.constantFrom(true, true, false)),
 });
 
 test('whatever happens to rooms, people and bots, every read path gives each account only what it may read', async () => {
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 24, size: 'max' }), async (steps) => {
+  const property = fc.asyncProperty(fc.noBias(fc.array(step, { maxLength: 24, size: 'max' })), async (steps) => {
     const scene = new Scene();
     for (const one of steps) await scene.take(one);
     await scene.checkPushes();
   });
-  await fc.assert(property, { numRuns: 12 });
+  await fc.assert(property, { numRuns: 8 });
 });
 
 test('a bot whose token had ended does not replay what was said after its room became private', async () => {

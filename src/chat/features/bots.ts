@@ -2,7 +2,6 @@
  * Bots and webhooks (ADR 43). Both are people with a token, which is their only device. Their owner is their `inviter`. A bot reads
  * only the rooms that it was let into. A hook only posts into its one room, and reads nothing.
  */
-import { counted } from '../../lib/format';
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
 import {
@@ -19,9 +18,9 @@ import type { Refusal } from '../events';
 import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, madeUpKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
-import { nickName } from '../names';
+import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
-import { announceStopped, forgetHiddenPast, kindOfBot, ownedBy, removeStrayBots } from '../owners';
+import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../owners';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
@@ -192,12 +191,6 @@ function botRow({ state, person }: Asking, { key, nick: name, inviter, rooms, de
     online: state.isOnline(key),
     lastUse: token?.lastUse ?? 0,
   };
-}
-
-/** The rooms of a row, as `#lobby, #ops, 3 other rooms`. */
-export function formatRooms({ rooms, moreRooms }: BotRow, separator = ', '): string {
-  const all = [...rooms.map((room) => `#${room}`), ...(moreRooms > 0 ? [counted(moreRooms, 'other room')] : [])];
-  return all.join(separator) || 'no room';
 }
 
 function formatUse({ hasToken, online, lastUse }: BotRow, dateOf: DateOf): string {

@@ -1,6 +1,6 @@
 /** What the session reports, and which part of the model takes it. Pure. */
 
-import { asksForConfirmation } from '../../chat/events';
+import { asksForConfirmation } from '../../chat/commands';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, ComponentProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { asksForConfirmation } from '../../chat/events';
+import { asksForConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
 import { useScene } from './asking';
 import { useFirstFocus, What } from './layout';

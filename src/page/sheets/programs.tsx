@@ -1,6 +1,6 @@
 /** The person's webhooks and bots; for operators of the cluster, all. */
 
-import { formatRooms } from '../../chat/features/bots';
+import { formatRooms } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { useRows, useScene } from './asking';
 import { Button, Field, Form } from './controls';
