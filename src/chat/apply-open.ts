@@ -2,7 +2,7 @@
 
 import type { AccessRules } from './access';
 import type { Application } from './apply';
-import { isExempt, payerOf, sessionsInPool, treeHasTooMuch } from './budgets';
+import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
 import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
 import type { Refusal } from './events';
@@ -177,12 +177,13 @@ function refuseSession(application: Application, open: Open, person: Person | un
   }
   if (!isFull(state, key)) {
     const usedBy = (account: PersonKey) => state.sessionsOf(account).length;
-    const message = treeHasTooMuch(application, key, 'sessions', {
+    return refuseTreeShare(application, key, {
+      name: 'sessions',
+      code: 'too-many-sessions',
       capacity: limits.sessions,
       used: sessions.size,
       usedBy,
     });
-    return message === undefined ? undefined : { code: 'too-many-sessions', message };
   }
   if (longestOffline(state, key)) return undefined;
   const who =

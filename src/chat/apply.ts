@@ -32,7 +32,7 @@ import { applyRescue } from './features/people';
 import { applyPiece } from './features/uploads';
 import type { StoredFile } from './files';
 import { endRescueLinks, forgetOverdue, GUEST_MS } from './forgetting';
-import { refuseHostAdmin } from './host-admin';
+import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN, NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
 import { AUDIT_ROOM, isConversation } from './names';
@@ -455,9 +455,8 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, isEnd ? undefined : NOBODY);
     if (isEnd) application.end(session);
-  } else if (session.person === HOST_ADMIN && refuseHostAdmin(command.type)) {
-    for (let left = countOf(command) - repeated; left > 0; left -= 1)
-      addOutcome(1, position, refuseHostAdmin(command.type));
+  } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
+    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);
   } else if (command.type === 'lines') {
     const { type, room, texts, kind, tags, target } = command;
     // Copying field by field is much faster than spreading.

@@ -4,13 +4,14 @@
  * - A bot or webhook uses the budget of its owner, unless an admin has given it its own. Whose budget it is, is its **payer**.
  * - A member and everybody whom they invited, directly or through others, form an **invitation tree**. Each person in it has a
  *   budget, but together they leave room for the rest of the cluster. An admin and a removed person belong to no tree, so each of
- *   their invitees is the root of one.
+ *   their invitees is the root of one. So are those whom somebody invited while they were an admin.
  *
  * The tables of the state record which account has each entry. Usage is summed up when it is needed, so it follows a bot to
- * its new owner, and a removal releases it.
+ * its new owner. Only a claim to a lock stays with the payer that it had when it was made.
  */
 
 import type { Application } from './apply';
+import type { Refusal, RefusalCode } from './events';
 import type { PersonKey } from './ids';
 import { isBot, type Person } from './people';
 import type { Session } from './sessions';
@@ -18,6 +19,11 @@ import type { ChatState } from './state';
 
 /** Whatever the others in a person's tree use, the person may use this fraction of what is free. It is below 1 / `invitedPerPerson`. */
 export const GUARANTEED_SHARE = 1 / 128;
+
+/** The bots of one budget together may have as many room memberships and read markers as so many people. */
+export const BOTS_FACTOR = 4;
+/** How far up an invitation tree is followed. New trees are less deep; an import may have longer chains, or circles. */
+const MAX_DEPTH = 32;
 
 /** How much of a table one account uses, in the table's own unit. */
 export type UsedBy = (account: PersonKey) => number;
@@ -40,15 +46,21 @@ export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey
   return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.ownBudgets.has(bot))];
 }
 
+/** The same without the payer. */
+export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonKey[] {
+  return accountsOf(state, key).slice(1);
+}
+
 /**
  * The sessions that count together with this account's: a person's own, or those of all bots of a budget. The owner is counted
  * apart, so that their bots cannot lock them out.
  */
 export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
   if (state.isLegacy || payerOf(state, key) === key) return state.sessionsOf(key);
-  const [, ...bots] = accountsOf(state, key);
   // Sorted, so that a restored state has the same order.
-  return bots.sort().flatMap((bot) => state.sessionsOf(bot));
+  return botsInBudget(state, key)
+    .toSorted()
+    .flatMap((bot) => state.sessionsOf(bot));
 }
 
 export function totalOf(accounts: readonly PersonKey[], usedBy: UsedBy): number {
@@ -56,19 +68,25 @@ export function totalOf(accounts: readonly PersonKey[], usedBy: UsedBy): number 
 }
 
 /** A person, their inviter, and so on up to the root of their invitation tree. */
-export function pathToRoot({ people }: ChatState, key: PersonKey): readonly PersonKey[] {
+export function pathToRoot(state: ChatState, key: PersonKey): readonly PersonKey[] {
   const path = [key];
-  for (let person = people.get(key); person && isInTree(person); ) {
-    person = people.get(person.inviter);
-    // An import may have people who invited each other.
-    if (!person || !isInTree(person) || path.includes(person.key)) break;
+  for (let person = state.people.get(key); person && path.length < MAX_DEPTH && isBranch(state, person); ) {
+    person = state.people.get(person.inviter);
+    if (person?.role !== 'member' || person.state === 'removed') break;
     path.push(person.key);
   }
   return path;
 }
 
-/** A person and everybody whom they invited, directly or through others, in any order. @param isFollowed false leaves out a whole branch */
-export function treeOf(state: ChatState, root: PersonKey, isFollowed = isInTree): readonly PersonKey[] {
+/**
+ * A person and everybody whom they invited, directly or through others, in any order.
+ * @param isFollowed false leaves out a whole branch. By default those that belong to another tree are left out
+ */
+export function treeOf(
+  state: ChatState,
+  root: PersonKey,
+  isFollowed = (invitee: Person) => isBranch(state, invitee),
+): readonly PersonKey[] {
   const tree = new Set([root]);
   for (const key of tree) {
     for (const invitee of state.inviteesOf(key)) if (isFollowed(state.people.get(invitee) as Person)) tree.add(invitee);
@@ -76,8 +94,9 @@ export function treeOf(state: ChatState, root: PersonKey, isFollowed = isInTree)
   return [...tree];
 }
 
-function isInTree({ role, state }: Person): boolean {
-  return role === 'member' && state !== 'removed';
+/** Whether somebody counts against the tree of their inviter. */
+function isBranch({ ownBudgets }: ChatState, { key, role, state }: Person): boolean {
+  return role === 'member' && state !== 'removed' && !ownBudgets.has(key);
 }
 
 /** How many more people somebody may invite. Each invitee may use half of what their inviter has left, so no branch can take all. */
@@ -92,6 +111,10 @@ export function invitationsLeft(state: ChatState, key: PersonKey): number {
 
 /** A table of the cluster that all people share. */
 export interface SharedTable {
+  /** Completes `… use too much of the cluster's …`. */
+  readonly name: string;
+  /** Of a refusal. */
+  readonly code: RefusalCode;
   readonly capacity: number;
   /** By all accounts together, including what is only reserved. */
   readonly used: number;
@@ -99,18 +122,15 @@ export interface SharedTable {
 }
 
 /**
- * Says why an account cannot have more of a table because of its invitation tree: a tree may hold only as much as it leaves free.
+ * Refuses an account more of a table if its invitation tree would then hold more than it leaves free.
  * The limits of one person and of the table itself are not checked here.
- * @param what completes `… use too much of the cluster's …`
- * @returns the message of the refusal; undefined: the account can have more
  */
-export function treeHasTooMuch(
+export function refuseTreeShare(
   { state, work }: Application,
   key: PersonKey,
-  what: string,
-  { capacity, used, usedBy }: SharedTable,
+  { name, code, capacity, used, usedBy }: SharedTable,
   needed = 1,
-): string | undefined {
+): Refusal | undefined {
   const free = capacity - used;
   if (state.isLegacy || used + needed <= free || isExempt(state, key)) return undefined;
   const payer = payerOf(state, key);
@@ -121,5 +141,8 @@ export function treeHasTooMuch(
   work.chargeScan(key, accounts.length - 1);
   const ofTree = totalOf(accounts, usedBy);
   if (ofTree === own || ofTree + needed <= free) return undefined;
-  return `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${what}; ask an admin`;
+  return {
+    code,
+    message: `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${name}; ask an admin`,
+  };
 }

@@ -1,7 +1,7 @@
 /** What many commands check first: whether somebody is in a room, may enter or found it, and may post there. */
 
 import type { Application } from './apply';
-import { accountsOf, isExempt, payerOf, totalOf, treeHasTooMuch } from './budgets';
+import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { Refusal } from './events';
 import type { Asking } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
@@ -16,8 +16,6 @@ import { mayRead } from './visibility';
 const MAX_RECENT_POSTS = 10_000;
 /** How many operators a refusal names, at most. */
 const MAX_NAMED = 4;
-/** The bots of one budget may together be in as many rooms as so many people. */
-const BOT_MEMBERSHIP_FACTOR = 4;
 
 /** The room with this name, if the person is in it. For a hook, any name means its room. */
 export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
@@ -95,11 +93,15 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   }
   // Anybody can be many guests, so all of them together get only half. Operators can always reach people.
   const most = founder.role === 'guest' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  const message =
-    roomsByKey.size < most || state.isOperator(founder.key)
-      ? treeHasTooMuch(application, founder.key, 'rooms', { capacity: limits.rooms, used: roomsByKey.size, usedBy })
-      : `the cluster is full: it has ${most} rooms and conversations; ${raise}`;
-  return message === undefined ? undefined : { code: 'too-many-rooms', message };
+  if (roomsByKey.size >= most && !state.isOperator(founder.key))
+    return { code: 'too-many-rooms', message: `the cluster is full: it has ${most} rooms and conversations; ${raise}` };
+  return refuseTreeShare(application, founder.key, {
+    name: 'rooms',
+    code: 'too-many-rooms',
+    capacity: limits.rooms,
+    used: roomsByKey.size,
+    usedBy,
+  });
 }
 
 /** How a refusal calls the accounts that share a budget with the one that is refused. */
@@ -111,8 +113,8 @@ export function budgetName(state: ChatState, key: PersonKey): string {
 
 /** Refuses a bot one more room if the bots of its budget are in too many together. @param key of the bot, or of the owner of a new one */
 export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal | undefined {
-  const max = BOT_MEMBERSHIP_FACTOR * state.limits.roomsPerPerson;
-  const memberships = totalOf(accountsOf(state, key).slice(1), (bot) => state.people.get(bot)?.rooms.size ?? 0);
+  const max = BOTS_FACTOR * state.limits.roomsPerPerson;
+  const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
   if (memberships < max || isExempt(state, key)) return undefined;
   const whose = `the bots and webhooks of ${state.nickOf(payerOf(state, key))}`;
   return {

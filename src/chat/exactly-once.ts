@@ -5,7 +5,7 @@
 import { addCount } from '../lib/multimap';
 import { count, countFrom, listOf, type Of, optional, record, type Schema, textLike, typed } from '../lib/schema';
 import type { Application, Request } from './apply';
-import { accountsOf, payerOf, totalOf, treeHasTooMuch } from './budgets';
+import { accountsOf, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { CommandOf, PlainCommand } from './commands';
 import type { Refusal } from './events';
 import type { Result } from './feature';
@@ -73,11 +73,16 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
 /** A key that cannot be remembered for its whole time is refused, and its command is not carried out. */
 function refuseKey(application: Application, key: PersonKey): Result {
   const { size, countOf } = application.state.usedKeys;
-  const message =
-    size < MAX_USED_KEYS
-      ? treeHasTooMuch(application, key, 'idempotency keys', { capacity: MAX_USED_KEYS, used: size, usedBy: countOf })
-      : `the cluster remembers ${MAX_USED_KEYS} idempotency keys, the most allowed; try again later, or without a key`;
-  return message === undefined ? undefined : { code: 'too-many-keys', message };
+  const table = {
+    name: 'idempotency keys',
+    code: 'too-many-keys',
+    capacity: MAX_USED_KEYS,
+    used: size,
+    usedBy: countOf,
+  } as const;
+  if (size < MAX_USED_KEYS) return refuseTreeShare(application, key, table);
+  const message = `the cluster remembers ${MAX_USED_KEYS} idempotency keys, the most allowed; try again later, or without a key`;
+  return { code: table.code, message };
 }
 
 /** Anybody can be many guests, and their keys would stay long after they are forgotten. */

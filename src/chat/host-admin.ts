@@ -14,7 +14,7 @@ import type { ChatState } from './state';
 export const HOST_TOKEN_MS = 15 * 60_000;
 
 /** Any other command could put the host admin into a room or a list. */
-const COMMANDS: ReadonlySet<string> = new Set([
+export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'invite-person',
   'uninvite',
   'role',
@@ -29,16 +29,11 @@ const COMMANDS: ReadonlySet<string> = new Set([
   'set-bot-budget',
   'close',
 ]);
-const NOT_A_MEMBER: Refusal = {
+export const NOT_A_MEMBER: Refusal = {
   code: 'not-allowed',
   message: 'the key of a server only manages accounts; to chat, get a link with synod invite NICK',
 };
 const EXPIRED: Refusal = { code: 'device-removed', message: 'this command has waited too long; run it again' };
-
-/** Says why the host admin may not run this type of command; undefined: it may. */
-export function refuseHostAdmin(type: string): Refusal | undefined {
-  return COMMANDS.has(type) ? undefined : NOT_A_MEMBER;
-}
 
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {

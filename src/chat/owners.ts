@@ -32,7 +32,7 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
 }
 
 /**
- * A bot without a token stays in its rooms, so that an admin can take it over. Its owner must not replay what happened there
+ * A bot without a token stays in its rooms, so that an admin can renew it. Its owner must not replay what happened there
  * meanwhile. So when it gets a token again, it forgets its past in all rooms that its owner cannot read.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
@@ -81,7 +81,8 @@ export function announceStopped(
     const sentences = stopped
       .slice(0, MAX_ANNOUNCED_BOTS)
       .map((bot) => `The ${kindOfBot(bot)} ${bot.nick} has stopped working: ${why(bot)}.`);
-    if (stopped.length > sentences.length) sentences.push(`So have ${stopped.length - sentences.length} more.`);
+    if (stopped.length > sentences.length)
+      sentences.push(`${stopped.length - sentences.length} more have stopped, too.`);
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;
     application.addEvent(state.editRoom(room), withoutCommand(by.nick, by.number), notice);
   }

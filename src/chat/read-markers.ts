@@ -13,8 +13,8 @@ export type ReadMarker = Of<typeof ReadMarker>;
 
 /** The most markers of one person. Beyond that, the one changed least recently is dropped. */
 export const MAX_MARKERS_OF_ONE = 256;
-/** The most markers of all people. Beyond that, the person who read least recently loses one. */
-export const MAX_MARKERS = 200_000;
+/** The most markers of all people by the rules of 0.2.0. */
+export const LEGACY_MAX_MARKERS = 200_000;
 
 export class ReadMarkers {
   /**
@@ -46,16 +46,15 @@ export class ReadMarkers {
    * Moves a marker forward.
    * @returns false if the person had read that far already; then nothing changes
    */
-  advance(key: PersonKey, { room, index }: ReadMarker): boolean {
+  advance(key: PersonKey, { room, index }: ReadMarker, max = MAX_MARKERS_OF_ONE): boolean {
     const known = this.of(key);
     const before = known.find((marker) => marker.room === room)?.index ?? 0;
     if (index <= before) return false;
     const others = known.filter((marker) => marker.room !== room);
-    const markers = [...others, { room, index }].slice(-MAX_MARKERS_OF_ONE);
+    const markers = [...others, { room, index }].slice(-max);
     this.byKey.delete(key);
     this.byKey.set(key, markers);
     this.count += markers.length - known.length;
-    if (this.count > MAX_MARKERS) this.forgetOne();
     return true;
   }
 
@@ -72,7 +71,9 @@ export class ReadMarkers {
     this.byKey.delete(key);
   }
 
-  private forgetOne(): void {
+  /** By the rules of 0.2.0, a full table takes a marker from whoever has read least recently. */
+  evictAsLegacy(): void {
+    if (this.count <= LEGACY_MAX_MARKERS) return;
     for (const [key, markers] of this.byKey) {
       if (markers.length > 1) this.byKey.set(key, markers.slice(1));
       else this.byKey.delete(key);

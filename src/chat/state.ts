@@ -147,7 +147,7 @@ export class ChatState {
   readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable;
   /** By key, in the order of creation. */
   readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
-  /** The bots and webhooks that do not use their owner's budget. */
+  /** The bots and webhooks that do not use their owner's budget, and the people who are not in their inviter's tree (budgets.ts). */
   readonly ownBudgets: ReadonlySet<PersonKey> = this.ownBudgetTable;
 
   /** How many batches were applied here. */
@@ -305,6 +305,7 @@ export class ChatState {
     this.personTable.delete(key);
     this.numberTable.delete(person.number);
     removeFrom(this.indexByInviter(person), person.inviter, key);
+    this.ownBudgetTable.delete(key);
     this.markers.removeAll(key);
     this.pushes.end(key, () => true);
     this.unlimited = undefined;
@@ -342,10 +343,10 @@ export class ChatState {
     return isBot(person) ? this.botTable : this.inviteeTable;
   }
 
-  setOwnBudget(bot: PersonKey, on: boolean): void {
-    if (on) this.ownBudgetTable.add(bot);
-    else this.ownBudgetTable.delete(bot);
-    this.edited.notes.push(`budget ${bot} ${on}`);
+  setOwnBudget(key: PersonKey, on: boolean): void {
+    if (on) this.ownBudgetTable.add(key);
+    else this.ownBudgetTable.delete(key);
+    this.edited.notes.push(`budget ${key} ${on}`);
   }
 
   /** With their first device, somebody who was invited has joined. */
@@ -427,9 +428,10 @@ export class ChatState {
     if (this.epochs.begin({ id, from })) this.edited.notes.push(`epoch ${id} ${from}`);
   }
 
-  /** Moves a read marker forward, never back. */
-  advanceMarker(key: PersonKey, marker: ReadMarker): void {
-    if (!this.markers.advance(key, marker)) return;
+  /** Moves a read marker forward, never back. @param max how many markers the person may keep */
+  advanceMarker(key: PersonKey, marker: ReadMarker, max?: number): void {
+    if (!this.markers.advance(key, marker, max)) return;
+    if (this.isLegacy) this.markers.evictAsLegacy();
     this.edited.notes.push(`${key} read ${marker.room} ${marker.index}`);
     this.pushes.touch(key);
   }

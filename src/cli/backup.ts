@@ -126,7 +126,7 @@ function lockAdvice(lastNumber: number): readonly string[] {
   return [
     'if programs use locks, then before you start the cluster:',
     '  stop every program that holds a lock, or wait until its lease is over (30 s by default, at most an hour):',
-    '    a holder stops by itself only when it reaches the restored cluster, and the next one may begin before that',
+    '    a holder that cannot reach the restored cluster runs until its lease is over, and the next one may begin before that',
     `  fencing numbers go on above ${lastNumber}, and above the servers' clocks in milliseconds (here ${nowMs})`,
     ...(isAhead ? ['    WARNING: they are ahead of this clock, so the clock does not keep them from going back'] : []),
     '    if a clock was ever ahead or is behind now, a higher number may have been given out since the backup;',

@@ -80,7 +80,7 @@ export function takeOver(nick: string, flags: BotFlags): Promise<void> {
     print(
       flags.json
         ? JSON.stringify({ nick, owner: session.nick })
-        : `${nick} is yours now, and works with its present URL or token`,
+        : `${nick} is yours now, with the same URL or token. Whoever knows that can still use it; renew replaces it`,
     );
   });
 }

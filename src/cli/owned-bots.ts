@@ -14,6 +14,12 @@ const CHOICES: Readonly<Record<BotsChoice, (owner: string) => string>> = {
   remove: () => 'it stops working, and its rooms are told',
 };
 
+const DONE: Readonly<Record<BotsChoice, string>> = {
+  'take-over': 'is yours now, and goes on working',
+  rotate: 'is yours now',
+  remove: 'is removed',
+};
+
 /** What was done with one of them. `secret`: its new URL or token. */
 export interface HandledBot {
   readonly nick: string;
@@ -31,8 +37,11 @@ export async function handleBotsOf(
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // If the query is refused, so is the command that follows, and that says why.
+  // Others than admins may list their own bots. Their command will be refused, so it must not change these first.
+  if ((await inTime(session.query('account', owner))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
+  if (rows.length > 0 && fold(owner) === fold(session.nick))
+    throw new ExitError(EXIT.failure, 'you own webhooks or bots; ask another admin to do this, and to take them over');
   const labels = rows.map((row) => `the ${kindOfBot(row)} ${row.name} in ${formatRooms(row)}`);
   if (rows.length > 0 && !chosen) {
     const owns = `${owner} owns ${labels.join('; ')}`;
@@ -43,8 +52,6 @@ export async function handleBotsOf(
   }
   const choices: BotsChoice[] = [];
   for (const label of labels) choices.push(chosen ?? (await askChoice(label)));
-  if (fold(owner) === fold(session.nick) && choices.some((choice) => choice !== 'remove'))
-    throw new ExitError(EXIT.failure, 'they are yours, so another admin has to take them over; nothing was changed');
   const handled: HandledBot[] = [];
   for (const [at, { name: nick, role }] of rows.entries()) {
     const choice = choices[at] as BotsChoice;
@@ -54,9 +61,7 @@ export async function handleBotsOf(
       secret = token ?? link;
     } else await done(session.post({ type: choice === 'remove' ? 'remove-bot' : 'take-over-bot', nick }));
     // Told at once, so that a new secret is not lost if a later step fails.
-    tell(
-      `${labels[at]} ${secret ? `is yours now, with ${secret}` : choice === 'remove' ? 'is removed' : 'is yours now, and goes on working'}`,
-    );
+    tell(`${labels[at]} ${DONE[choice]}${secret ? `. New ${role === 'hook' ? 'URL' : 'token'}: ${secret}` : ''}`);
     handled.push({ nick, choice, secret });
   }
   return handled;

@@ -1,8 +1,7 @@
 /** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves or is erased. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Command } from '../chat/commands';
-import { asksForConfirmation } from '../chat/commands';
+import { asksForConfirmation, type Command } from '../chat/commands';
 import { PEOPLE_ROWS } from '../chat/limits';
 import type { RowOf } from '../chat/queries';
 import type { AnswerEvent } from '../client/session/events';
@@ -148,9 +147,7 @@ async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<voi
   if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
   const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
   printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
-  tell(
-    `any webhooks and bots of ${nick} have stopped; synod hook list shows them, and synod hook take-over restores one`,
-  );
+  tell(`any webhooks and bots of ${nick} have stopped; synod hook take-over and synod bot renew restore them`);
 }
 
 function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: OwnSession) => Promise<void>) {

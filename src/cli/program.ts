@@ -173,7 +173,7 @@ function botCommands(program: Command): void {
     );
     add(
       'take-over <nick>',
-      `for admins: become its owner and keep its ${secret}, even one that ended with its owner`,
+      `for admins: become its owner and keep its ${secret}${kind === 'hook' ? ', even one that ended with its owner' : ''}`,
     ).action(async (nick, flags) => (await load()).takeOver(nick, flags));
     add('budget <nick>', "for admins: give it rates and quotas of its own, or let it share its owner's")
       .addArgument(new Argument('<budget>').choices(['own', 'owner']))

@@ -195,7 +195,7 @@ export class NewChat {
     }
     // A link hands over whoever is invited. A bot gets a new token instead.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
-    if (record.ownBudget && isBot(person)) state.setOwnBudget(key, true);
+    if (record.ownBudget) state.setOwnBudget(key, true);
     if (record.removed) this.remove(person);
     this.people.set(entry, key);
   }

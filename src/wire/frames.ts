@@ -32,7 +32,7 @@ import { MAX_FAN_OUT } from './limits';
 
 /** The newest version of the protocol that this program speaks. Servers use it among themselves once the log switches it on. */
 export const PROTOCOL_VERSION = 18;
-/** The oldest one. Routing frames and the messages of clients have not changed since, so they carry this number. */
+/** The oldest one. Routing frames and the messages of clients have only been added to since, so they carry this number. */
 export const OLDEST_VERSION = 17;
 export const SPOKEN_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 

@@ -1,12 +1,14 @@
 /** A member gains nothing by making bots, and little by inviting themselves. A removal frees what they have taken. */
+
 import { idOfSecret } from '../../src/chat/attachments';
-import { invitationsLeft } from '../../src/chat/budgets';
+import { BOTS_FACTOR, invitationsLeft } from '../../src/chat/budgets';
 import type { Command } from '../../src/chat/commands';
 import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS } from '../../src/chat/exactly-once';
 import { MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
 import { LEAST_BYTES } from '../../src/chat/files';
 import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
+import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE } from '../../src/chat/read-markers';
 import { brokenPromises } from './promises';
 import { ALICE, audited, code, id, restored, say, told, verdicts, World } from './world';
 
@@ -169,6 +171,41 @@ describe('a bot', () => {
     ]);
   });
 
+  test('shares a number of read markers with the other bots of its owner, and nobody else loses one to a full table', () => {
+    const team = new Team();
+    const { state } = team.world;
+    for (const nick of ['robot', 'other']) team.addBot('mal', nick);
+    team.does('alice', say('lobby', 'hello'));
+    const has = (nick: string, count: number) => {
+      for (let at = 0; at < count; at += 1)
+        state.markers.advance(team.person(nick).key, { room: `${at}`, index: 1 }, count);
+    };
+    has('calm', 1);
+    has('robot', 1);
+    has('other', BOTS_FACTOR * MAX_MARKERS_OF_ONE);
+    for (let at = 0; at < LEGACY_MAX_MARKERS; at += 1) state.markers.advance(`${at}`, { room: 'lobby', index: 1 });
+    for (const nick of ['robot', 'mal']) team.does(nick, { type: 'read', room: 'lobby', index: 1 });
+    expect(['calm', 'robot'].map((nick) => state.markers.of(team.person(nick).key).map(({ room }) => room))).toEqual([
+      ['0'],
+      ['lobby'],
+    ]);
+  });
+
+  test('with a budget of its own still loses its locks when all of its owner are released', () => {
+    const team = new Team();
+    team.addBot('mal', 'robot');
+    team.does('alice', { type: 'set-bot-budget', nick: 'robot', own: true });
+    team.does('robot', lock('staging'));
+    expect(team.tries('alice', { type: 'unlock', name: '*', claim: '', nick: 'mal' })).toBe('ok');
+  });
+
+  test('whose token has ended with its owner cannot be taken over, as that owner knows the token', () => {
+    const team = new Team();
+    team.addBot('mal', 'robot');
+    team.does('alice', remove('mal'));
+    expect(team.tries('alice', { type: 'take-over-bot', nick: 'robot' })).toBe('no-such-device');
+  });
+
   test('that is removed makes room for another, but not without end', () => {
     const team = new Team({ invitedPerPerson: 1 });
     const results = ['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => {
@@ -250,6 +287,16 @@ describe('an invitation tree', () => {
     expect(['one', 'two'].map((nick) => team.invite('mal', nick))).toEqual(['ok', 'too-many-people']);
   });
 
+  test('does not form out of the invitees of an admin who steps down', () => {
+    const team = new Team({ invitedPerPerson: 2 });
+    team.does('alice', { type: 'role', who: 'calm', role: 'operator' }, { type: 'role', who: 'alice', role: 'member' });
+    expect([team.invite('mal', 'one'), team.invite('mal', 'two'), team.invite('alice', 'three')]).toEqual([
+      'ok',
+      'ok',
+      'ok',
+    ]);
+  });
+
   test('is removed as a whole after a confirmation, except for admins and their invitees', () => {
     const team = new Team(FILES);
     for (const [inviter, nick] of [
@@ -323,7 +370,8 @@ describe('a webhook', () => {
       { type: 'add-hook', nick: 'pager', room: '', renew: true, code: code('new') },
     ],
     ['alice muted mal', { type: 'mute', who: 'mal', on: true, text: '' }],
-    ['alice muted mal', { type: 'silence', room: 'lobby', who: 'mal', on: true }],
+    ['alice has changed who may post here', { type: 'silence', room: 'lobby', who: 'mal', on: true }],
+    ['alice has changed who may post here', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true }],
   ])('that stops says so in its room: %s', (why, command) => {
     expect(noticesOf(withPager().does('alice', command))).toEqual([
       expect.stringContaining(`The webhook pager has stopped working: ${why}`),

@@ -1,7 +1,7 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
 import { type Command, toGroupCommands } from '../../src/chat/commands';
-import { MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/read-markers';
+import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/read-markers';
 import { conversationKey } from '../../src/chat/rooms';
 import { ChatState } from '../../src/chat/state';
 import { SchemaError } from '../../src/lib/schema';
@@ -138,8 +138,11 @@ describe('bounds', () => {
     expect(markers.size).toBe(MAX_MARKERS_OF_ONE);
   });
 
-  test('beyond the limit for all, the person who read least recently loses a marker', () => {
-    const all = Array.from({ length: MAX_MARKERS - 1 }, (_, at) => [`${at}`, [{ room: 'r', index: 1 }]] as const);
+  test('by the rules of 0.2.0, beyond the limit for all, the person who read least recently loses a marker', () => {
+    const all = Array.from(
+      { length: LEGACY_MAX_MARKERS - 1 },
+      (_, at) => [`${at}`, [{ room: 'r', index: 1 }]] as const,
+    );
     const markers = new ReadMarkers([
       [
         'first',
@@ -150,10 +153,12 @@ describe('bounds', () => {
       ],
       ...all.slice(1),
     ]);
-    expect(markers.size).toBe(MAX_MARKERS);
+    expect(markers.size).toBe(LEGACY_MAX_MARKERS);
     markers.advance('new', { room: 'r', index: 1 });
+    markers.evictAsLegacy();
     expect(markers.of('first')).toEqual([{ room: 'b', index: 1 }]);
     markers.advance('new', { room: 's', index: 1 });
-    expect([markers.of('first'), markers.size]).toEqual([[], MAX_MARKERS]);
+    markers.evictAsLegacy();
+    expect([markers.of('first'), markers.size]).toEqual([[], LEGACY_MAX_MARKERS]);
   });
 });

@@ -3,7 +3,7 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';
-import { type Payer, PEOPLE_OF_TREE, TreeRate } from '../../src/server/clients/tree-rate';
+import { type Payer, TREE_RATE_FACTOR, TreeRate } from '../../src/server/clients/tree-rate';
 import { code } from '../chat/world';
 import { personKey } from '../people';
 import { ServerHarness, say } from './harness';
@@ -103,7 +103,7 @@ test('a bot with a budget of its own has the full rate of a session', () => {
 
 test('invitees together have the rates of their tree', () => {
   const crowd = new Crowd('invitees');
-  expect(crowd.inPeople(crowd.race(crowd.greedy))).toEqual([PEOPLE_OF_TREE, PEOPLE_OF_TREE]);
+  expect(crowd.inPeople(crowd.race(crowd.greedy))).toEqual([TREE_RATE_FACTOR, TREE_RATE_FACTOR]);
 });
 
 test('while a tree is in debt, each of its people has a small rate that the others cannot take', () => {

@@ -51,7 +51,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
     const refusal =
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(own, role, nick) : refuseNew(request, own, nick)) ??
-      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseRoom(owner, name)) : undefined) ??
+      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
       // An import keeps the keys of people, and counts rounds anew.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
@@ -87,17 +87,20 @@ function secretOf({ role }: Person): string {
   return role === 'hook' ? 'URL' : 'token';
 }
 
-/** An admin becomes its owner, and its URL or token stays the same. One that ended with its owner's devices works again. */
+/**
+ * An admin becomes its owner, and its URL or token stays the same. A webhook's URL that ended with its owner's devices works again.
+ * A bot's token does not: its former owner could read with it what was said since.
+ */
 const takeOver = operatorCommand('take-over-bot', { nick: text }, ({ application, state, person }, { nick }): Done => {
   const found = findBot(state, nick);
   if (!('key' in found)) return found;
   const bot = state.editPerson(found.key);
   if (bot.devices.length === 0) {
-    const key = bot.revoked.at(-1);
+    const key = bot.role === 'hook' ? bot.revoked.at(-1) : undefined;
     if (key === undefined)
       return {
         code: 'no-such-device',
-        message: `${bot.nick} has never had a ${secretOf(bot)} here; /${bot.role} renew gives it one`,
+        message: `${bot.nick} has no ${secretOf(bot)} that could be kept; /${bot.role} renew ${bot.nick} gives it a new one`,
       };
     state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
   }
@@ -147,7 +150,7 @@ function refuseRenewal(own: Person | undefined, role: string, nick: string): Ref
   return own?.state === 'active' ? undefined : notYours(role, nick);
 }
 
-function refuseRoom({ key }: Person, name: string): Refusal {
+function refuseMissingRoom({ key }: Person, name: string): Refusal {
   if (key !== HOST_ADMIN) return notInRoom(name);
   return { code: 'bad-room', message: `${noSuchRoom(name)}; a member has to /join it first` };
 }
@@ -244,7 +247,7 @@ const owned = query(
     },
     words: (rows, name, dateOf) =>
       listed(
-        `webhooks and bots of ${name || 'yours'}`,
+        name === '' ? 'your webhooks and bots' : `webhooks and bots of ${name}`,
         rows.map(
           (row) =>
             `${row.name}: ${kindOfBot(row)} in ${formatRooms(row)}, ${formatUse(row, dateOf)}${row.ownBudget ? ', own budget' : ''}`,

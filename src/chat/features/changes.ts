@@ -2,7 +2,7 @@
 
 import { count, text } from '../../lib/schema';
 import type { Request } from '../apply';
-import { accountsOf, totalOf, treeHasTooMuch } from '../budgets';
+import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import { lineIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
 import type { CheckedLine } from '../commands';
 import type { Refusal } from '../events';
@@ -61,11 +61,17 @@ const deleteLine = command('delete', { room: text, index: count }, (request, { r
 function hasRoomToDelete({ application, state, person }: Request): boolean {
   const { unerased, people } = state;
   const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
-  const table = { capacity: MAX_UNERASED, used: unerased.lineCount, usedBy };
+  const table = {
+    name: 'deletions',
+    code: 'list-full',
+    capacity: MAX_UNERASED,
+    used: unerased.lineCount,
+    usedBy,
+  } as const;
   return (
     table.used < table.capacity &&
     totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE &&
-    !treeHasTooMuch(application, person.key, 'deletions', table)
+    !refuseTreeShare(application, person.key, table)
   );
 }
 

@@ -6,7 +6,7 @@
 import { firstOf } from '../../lib/first-of';
 import { count, text } from '../../lib/schema';
 import type { Request } from '../apply';
-import { invitationsLeft, pathToRoot, treeHasTooMuch } from '../budgets';
+import { invitationsLeft, pathToRoot, refuseTreeShare } from '../budgets';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
 import type { Refusal } from '../events';
 import { command, feature, internal, listed, query, type Result } from '../feature';
@@ -118,22 +118,28 @@ function refuseAgain(
   return { code: 'nick-in-use', message: `${nick} belongs to somebody else${advice}` };
 }
 
-/** Refuses a member one more invitee or bot. Those who were removed do not count. Operators can always add one. */
+/** Refuses a member one more invitee or bot. Those who were removed or have a budget of their own do not count. Operators can always add one. */
 export function refuseOneMore({ application, state, person: { key } }: Request): Refusal | undefined {
   if (state.isOperator(key)) return undefined;
   if (state.isUnlimited(key)) return refuseNewPerson(state, false);
   const { people, limits } = state;
   const most = limits.invitedPerPerson;
   const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
-    (one) => state.isLegacy || people.get(one)?.state !== 'removed',
+    (one) => state.isLegacy || (people.get(one)?.state !== 'removed' && !state.ownBudgets.has(one)),
   );
   if (counted.length >= most) {
     const why =
       most === 0 ? 'only operators may invite people' : `you have invited ${most} people and bots, the most allowed`;
     return tooManyPeople(`${why}; ask an operator`);
   }
-  const table = { capacity: limits.people, used: people.size, usedBy: () => 1 };
-  return refuseNewPerson(state, false) ?? tooManyPeople(treeHasTooMuch(application, key, 'accounts', table));
+  const table = {
+    name: 'accounts',
+    code: 'too-many-people',
+    capacity: limits.people,
+    used: people.size,
+    usedBy: () => 1,
+  } as const;
+  return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, table);
 }
 
 /** Refuses a member a bot with a new name. */
@@ -150,11 +156,12 @@ function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
   if (state.isLegacy || state.isOperator(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
     return undefined;
   const root = pathToRoot(state, key).at(-1) ?? key;
-  const who =
-    root === key ? 'you and the people whom you invited' : `${state.nickOf(root)} and the people whom they invited`;
-  return tooManyPeople(`${who} have no invitations left for you to use; ask an admin to invite this person`);
+  const others = root === key ? 'the people whom you invited' : `${state.nickOf(root)} and their invitees`;
+  return tooManyPeople(
+    `you have no invitations left, as you share them with ${others}; ask an admin to invite this person`,
+  );
 }
 
-function tooManyPeople(message: string | undefined): Refusal | undefined {
-  return message === undefined ? undefined : { code: 'too-many-people', message };
+function tooManyPeople(message: string): Refusal {
+  return { code: 'too-many-people', message };
 }

@@ -5,7 +5,7 @@
 import { addCount } from '../../lib/multimap';
 import { count, countTo, flag, oneOf, text, withDefault } from '../../lib/schema';
 import type { Application, Request } from '../apply';
-import { payerOf, treeHasTooMuch, type UsedBy } from '../budgets';
+import { payerOf, refuseTreeShare, type UsedBy } from '../budgets';
 import { notInRoom, refuseInRoom, refuseMuted, requireOwner, requireVoice, roomOf } from '../checks';
 import type { Expire } from '../commands';
 import type { Refusal } from '../events';
@@ -124,8 +124,12 @@ function end(request: Request, found: Lock, claim: Claim): Result {
 }
 
 function endAll(request: Request, { key, nick }: Person): Result {
-  const isMeant = (claim: Claim) => (claim.person === key || claim.owner === key) && mayEnd(request, claim);
-  if (revokeAll(request.application, [key], isMeant, request.person.nick) > 0) return undefined;
+  const { application, state, person } = request;
+  const bots = state.isLegacy ? [] : [...state.botsOf(key)].sort();
+  const isTheirs = (claim: Claim) =>
+    claim.person === key || (state.isLegacy ? claim.owner === key : state.botsOf(key).has(claim.person));
+  if (revokeAll(application, [key, ...bots], (claim) => isTheirs(claim) && mayEnd(request, claim), person.nick) > 0)
+    return undefined;
   return { code: 'no-claim', message: `${nick} has no claim that you may end` };
 }
 
@@ -274,19 +278,11 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
   const { locks } = state;
   if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isOperator(key))
     return full(`there are ${MAX_LOCKS} locks, the most allowed; an operator can /unlock some`);
-  const message =
+  const table =
     claims.length === 0
-      ? treeHasTooMuch(application, key, 'locks', {
-          capacity: MAX_LOCKS,
-          used: locks.byName.size,
-          usedBy: (one) => locks.heldBy(one),
-        })
-      : treeHasTooMuch(application, key, `queue for ${name}`, {
-          capacity: MAX_QUEUE,
-          used: claims.length,
-          usedBy: claimsBy(claims),
-        });
-  return message === undefined ? undefined : full(message);
+      ? { name: 'locks', capacity: MAX_LOCKS, used: locks.byName.size, usedBy: (one: PersonKey) => locks.heldBy(one) }
+      : { name: `queue for ${name}`, capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
+  return refuseTreeShare(application, key, { ...table, code: 'list-full' });
 }
 
 function claimsBy(claims: readonly Claim[]): UsedBy {

@@ -27,8 +27,9 @@ import { type Done, operatorCommand, reason } from './moderation';
 
 /** How many rooms and conversations get an event when somebody is erased. */
 const MAX_TOLD_ROOMS = 768;
-/** How many `quit` events the removal of an invitation tree adds at most, and how many nicks its confirmation names. */
+/** How many `quit` events the removal of an invitation tree adds at most. The other members leave their rooms without one. */
 const MAX_QUIT_EVENTS = 4096;
+/** How many nicks a request for confirmation names. */
 const MAX_NAMED = 8;
 
 const NOT_UPGRADED: Refusal = {
@@ -48,13 +49,21 @@ const setRole = operatorCommand(
       refuseNonMember(found) ?? (role === 'operator' ? refusePromotion(state, found) : refuseLast(state, found));
     if (refusal) return refusal;
     // They may have made a link to somebody else's account.
-    if (role === 'member' && found.role === 'operator') endLinksOf(application, found.key);
+    if (role === 'member' && found.role === 'operator') {
+      endLinksOf(application, found.key);
+      detachInvitees(state, found);
+    }
     state.setRights(state.editPerson(found.key), role);
     if (role === 'operator') state.editPerson(found.key).muted = '';
     else removeStrayBots(application, roomsOfAll(ownedBy(state, found.key)));
     return `made ${found.nick} ${role === 'operator' ? 'an operator' : 'a member'}`;
   },
 );
+
+/** To be called when an admin loses the role. Otherwise all whom a founder has invited would become one invitation tree. */
+function detachInvitees(state: ChatState, admin: Person): void {
+  if (!state.isLegacy) for (const key of [...state.inviteesOf(admin.key)].sort()) state.setOwnBudget(key, true);
+}
 
 /** All devices of somebody stop working, and a new one can join with the code, of which this is the hash. Undoes a removal, too. */
 const recover = operatorCommand('recover', { nick: text, code: text }, (request, { nick, code }): Done => {
@@ -81,8 +90,8 @@ const removePerson = operatorCommand('remove-person', { who: text, text: reason 
 });
 
 /**
- * Removes somebody, everybody whom they invited, directly or through others, and all their bots and webhooks. Admins and their
- * invitees stay. It also works if the person was removed before. Without `confirmed` it is refused, and says whom it would remove.
+ * Removes somebody, everybody whom they invited, directly or through others, and all their bots and webhooks. Invitees who are
+ * admins stay, with their own invitees. It also works if the person was removed before. Without `confirmed` it is refused, and says whom it would remove.
  */
 const removeWithInvitees = operatorCommand(
   'remove-with-invitees',
@@ -92,6 +101,8 @@ const removeWithInvitees = operatorCommand(
     const root = findPerson(state, who) ?? unknown(who);
     if (!('key' in root)) return root;
     if (root.key === request.person.key) return { code: 'last-device', message: 'ask another admin to remove you' };
+    const refusal = refuseLast(state, root);
+    if (refusal) return refusal;
     const tree = treeOf(state, root.key, ({ role }) => role !== 'operator').toSorted();
     const present = tree.map((key) => state.people.get(key) as Person).filter((one) => one.state !== 'removed');
     const bots = tree.flatMap((key) => ownedBy(state, key));
@@ -104,11 +115,14 @@ const removeWithInvitees = operatorCommand(
       removeAll(request, [...bots, ...present], text);
       return `removed ${what}`;
     }
-    const named = [...invitees, ...bots.map(({ nick }) => nick)];
-    const list = [...named.slice(0, MAX_NAMED), ...(named.length > MAX_NAMED ? ['…'] : [])].join(', ');
-    return { code: 'needs-confirmation', message: withReason(`this would remove ${what}`, list) };
+    const named = formatNames([...invitees, ...bots.map(({ nick }) => nick)]);
+    return { code: 'needs-confirmation', message: withReason(`this would remove ${what}`, named) };
   },
 );
+
+function formatNames(nicks: readonly string[]): string {
+  return [...nicks.slice(0, MAX_NAMED), ...(nicks.length > MAX_NAMED ? ['…'] : [])].join(', ');
+}
 
 /** Like `remove` for each of them, but with a bounded number of events, and one pass over each room. */
 function removeAll(request: Request, people: readonly Person[], text: string): void {
@@ -158,8 +172,11 @@ function expel(
   state.setConsumers(person, []);
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
+  if (person.role === 'operator') detachInvitees(state, person);
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
-  if (state.ownBudgets.has(person.key)) state.setOwnBudget(person.key, false);
+  if (state.isLegacy || !isBot(person)) return;
+  state.setOwnBudget(person.key, false);
+  state.markers.removeAll(person.key);
 }
 
 /** Frees what these accounts have taken of the cluster's tables: claims to locks, idempotency keys and unfinished uploads. */
@@ -178,7 +195,7 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
 /** To be called before `lockOut` ends the tokens of somebody's bots. @param what completes `its owner, cleo, …` */
 function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
-    `its owner, ${nick}, ${what}. An admin can restore it with /${bot.role} take-over ${bot.nick}`;
+    `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'hook' ? '/hook take-over' : '/bot renew'} ${bot.nick}`;
   announceStopped(application, by, workingBotsOf(application.state, key), why);
 }
 
@@ -198,7 +215,11 @@ const erasePerson = operatorCommand(
     if (key === request.person.key) return { code: 'last-device', message: 'ask another operator to erase you' };
     if (!confirmed) {
       const message = `${nick} has written ${lines}; this would remove ${nick}, and erase all of them for everybody`;
-      return { code: 'deletes-lines', message };
+      const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
+      return {
+        code: 'deletes-lines',
+        message: bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots)}` : message,
+      };
     }
     // Whoever has their lines on a screen is told.
     const rooms = new Set(state.memberships(key).map(({ room }) => room));

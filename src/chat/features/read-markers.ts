@@ -1,9 +1,11 @@
 /** How far a person has read. All their devices share that, and others do not see it. */
 
 import { count, text } from '../../lib/schema';
+import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
 import { noSuchLine, notInRoom, roomOrConversation } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
+import { MAX_MARKERS_OF_ONE } from '../read-markers';
 import type { ChatState } from '../state';
 import { mayRead } from '../visibility';
 
@@ -15,8 +17,16 @@ const read = command('read', { room: text, index: count }, ({ state, person }, {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
   if (index > room.lines) return noSuchLine(room, name, index);
-  state.advanceMarker(person.key, { room: room.key, index });
+  state.advanceMarker(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
+
+/** Once the bots of a budget have too many markers together, a new one replaces the oldest of the same bot. */
+function maxMarkersOf(state: ChatState, key: PersonKey): number {
+  const countOf = (account: PersonKey) => state.markers.of(account).length;
+  const isFull =
+    payerOf(state, key) !== key && totalOf(botsInBudget(state, key), countOf) >= BOTS_FACTOR * MAX_MARKERS_OF_ONE;
+  return isFull ? Math.max(1, countOf(key)) : MAX_MARKERS_OF_ONE;
+}
 
 /** The index of the last line read in each room, in the order in which the rooms were last read. */
 const markers = query(

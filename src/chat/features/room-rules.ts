@@ -20,6 +20,7 @@ import {
   requireKeeper,
   requireOperator,
   requireOwner,
+  requireVoice,
   roomOf,
   roomOfKey,
 } from '../checks';
@@ -29,7 +30,7 @@ import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
-import { announceStopped, isStray, removeStrayBots, workingBotsOf } from '../owners';
+import { announceStopped, isStray, removeStrayBots } from '../owners';
 import { isBot, type Person } from '../people';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
@@ -68,6 +69,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const others = room[list].filter((one) => one !== key);
     if (change.on === others.length < room[list].length) return undefined;
     if (change.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
+    const posting = postingBots(state, room);
     room[list] = change.on ? [...others, key] : others;
     application.addAbout(
       room,
@@ -75,14 +77,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
       { kind: kinds[change.on ? 0 : 1], by: author.nick },
       author.number,
     );
-    if (type === 'silence' && change.on && !state.isOperator(key))
-      announceStopped(
-        application,
-        author,
-        workingBotsOf(state, key),
-        () => `${author.nick} muted ${state.nickOf(key)}, who owns it`,
-        room.key,
-      );
+    announceMuted(request, room, posting);
   });
 }
 
@@ -95,11 +90,25 @@ const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request
   const refusal = refuseRule(state, room, person.key, rule) ?? refuseAutoJoin(state, room, rules);
   if (refusal) return refusal;
   if (room.rules.includes(rule) === on) return undefined;
+  const posting = rule === 'moderated' ? postingBots(state, room) : [];
   state.setRoomRules(room, rules);
   if (rule === 'invite-only') room.invited = [];
   request.emit(room, { kind: on ? 'rule' : 'no-rule', rule });
+  announceMuted(request, room, posting);
   if (rule === 'invite-only') removeStrayBots(application, [room.key]);
 });
+
+/** The bots and webhooks that can post in a room now. */
+function postingBots(state: ChatState, room: Room): readonly Person[] {
+  const members = room.members.map((key) => state.people.get(key) as Person);
+  return members.filter((one) => isBot(one) && one.devices.length > 0 && !requireVoice(state, room, one.key));
+}
+
+/** Tells a room which of the `postingBots` from before a change can no longer post there. */
+function announceMuted({ application, state, author }: Request, room: Room, before: readonly Person[]): void {
+  const muted = before.filter(({ key }) => requireVoice(state, room, key));
+  announceStopped(application, author, muted, () => `${author.nick} has changed who may post here`, room.key);
+}
 
 function refuseRule(state: ChatState, room: Room, key: PersonKey, rule: RoomRule): Result {
   if (rule === 'auto-join') return requireClusterOperator(state, key, 'choose the rooms of new people');

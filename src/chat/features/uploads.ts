@@ -7,7 +7,7 @@ import { formatBytes } from '../../lib/format';
 import { count, countFrom, flag, optional, text, textTo } from '../../lib/schema';
 import type { Application, Request } from '../apply';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
-import { accountsOf, isExempt, totalOf, treeHasTooMuch } from '../budgets';
+import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
 import {
   budgetName,
   notInRoom,
@@ -174,8 +174,12 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
   const refusal =
     over(whose, own, limits.fileQuotaPerPerson, `delete some: /search has:file from:${person.nick}`) ??
     over('the files of this cluster', files.used, limits.fileQuota, 'an operator can raise limits.fileQuota');
-  if (refusal) return refusal;
-  const table = { capacity: limits.fileQuota, used: files.used, usedBy };
-  const message = treeHasTooMuch(application, person.key, 'file storage', table, chargeOf(size));
-  return message === undefined ? undefined : { code: 'over-quota', message };
+  const table = {
+    name: 'file storage',
+    code: 'over-quota',
+    capacity: limits.fileQuota,
+    used: files.used,
+    usedBy,
+  } as const;
+  return refusal ?? refuseTreeShare(application, person.key, table, chargeOf(size));
 }

@@ -52,7 +52,7 @@ function entryOf(name: 'bot' | 'hook', help: string): CommandEntry {
         ? post({ type: 'set-bot-budget', nick, own: more === 'own' })
         : needs(`${name} budget`, 'a NAME, and own or owner');
     }
-    return problem(`/${name} takes add, renew or remove, and a NAME`);
+    return problem(`/${name} takes add, renew, remove, take-over or budget, and a NAME`);
   };
   return { name, usage: '[add|renew|remove NAME]', help, action };
 }

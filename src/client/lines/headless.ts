@@ -5,8 +5,7 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
-import type { Command } from '../../chat/commands';
-import { asksForConfirmation } from '../../chat/commands';
+import { asksForConfirmation, type Command } from '../../chat/commands';
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
 import { EXIT } from '../../lib/exit';

@@ -101,7 +101,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         owner !== model.nick && `owned by ${owner || 'nobody'}`,
       )}
     >
-      {isAdmin && (owner !== model.nick || !hasToken) && (
+      {isAdmin && (hasToken ? owner !== model.nick : kind === 'hook') && (
         <Button
           label="Take over"
           of={nick}

@@ -14,7 +14,7 @@
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { addCount } from '../../lib/multimap';
 import type { RateLimiter } from './rate-limiter';
-import { type Payer, PEOPLE_OF_TREE } from './tree-rate';
+import { type Payer, TREE_RATE_FACTOR } from './tree-rate';
 
 /** The pause before the next attempt doubles at most this often. */
 const MOST_DOUBLINGS = 4;
@@ -256,7 +256,7 @@ export class Pending {
   private fits({ key, root = '' }: Payer, bytes: number): boolean {
     const max = SESSIONS_OF_ONE * this.limits.pendingBytes;
     const [own, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
-    return own + bytes <= max && (own === 0 || ofTree + bytes <= PEOPLE_OF_TREE * max);
+    return own + bytes <= max && (own === 0 || ofTree + bytes <= TREE_RATE_FACTOR * max);
   }
 
   private count({ payer }: PendingSession, bytes: number, slowed: boolean): void {

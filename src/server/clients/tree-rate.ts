@@ -7,7 +7,7 @@ import type { PersonKey } from '../../chat/ids';
 import type { ChatState } from '../../chat/state';
 
 /** A tree may do as much as so many people. So one of them alone never slows the others. */
-export const PEOPLE_OF_TREE = 2;
+export const TREE_RATE_FACTOR = 2;
 /** For how long an unused guaranteed rate adds up, milliseconds. */
 const GUARANTEED_BURST_MS = 10_000;
 
@@ -47,7 +47,7 @@ export class TreeRate {
     const owe = (debts: Map<PersonKey, number>, who: PersonKey, share: number) =>
       debts.set(who, Math.max(debts.get(who) ?? nowMs, nowMs) + (1000 * cost) / (share * this.perSecond));
     if (this.treeWaitMs(root, nowMs) > 0) owe(this.guaranteed, key, GUARANTEED_SHARE);
-    owe(this.trees, root, PEOPLE_OF_TREE);
+    owe(this.trees, root, TREE_RATE_FACTOR);
   }
 
   /** Forgets the debts that are paid. */

@@ -199,7 +199,7 @@ export class Indexer {
 
 /**
  * The last position of the next task. A task carries whole blocks, and if events alternate between many rooms, each block spans
- * many steps. So the task goes on until half of the bytes of its first blocks are done with, and need not be copied again.
+ * many steps. So the task is extended until it completes half of those blocks by size, and few of them are sent twice.
  */
 function endOfStep(blocks: readonly Block[], after: number): number {
   const end = after + STEP_EVENTS;

@@ -114,7 +114,7 @@ export class Caller {
   /** The indexes of its latest lines, by their positions. */
   readonly indexes = new Map<number, number>();
   /** Its latest claims to locks, by name and id: whether the cluster has gone on with another log since the claim was made. */
-  readonly lostClaims = new Map<string, boolean>();
+  readonly isLostByClaim = new Map<string, boolean>();
   private readonly signer: Signer;
   private readonly idle: Alarm;
   private usedMs = 0;
@@ -199,7 +199,7 @@ export class Caller {
     if (event.type === 'message' && event.session === this.session.id)
       remember(this.indexes, event.position, event.index, MOST.waiting);
     if (event.type === 'error' && isOtherLog(event.code))
-      for (const claim of this.lostClaims.keys()) this.lostClaims.set(claim, true);
+      for (const claim of this.isLostByClaim.keys()) this.isLostByClaim.set(claim, true);
     if (event.type === 'ended') {
       const why = this.session.problem;
       this.refusal = OF_TOKEN.includes(why.code) ? BAD_TOKEN : why;

@@ -134,12 +134,19 @@ async function indexOf({ indexes, session }: Caller, { room }: Values, position:
 /** For each token. A person cannot have more claims at once. */
 const REMEMBERED_CLAIMS = 100;
 
+const claimKey = ({ name, claim }: Values) => `${(name as string).toLowerCase()} ${claim}`;
+
+async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<object> {
+  isLostByClaim.delete(claimKey(values));
+  return {};
+}
+
 /** A log that was rolled back to an older copy may still have the claim, though the lock has changed hands since that copy. */
-async function claimOf({ session, lostClaims }: Caller, values: Values, type: string): Promise<object | Problem> {
-  const key = `${(values.name as string).toLowerCase()} ${values.claim}`;
-  if (type === 'renew' && lostClaims.get(key))
+async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object | Problem> {
+  const key = claimKey(values);
+  if (isLostByClaim.get(key))
     return { code: 'no-claim', message: 'the cluster was rolled back, so your claim has ended; stop, and unlock it' };
-  remember(lostClaims, key, false, REMEMBERED_CLAIMS);
+  remember(isLostByClaim, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
   if (!rows) return { code: 'unconfirmed', message: 'the claim is made, but its state is not known; ask again' };
   const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
@@ -168,8 +175,8 @@ const COMMANDS = [
   command(READ, 'say that you have read a room up to a line'),
   ...PUBLIC_COMMANDS.map(({ type }) =>
     type in WITH_CLAIM
-      ? command(formOf(type), WITH_CLAIM[type], CLAIM, (caller, values) => claimOf(caller, values, type))
-      : command(formOf(type)),
+      ? command(formOf(type), WITH_CLAIM[type], CLAIM, claimOf)
+      : command(formOf(type), undefined, {}, type === 'unlock' ? forgetClaim : undefined),
   ),
 ];
 
