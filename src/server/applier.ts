@@ -3,7 +3,7 @@
  * attached here get what concerns them. Rounds come in order, each once, without gaps.
  */
 
-import type { Batch, Entry } from '../chat/commands';
+import { countOfAll, type Entry } from '../chat/commands';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
 import { lastPositionOf } from '../chat/events';
 import { levelRows } from '../chat/features/attention';
@@ -11,9 +11,10 @@ import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
 import { isPostedLine } from '../chat/kinds';
 import { hasDevice } from '../chat/people';
+import { COMMAND_BYTES } from '../chat/work';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
-import { decodeBatch } from '../wire/batch';
+import { type DecodedBatch, decodeBatch } from '../wire/batch';
 import type { ServerMessage, WireRun } from '../wire/client';
 import { PROTOCOL_VERSION } from '../wire/frames';
 import type { Bad } from '../wire/msgpack';
@@ -68,7 +69,7 @@ export class Applier {
   }
 
   /** @param batch undefined: a no-op */
-  private apply(round: number, batch: Batch | Bad | undefined): Applied | undefined {
+  private apply(round: number, batch: DecodedBatch | Bad | undefined): Applied | undefined {
     invariant(round === this.applied, `round ${round} committed, ${this.applied} is the next to apply`);
     this.applied = round + 1;
     if (!batch) return undefined;
@@ -98,7 +99,7 @@ export class Applier {
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.tellLevels(person);
-    this.pay(result);
+    this.pay(batch, result);
     for (const session of result.stale) this.parts.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
@@ -116,12 +117,23 @@ export class Applier {
       });
   }
 
-  /** People pay for the fan-out of their commands. What was deferred is proposed again once they have. */
-  private pay({ work, deferred }: Applied): void {
-    const { chat, rateLimiter, pending, options } = this.parts;
-    for (const [person, bytes] of work.fanOut)
-      rateLimiter.charge(payerFor(chat, person), bytes, options.clock.monotonicMs());
+  /**
+   * People pay for the fan-out of their commands, and for the commands that they sent to other servers. So their rate holds for the
+   * whole cluster. What was deferred is proposed again once they have paid.
+   */
+  private pay({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
+    const { chat, clients, rateLimiter, pending, options } = this.parts;
     for (const session of deferred) pending.defer(session);
+    // A server without clients may be catching up, and must not charge now for what is long past.
+    if (clients.size === 0) return;
+    const nowMs = options.clock.monotonicMs();
+    for (const [at, entry] of entries.entries()) {
+      const group = entry.type === 'checked' ? entry.group : entry;
+      if (group.type !== 'group' || (chat.sessions.get(group.session)?.server ?? options.id) === options.id) continue;
+      const payer = rateLimiter.payerOf(group.session);
+      if (payer) rateLimiter.charge(payer, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
+    }
+    for (const [person, bytes] of work.fanOut) rateLimiter.charge(payerFor(chat, person), bytes, nowMs);
   }
 
   private onOpened(opened: Opened): void {

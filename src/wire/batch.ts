@@ -16,6 +16,8 @@ const MEMBERS_KIND = Entry.members.findIndex(({ type }) => type === 'members');
 
 /** A decoded batch. Every server skips the same entries: those that cannot be decoded. */
 export interface DecodedBatch extends Batch {
+  /** The bytes of each entry. */
+  readonly sizes: readonly number[];
   readonly passedOver: number;
 }
 
@@ -70,6 +72,7 @@ export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boo
   const [time, steady] = [times.getFloat64(0), times.getFloat64(TIMES_BYTES / 2)];
   if (!isCount(time) || !isCount(steady)) return { bad: 'time is not a whole number of milliseconds' };
   const entries: Entry[] = [];
+  const sizes: number[] = [];
   let passedOver = 0;
   let at = TIMES_BYTES;
   while (at < bytes.length) {
@@ -80,7 +83,10 @@ export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boo
     if (isWanted && !isWanted(start)) continue;
     const entry = decodeEntry(bytes.subarray(start, end));
     if ('bad' in entry) passedOver += 1;
-    else entries.push(entry);
+    else {
+      entries.push(entry);
+      sizes.push(end - start);
+    }
   }
-  return { time, steady, entries, passedOver };
+  return { time, steady, entries, sizes, passedOver };
 }

@@ -1,7 +1,9 @@
 /**
  * Puts the pieces of files into the log (ADR 39). Pieces yield to talk: this server has only one of them on its way at a time, and
- * the others wait in line. A piece that gets lost is simply not confirmed, and its client sends it again.
+ * the others wait in line. While people post, an invitation tree or a person without one gets two of the largest files through at
+ * full speed, and then `SUSTAINED_BYTES_PER_SEC`. A piece that gets lost is simply not confirmed, and its client sends it again.
  */
+import { isExempt } from '../../chat/budgets';
 import { NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
 import { lengthOfPiece } from '../../chat/files';
 import { formatBytes } from '../../lib/format';
@@ -9,6 +11,7 @@ import { encodeEntry } from '../../wire/batch';
 import type { ClientRequest, ServerMessage } from '../../wire/client';
 import type { ServerParts } from '../parts';
 import { type AttachedClient, address } from './attached';
+import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './tree-rate';
 
 type PieceRequest = Extract<ClientRequest, { readonly type: 'piece' }>;
 
@@ -16,6 +19,7 @@ interface Waiting {
   readonly client: AttachedClient;
   readonly request: PieceRequest;
   readonly entry: Uint8Array;
+  readonly payer: Payer;
   readonly untilMs: number;
   readonly done: (bytes: number) => void;
 }
@@ -24,13 +28,22 @@ interface Waiting {
 const COST = 4;
 /** How long it counts what another server has told of its disk, milliseconds. */
 const TOLD_MS = 10_000;
+/** Every server writes each byte of a file twice, and a full-speed upload that never ends would slow everybody's posts. */
+const SUSTAINED_BYTES_PER_SEC = 1024 * 1024;
+/** For how long after a post uploads count against that rate, milliseconds. */
+const TALK_MS = 1000;
 
 export class Uploads {
-  /** The first one is proposed. */
+  private proposed: Waiting | undefined;
   private waiting: readonly Waiting[] = [];
+  private readonly rate: TreeRate;
+  /** How many posts the log had when that number last changed, and when that was. */
+  private talk = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly parts: ServerParts) {
+    this.rate = new TreeRate(SUSTAINED_BYTES_PER_SEC / TREE_RATE_FACTOR, parts.options.limits.chat.fileBytes);
+  }
 
   /** What is free on the disk of a server, this one or another; undefined: it does not know. */
   freeOn(server: number): number | undefined {
@@ -53,28 +66,56 @@ export class Uploads {
     }
     const entry = encodeEntry({ type: 'piece', file: file.id, number: file.number, index, bytes });
     const untilMs = this.nowMs() + this.parts.options.limits.server.retryMs;
-    this.waiting = [...this.waiting, { client, request, entry, untilMs, done }];
-    if (this.waiting.length === 1) this.propose();
+    const { chat } = this.parts;
+    const { key, root = key } = payerFor(chat, client.person);
+    const payer = { key, root: isExempt(chat, client.person) ? undefined : root };
+    this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, done }];
+    this.proposeNext();
   }
 
-  /** Confirms the pieces that the log has now, and gives up those that have waited too long. */
+  /** Confirms the pieces that the log has now, gives up those that have waited too long, and proposes the next one. */
   settle(): void {
-    for (let [first] = this.waiting; first; [first] = this.waiting) {
-      const { client, request, untilMs, done } = first;
-      const isOver = (this.fileOf(client, request)?.pieces ?? request.index) >= request.index;
-      if (!isOver && this.nowMs() < untilMs) return;
-      if (isOver && this.parts.clients.get(client.attachment) === client)
-        this.parts.send({ type: 'toClients', to: [address(client)], message: this.answerTo(client, request) });
-      this.waiting = this.waiting.slice(1);
-      this.propose();
-      done(COST * request.bytes.length);
+    const { posts } = this.parts.counters;
+    if (posts !== this.talk.posts) this.talk = { posts, atMs: this.nowMs() };
+    const { proposed } = this;
+    if (proposed && (this.isStored(proposed) || this.nowMs() >= proposed.untilMs)) {
+      this.proposed = undefined;
+      this.finish(proposed);
     }
+    for (let [first] = this.waiting; first && this.nowMs() >= first.untilMs; [first] = this.waiting) {
+      this.waiting = this.waiting.slice(1);
+      this.finish(first);
+    }
+    this.proposeNext();
   }
 
   /** Also to be called when there is a new leader. */
   propose(): void {
-    const [first] = this.waiting;
-    if (first && !this.parts.isFarBehind()) this.parts.propose([first.entry]);
+    if (this.proposed && !this.parts.isFarBehind()) this.parts.propose([this.proposed.entry]);
+  }
+
+  private proposeNext(): void {
+    if (this.proposed || this.waiting.length === 0) return;
+    const nowMs = this.nowMs();
+    const next = this.waiting.find(({ payer }) => this.rate.waitMs(payer, nowMs) === 0);
+    if (!next) return;
+    this.rate.tidy(nowMs);
+    if (nowMs - this.talk.atMs < TALK_MS) this.rate.charge(next.payer, next.request.bytes.length, nowMs);
+    this.waiting = this.waiting.filter((one) => one !== next);
+    this.proposed = next;
+    this.propose();
+  }
+
+  /** Also true if the upload has ended. */
+  private isStored({ client, request }: Waiting): boolean {
+    return (this.fileOf(client, request)?.pieces ?? request.index) >= request.index;
+  }
+
+  private finish(piece: Waiting): void {
+    const { client, request, done } = piece;
+    if (this.isStored(piece) && this.parts.clients.get(client.attachment) === client)
+      this.parts.send({ type: 'toClients', to: [address(client)], message: this.answerTo(client, request) });
+    done(COST * request.bytes.length);
   }
 
   private fileOf({ person }: AttachedClient, { file }: PieceRequest) {
