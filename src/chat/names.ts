@@ -106,7 +106,9 @@ export function fold(name: string): string {
   if (ASCII.test(name)) return name.toLowerCase();
   if (!isComparable(name)) return name;
   const composed = compose(name);
-  const folded = compose([...composed].map(foldCharacter).join(''));
+  // Scripts without case, such as Chinese, skip the slow pass over each character.
+  const isCaseless = composed === composed.toUpperCase() && composed === composed.toLowerCase();
+  const folded = compose(isCaseless ? composed : [...composed].map(foldCharacter).join(''));
   return folded === name ? name : fold(folded);
 }
 
