@@ -5,6 +5,7 @@
 
 import { pushTo } from '../lib/multimap';
 import type { Application, Author } from './apply';
+import { requireVoice } from './checks';
 import { type PersonKey, withoutCommand } from './ids';
 import type { Happening } from './kinds';
 import { kindOfBot } from './names';
@@ -64,19 +65,21 @@ export function roomsOfAll(people: readonly Person[]): readonly string[] {
  * Posts one notice in each room of these bots and webhooks, which says that they have stopped working. Otherwise a room would take
  * missing alerts for good news.
  * @param why completes `The webhook pager has stopped working: …`
- * @param only the key of the one room in which they have stopped; by default all
+ * @param roomsOf the keys of the rooms to tell about one of them; by default all that it is in
  */
 export function announceStopped(
   application: Application,
   by: Author,
   bots: readonly Person[],
   why: (bot: Person) => string,
-  only?: string,
+  roomsOf = allRoomsOf,
 ): void {
   const { state } = application;
   if (state.isLegacy) return;
   const byRoom = new Map<string, Person[]>();
-  for (const bot of bots) for (const room of bot.rooms.keys()) if (room === (only ?? room)) pushTo(byRoom, room, bot);
+  // Webhooks come first, because a missing alert matters most, and the number of notices is limited.
+  for (const bot of bots.toSorted((a, b) => Number(b.role === 'hook') - Number(a.role === 'hook')))
+    for (const room of roomsOf(bot)) pushTo(byRoom, room, bot);
   for (const [room, stopped] of [...byRoom].slice(0, MAX_ANNOUNCED_ROOMS)) {
     const sentences = stopped
       .slice(0, MAX_ANNOUNCED_BOTS)
@@ -86,6 +89,29 @@ export function announceStopped(
     const notice = { kind: 'notice', text: sentences.join('\n') } as const;
     application.addEvent(state.editRoom(room), withoutCommand(by.nick, by.number), notice);
   }
+}
+
+/**
+ * To be called before a change of who may post. Those of the accounts that are not working bots or webhooks are ignored.
+ * @returns a function to call after the change: it announces each one in the rooms where it could post before, and no longer can
+ */
+export function watchForMuting(
+  application: Application,
+  accounts: Iterable<PersonKey>,
+  roomsOf = allRoomsOf,
+): (by: Author, why: string) => void {
+  const { state } = application;
+  const canPost = (bot: Person, room: string) => !requireVoice(state, state.roomsByKey.get(room) as Room, bot.key);
+  const bots = Array.from(accounts, (key) => state.people.get(key) as Person).filter(
+    (one) => isBot(one) && one.devices.length > 0,
+  );
+  const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
+  const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];
+  return (by, why) => announceStopped(application, by, bots, () => why, mutedIn);
+}
+
+function allRoomsOf({ rooms }: Person): readonly string[] {
+  return [...rooms.keys()];
 }
 
 function removeBots(

@@ -206,6 +206,27 @@ describe('a bot', () => {
     expect(team.tries('alice', { type: 'take-over-bot', nick: 'robot' })).toBe('no-such-device');
   });
 
+  test('that an admin has taken over stops using their quota when it is removed', () => {
+    const team = new Team({ foundedPerPerson: 2 });
+    team.addBot('mal', 'robot');
+    team.does('robot', direct('calm'), direct('mal'));
+    team.does('alice', { type: 'take-over-bot', nick: 'robot' });
+    expect(team.tries('alice', found('first'))).toBe('too-many-rooms');
+    team.does('alice', { type: 'remove-bot', nick: 'robot' });
+    expect(team.tries('alice', found('second'))).toBe('ok');
+  });
+
+  test('with a budget of its own keeps its usage apart when it is removed, until its owner adds it again', () => {
+    const team = new Team({ foundedPerPerson: 2 });
+    team.addBot('mal', 'robot');
+    team.does('alice', { type: 'set-bot-budget', nick: 'robot', own: true });
+    team.does('robot', direct('calm'), direct('alice'));
+    team.does('mal', { type: 'remove-bot', nick: 'robot' });
+    expect(team.tries('mal', found('first'))).toBe('ok');
+    team.does('mal', { type: 'add-bot', nick: 'robot', room: '', renew: false, code: code('again') });
+    expect(team.tries('mal', found('second'))).toBe('too-many-rooms');
+  });
+
   test('that is removed makes room for another, but not without end', () => {
     const team = new Team({ invitedPerPerson: 1 });
     const results = ['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => {
@@ -378,6 +399,23 @@ describe('a webhook', () => {
     ]);
   });
 
+  test('that could post in a moderated room only because its owner was an admin says that it has stopped', () => {
+    const team = withPager();
+    team.does('alice', { type: 'role', who: 'mal', role: 'operator' });
+    team.does('alice', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true });
+    expect(noticesOf(team.does('alice', { type: 'role', who: 'mal', role: 'member' }))).toEqual([
+      expect.stringContaining('The webhook pager has stopped working: its owner, mal, is no longer an admin'),
+    ]);
+  });
+
+  test('that is removed with its owner is announced only where somebody is left to read it', () => {
+    const team = withPager();
+    team.does('mal', found('own'), { type: 'add-hook', nick: 'lonely', room: 'own', renew: false, code: code('own') });
+    expect(told(team.does('alice', removeTree('mal'))).filter((one) => one.startsWith('notice'))).toEqual([
+      expect.stringContaining('notice lobby'),
+    ]);
+  });
+
   test('that an admin has taken over goes on when its former owner is removed', () => {
     const team = withPager();
     expect(['calm', 'alice'].map((nick) => team.tries(nick, takeOver))).toEqual(['not-operator', 'ok']);
@@ -394,4 +432,10 @@ describe('a webhook', () => {
     ]);
     expect(brokenPromises(team.world.state)).toEqual([]);
   });
+});
+
+test('whoever makes a room moderated pays for the search for muted webhooks among its members', () => {
+  const team = new Team();
+  const { work } = team.does('alice', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true });
+  expect([...work.fanOut.keys()]).toEqual([team.person('alice').key]);
 });

@@ -295,6 +295,21 @@ test('after two weeks away people are who they were, and a stolen device is stil
   await back.end();
 });
 
+test('a removal does nothing until the admin has chosen what becomes of the webhooks; with invitees it asks first', async () => {
+  const cleo = await newcomer('cleo');
+  await does(cleo, '/hook add watchdog');
+  await cluster.client('nephew', await linkFor('nephew', cleo), ...device('nephew')).joined('lobby');
+  const asked = await attempt('people', 'remove', 'cleo');
+  expect([asked.status, asked.stderr]).toEqual([2, expect.stringMatching(/the webhook watchdog in #lobby.*--bots/)]);
+  expect(await rowsOf('people', 'recover', 'cleo', '--bots', 'take-over')).toMatchObject([{ nick: 'cleo' }]);
+  const tree = await attempt('people', 'remove', 'cleo', '--with-invitees');
+  expect([tree.status, tree.stderr]).toEqual([2, expect.stringMatching(/cleo with 1 invitee, 0 bots.*nephew.*--yes/)]);
+  await run('people', 'remove', 'cleo', '--with-invitees', '--yes');
+  expect(await rowsOf('people', 'show', 'nephew')).toMatchObject([{ state: 'removed' }]);
+  expect(await rowsOf('hook', 'list')).toMatchObject([{ name: 'watchdog', owner: 'ann', hasToken: true }]);
+  await run('hook', 'remove', 'watchdog');
+});
+
 test('erasing somebody asks first, and then leaves nothing that they wrote', async () => {
   const erna = await newcomer('erna');
   await says(erna, 'my home address');

@@ -132,7 +132,30 @@ testPage(
     await press(olga, 'Room settings');
     await confirm(olga, 'Delete', /deletes #launch with/);
     await isClosed(olga);
+
+    // Before a removal, the admin sees the person's webhooks, and keeps one working.
+    const cleo = cluster.client('cleo', await invite('cleo'));
+    await cleo.joined();
+    const { link: pager } = await cleo.command('/hook add pager');
+    await cleo.command('/bot add backups');
     await openSettings(olga, 'People');
+    await press(olga, /^cleo/);
+    await press(olga, 'Remove');
+    await says(olga, 'backups');
+    await inspect(olga, 'removal');
+    await confirm(olga, 'Take over: pager', /stays the same/);
+    await olga.getByRole('button', { name: 'Take over: pager' }).waitFor({ state: 'detached' });
+    await submit(olga, /^Reason/, 'has left');
+    await says(olga, 'Let them back in');
+    expect(
+      (
+        await fetch(`http://127.0.0.1:${ports.web}/hooks/${String(pager).split('/').at(-1)}`, {
+          method: 'POST',
+          body: 'up',
+        })
+      ).ok,
+    ).toBe(true);
+    await press(olga, 'Back');
     await press(olga, /^bob/);
     await confirm(olga, 'Erase', /would remove bob/);
     await sees(bob, /olga has removed you/, 'main');

@@ -4,8 +4,9 @@ import type { Command } from '../../src/chat/commands';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';
 import { type Payer, TREE_RATE_FACTOR, TreeRate } from '../../src/server/clients/tree-rate';
+import { encodeEntry } from '../../src/wire/batch';
 import { code } from '../chat/world';
-import { personKey } from '../people';
+import { NOTHING_SEEN, personKey, sessionId } from '../people';
 import { ServerHarness, say } from './harness';
 
 const [ADMIN, MAL, HONEST] = [1, 2, 3];
@@ -113,6 +114,19 @@ test('while a tree is in debt, each of its people has a small rate that the othe
   expect([rate.waitMs(greedy, 0), rate.waitMs(honest, 0)]).toEqual([90_000, 0]);
   rate.charge(honest, 11, 0);
   expect([rate.waitMs(honest, 0), rate.waitMs({ key: 'stranger' }, 0)]).toEqual([1000, 0]);
+});
+
+test('what somebody sends to another server counts against their rate here', () => {
+  const server = new ServerHarness({ postsPerSecond: 1, postBurst: 10 });
+  server.enter(MAL, MAL, 'mal');
+  const elsewhere = { session: sessionId(9), key: personKey(MAL), server: 2, attachment: 'elsewhere', resume: false };
+  const open = { ...elsewhere, ...NOTHING_SEEN, device: '', code: '', nick: '', named: false, guest: false };
+  server.propose(encodeEntry({ type: 'open', ...open }));
+  server.pass(20);
+  server.forward(9, 1, new Array(SESSIONS_AT_FULL_RATE * 10).fill(say('there')));
+  server.pass(20);
+  server.submit(MAL, MAL, 2, [say('here')]);
+  expect(server.toldTo(MAL, 'slowed')).toHaveLength(1);
 });
 
 test('a new command is not proposed while the log is at the version before', () => {

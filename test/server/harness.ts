@@ -47,9 +47,10 @@ export class ServerHarness {
     access = OPEN_TO_ALL,
     balancers = ['the balancer'],
     speaks = PROTOCOL_VERSION,
+    chat = LIMITS.chat,
   ) {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
-    const limits = { paxos: LIMITS.paxos, chat: LIMITS.chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
+    const limits = { paxos: LIMITS.paxos, chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };
     const options = {
       id: 1,
       cluster: 'test',

@@ -4,8 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { treeOf } from '../../src/chat/budgets';
 import { type Batch, countOf } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
+import type { PersonKey } from '../../src/chat/ids';
 import { LINES } from '../../src/chat/kinds';
 import { ChatState } from '../../src/chat/state';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
@@ -98,6 +100,8 @@ export class Checks {
   private readonly lines = new Map<number, string>();
   /** What tells the messages apart: their texts. Only the greedy member says the same again, so there it is the command. */
   private readonly posts: string[] = [];
+  /** The numbers of the greedy member and of all accounts that it has made. */
+  private readonly greedy = new Set<number>();
   private readonly rooms = new Map<string, KeptLine[]>();
   private readonly files: KeptFiles;
   private readonly seen = new Map<ServerCore, Seen>();
@@ -541,11 +545,12 @@ export class Checks {
       }
       this.made += this.repeats.check(outcomes);
       const nameOf = postNames(advances);
+      for (const number of accountsFrom(this.reference, GREEDY_KEY)) this.greedy.add(number);
       for (const { kind, room, position, index, target, text, session, seq, author, nick } of eventsOf(
         runs.filter(({ kind }) => kind !== 'piece'),
       )) {
-        const isGreedy = author === this.reference.people.get(GREEDY_KEY)?.number;
-        if (kind === 'message') this.posts.push(isGreedy ? nameOf(session, seq) : text);
+        // Greedy accounts repeat their texts, so their posts are told apart by their commands.
+        if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
         if (kind === 'message') this.lines.set(position, text);
         if (LINES.has(kind)) this.linesIn(room).push({ position, index, text });
         if (kind === 'delete') {
@@ -731,4 +736,10 @@ function postNames(advances: ReadonlyMap<string, number>): (session: string, seq
     made.set(command, before + 1);
     return `${command}, post ${1 + (before % (advances.get(command) ?? 1))}`;
   };
+}
+
+/** The numbers of a person, of all whom they invited, directly or through others, and of the bots of all these. */
+function accountsFrom(state: ChatState, key: PersonKey): readonly number[] {
+  const keys = treeOf(state, key, () => true).flatMap((one) => [one, ...state.botsOf(one)]);
+  return keys.flatMap((one) => state.people.get(one)?.number ?? []);
 }

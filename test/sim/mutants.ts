@@ -30,7 +30,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('rooms-without-a-share', {
     path: 'src/chat/checks.ts',
-    from: 'state.foundedBy(shareOf(founder, key)) >= limits.foundedPerPerson',
+    from: 'totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson',
     to: 'false',
   }),
   mutant('accepted-not-durable', {
@@ -391,8 +391,8 @@ export const mutants: readonly Mutant[] = [
     to: 'void [id, refusal];',
   }),
   mutant('anybody-reads-a-private-room', {
-    path: 'src/chat/state.ts',
-    from: "return reader !== undefined && reader.role !== 'hook' && reader.rooms.has(room);",
+    path: 'src/chat/visibility.ts',
+    from: "return !found.rules.includes('invite-only') || reader?.rooms.has(room) === true;",
     to: 'return true;',
   }),
   // These were real, until the simulator found them.

@@ -127,7 +127,9 @@ describe('batches', () => {
   test('come back as they were', () => {
     fc.assert(
       fc.property(batches, (batch) => {
-        expect(decodeBatch(encodeBatch(batch, batch.entries.map(encodeEntry)))).toEqual({ ...batch, passedOver: 0 });
+        const encoded = batch.entries.map(encodeEntry);
+        const sizes = encoded.map(({ length }) => length);
+        expect(decodeBatch(encodeBatch(batch, encoded))).toEqual({ ...batch, sizes, passedOver: 0 });
       }),
       { numRuns: 300 },
     );
@@ -152,7 +154,8 @@ describe('batches', () => {
     for (let place = 0; place <= good.length; place += 1) {
       const commands = good.map(encodeEntry);
       commands.splice(place, 0, ...bad.map((bytes) => Buffer.from(bytes)));
-      expect(decodeBatch(encodeBatch(AT, commands))).toEqual({ ...AT, entries: good, passedOver: bad.length });
+      const sizes = good.map((entry) => encodeEntry(entry).length);
+      expect(decodeBatch(encodeBatch(AT, commands))).toEqual({ ...AT, entries: good, sizes, passedOver: bad.length });
     }
   });
 

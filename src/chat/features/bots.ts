@@ -55,6 +55,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
       // An import keeps the keys of people, and counts rounds anew.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
+    if (own?.state === 'removed' && !state.isLegacy) state.setOwnBudget(key, false);
     const bot = own
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });

@@ -15,7 +15,15 @@ import { HOST_ADMIN, madeUpKey, NO_SESSION, type PersonKey, withoutCommand } fro
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
-import { announceStopped, ownedBy, removeMembers, removeStrayBots, roomsOfAll, workingBotsOf } from '../owners';
+import {
+  announceStopped,
+  ownedBy,
+  removeMembers,
+  removeStrayBots,
+  roomsOfAll,
+  watchForMuting,
+  workingBotsOf,
+} from '../owners';
 import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
@@ -53,9 +61,15 @@ const setRole = operatorCommand(
       endLinksOf(application, found.key);
       detachInvitees(state, found);
     }
+    const bots = ownedBy(state, found.key);
+    const announceMuted = watchForMuting(
+      application,
+      bots.map(({ key }) => key),
+    );
     state.setRights(state.editPerson(found.key), role);
+    announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
     if (role === 'operator') state.editPerson(found.key).muted = '';
-    else removeStrayBots(application, roomsOfAll(ownedBy(state, found.key)));
+    else removeStrayBots(application, roomsOfAll(bots));
     return `made ${found.nick} ${role === 'operator' ? 'an operator' : 'a member'}`;
   },
 );
@@ -128,20 +142,30 @@ function formatNames(nicks: readonly string[]): string {
 function removeAll(request: Request, people: readonly Person[], text: string): void {
   const { application, state, author } = request;
   const working = people.filter((one) => isBot(one) && one.devices.length > 0);
-  announceStopped(application, author, working, () => `${author.nick} removed it together with its owner`);
   const formerRooms = new Map(people.map((one) => [one.key, formerRoomsOf(state, one)]));
+  const rooms = roomsOfAll(people);
+  const inhabited = new Set(
+    rooms.filter((key) => state.roomsByKey.get(key)?.members.some((one) => !formerRooms.has(one))),
+  );
+  announceStopped(
+    application,
+    author,
+    working,
+    () => `${author.nick} removed it together with its owner`,
+    (bot) => [...bot.rooms.keys()].filter((key) => inhabited.has(key)),
+  );
   const quit = { kind: 'quit', text: `was removed by ${author.nick}` } as const;
   removeMembers(
     application,
-    roomsOfAll(people),
+    rooms,
     ({ key }) => formerRooms.has(key),
     () => quit,
     MAX_QUIT_EVENTS,
   );
   release(request, new Set(formerRooms.keys()));
-  for (const [key, rooms] of formerRooms) {
+  for (const [key, former] of formerRooms) {
     // Somebody with an unused invitation is forgotten together with their inviter.
-    if (state.people.has(key)) expel(request, state.editPerson(key), text, rooms);
+    if (state.people.has(key)) expel(request, state.editPerson(key), text, former);
   }
 }
 
@@ -175,7 +199,8 @@ function expel(
   if (person.role === 'operator') detachInvitees(state, person);
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
   if (state.isLegacy || !isBot(person)) return;
-  state.setOwnBudget(person.key, false);
+  // The files and rooms that it leaves behind must not burden an admin who took it over in order to remove it.
+  if (state.isOperator(person.inviter)) state.setOwnBudget(person.key, true);
   state.markers.removeAll(person.key);
 }
 

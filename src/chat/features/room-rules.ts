@@ -20,7 +20,6 @@ import {
   requireKeeper,
   requireOperator,
   requireOwner,
-  requireVoice,
   roomOf,
   roomOfKey,
 } from '../checks';
@@ -30,7 +29,7 @@ import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
-import { announceStopped, isStray, removeStrayBots } from '../owners';
+import { isStray, removeStrayBots, watchForMuting } from '../owners';
 import { isBot, type Person } from '../people';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
@@ -41,6 +40,8 @@ import { PERSON_ROW, personRow, personWords } from './membership';
 const MAX_LISTED = 64;
 /** How many invitations into an invite-only room can be open at a time. */
 const MAX_INVITED = 500;
+/** Finding out whether a bot may post takes as long as looking at so many entries of a table. */
+const VOICE_CHECK_ENTRIES = 8;
 const on = withDefault(flag, true);
 /** The nick of the operator who did it. */
 export const BY = { by: text };
@@ -69,7 +70,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const others = room[list].filter((one) => one !== key);
     if (change.on === others.length < room[list].length) return undefined;
     if (change.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
-    const posting = postingBots(state, room);
+    const announceMuted = watchRoom(request, room, [key, ...[...state.botsOf(key)].sort()]);
     room[list] = change.on ? [...others, key] : others;
     application.addAbout(
       room,
@@ -77,7 +78,7 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
       { kind: kinds[change.on ? 0 : 1], by: author.nick },
       author.number,
     );
-    announceMuted(request, room, posting);
+    announceMuted();
   });
 }
 
@@ -90,24 +91,24 @@ const setRule = command('set-rule', { room: text, rule: RoomRule, on }, (request
   const refusal = refuseRule(state, room, person.key, rule) ?? refuseAutoJoin(state, room, rules);
   if (refusal) return refusal;
   if (room.rules.includes(rule) === on) return undefined;
-  const posting = rule === 'moderated' ? postingBots(state, room) : [];
+  const announceMuted = watchRoom(request, room, rule === 'moderated' && on ? room.members : []);
   state.setRoomRules(room, rules);
   if (rule === 'invite-only') room.invited = [];
   request.emit(room, { kind: on ? 'rule' : 'no-rule', rule });
-  announceMuted(request, room, posting);
+  announceMuted();
   if (rule === 'invite-only') removeStrayBots(application, [room.key]);
 });
 
-/** The bots and webhooks that can post in a room now. */
-function postingBots(state: ChatState, room: Room): readonly Person[] {
-  const members = room.members.map((key) => state.people.get(key) as Person);
-  return members.filter((one) => isBot(one) && one.devices.length > 0 && !requireVoice(state, room, one.key));
-}
-
-/** Tells a room which of the `postingBots` from before a change can no longer post there. */
-function announceMuted({ application, state, author }: Request, room: Room, before: readonly Person[]): void {
-  const muted = before.filter(({ key }) => requireVoice(state, room, key));
-  announceStopped(application, author, muted, () => `${author.nick} has changed who may post here`, room.key);
+/** `watchForMuting` for one room. The sender's rate pays for the number of accounts. */
+function watchRoom(
+  { application, state, person, author }: Request,
+  room: Room,
+  accounts: readonly PersonKey[],
+): () => void {
+  if (state.isLegacy) return () => {};
+  application.work.chargeScan(person.key, VOICE_CHECK_ENTRIES * (accounts.length - 1));
+  const announce = watchForMuting(application, accounts, ({ rooms }) => (rooms.has(room.key) ? [room.key] : []));
+  return () => announce(author, `${author.nick} has changed who may post here`);
 }
 
 function refuseRule(state: ChatState, room: Room, key: PersonKey, rule: RoomRule): Result {

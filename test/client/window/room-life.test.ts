@@ -32,6 +32,16 @@ test('/delete-room deletes lines only when it is entered again, after the warnin
   expect(confirms()).toMatchObject([{ command: { type: 'delete-room', room: 'lobby', confirmed: true } }]);
 });
 
+test.each([
+  ['/people remove bob', { command: { type: 'remove-person' } }],
+  ['/people recover bob', { invitation: { type: 'recover' } }],
+])('%s first lists the webhooks and bots that would stop, and runs when it is entered again', (typed, effect) => {
+  const story = wide();
+  expect(story.enter(typed).effects()).toMatchObject([{ question: { what: 'owned-bots', name: 'bob' } }]);
+  expect(shown(story)).toContain('enter it again to confirm');
+  expect(story.enter(typed).effects()).toMatchObject([effect]);
+});
+
 test('a deleted room closes with a sentence, and its draft is kept', () => {
   const story = wide().hear(message({ room: 'dev' }));
   story.press('M-2').type('a draft');

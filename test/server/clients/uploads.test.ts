@@ -6,8 +6,8 @@ const PIECE = LIMITS.chat.filePieceBytes;
 const CONTENT = Buffer.from(Array.from({ length: 2 * PIECE + 10 }, (_, at) => at % 251));
 const secretOf = (who: number) => String(who).repeat(32);
 
-function uploading(people: readonly number[]): ServerHarness {
-  const server = new ServerHarness();
+function uploading(people: readonly number[], chat = LIMITS.chat): ServerHarness {
+  const server = new ServerHarness({}, undefined, undefined, undefined, undefined, chat);
   for (const who of people) {
     server.enter(who, who, `nick${who}`);
     server.submit(who, who, 2, [
@@ -74,4 +74,36 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
     { message: 'the disk of server 1 is nearly full, with 256 MB left; tell whoever runs it' },
   ]);
   expect(server.acked(1, 1).at(-1)).toMatchObject({ firstSeq: 3 });
+});
+
+test('while people post, uploads that go on and on are slowed, and those of somebody else are not', () => {
+  const pieces = 40;
+  const server = uploading([1, 2], { ...LIMITS.chat, fileBytes: pieces * PIECE });
+  const bytes = new Uint8Array(PIECE);
+  const secrets = [...'abcdef'].map((letter) => letter.repeat(32));
+  server.submit(
+    1,
+    1,
+    3,
+    secrets.map((secret) => ({ type: 'upload', secret, room: '', bytes: pieces * PIECE, previewBytes: 0 })),
+  );
+  const stored = (who: number) => server.toldTo(who, 'stored').length;
+  let [sent, posts] = [0, 0];
+  /** @returns how many pieces were stored in that time */
+  const sendFor = (ms: number, isTalking: boolean) => {
+    const before = stored(1);
+    for (let passed = 0; passed < ms; passed += 20) {
+      if (isTalking && passed % 500 === 0) server.submit(2, 2, 3 + posts++, [say('hello')]);
+      const file = idOfSecret(secrets[Math.floor(sent / pieces)] as string);
+      if (sent === stored(1)) server.request(1, { type: 'piece', id: 1, file, index: 1 + (sent++ % pieces), bytes });
+      server.pass(20);
+      server.effects.length = 0;
+    }
+    return stored(1) - before;
+  };
+  while (sendFor(1000, true) > 20) expect(sent).toBeLessThan(4 * pieces);
+  expect([sent > 2 * pieces, sendFor(1000, true)]).toEqual([true, 16]);
+  send(server, 2, 1);
+  server.pass(20);
+  expect(stored(2)).toBe(1);
 });
