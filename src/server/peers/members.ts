@@ -57,7 +57,8 @@ export class Members {
     if (isRestoring) this.looked = undefined;
     else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
     if (this.version < this.speaks && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
-    if (this.version > this.folderVersion) {
+    // Until this server's own version is switched on, the version before it must still be able to open the folder.
+    if (this.version >= this.speaks && this.version > this.folderVersion) {
       this.folderVersion = this.version;
       this.parts.send({ type: 'raiseFormat' });
     }
