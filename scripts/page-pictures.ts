@@ -101,7 +101,7 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
   cluster.startAll();
   await cluster.untilServing();
   const port = await freePorts(1);
-  await cluster.startDoor('--web-port', String(port));
+  await cluster.startGateway('--web-port', String(port));
   const team = new Map<string, JsonClient>();
   for (const nick of ['maya', ...OTHERS]) {
     const client = cluster.client(nick);

@@ -15,7 +15,6 @@ async function main(): Promise<void> {
   process.once('unhandledRejection', (error) => process.exit(report(error)));
   process.once('exit', closeLostTerminals);
   process.stdout.on('error', endWithoutOutput);
-  if (process.argv[2] === 'irc') process.argv[2] = 'door'; // Its earlier name, which the help does not show.
   const status = await run(process.argv);
   // An error of standard output arrives a moment later.
   await new Promise((resolve) => setImmediate(resolve));

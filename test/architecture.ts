@@ -93,8 +93,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     search: ['words', 'query'],
     chat: NAMES_AND_SAID,
   },
-  // Each of a door's people is a client. What doors share knows no protocol, and IRC and the web do not know each other.
-  doors: {
+  // Each of a gateway's people is a client. What gateways share knows no protocol, and IRC and the web do not know each other.
+  gateway: {
     lib: 'all',
     client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
@@ -102,27 +102,27 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     wire: ['bundles', 'frames'],
     transport: 'types',
   },
-  'doors/push': {
+  'gateway/push': {
     lib: 'all',
     client: ['session/', 'text/notes'],
     chat: ['events'],
     wire: ['pushes'],
   },
-  'doors/irc': {
+  'gateway/irc': {
     lib: 'all',
-    doors: 'all',
-    'doors/push': ['page-message'],
+    gateway: 'all',
+    'gateway/push': ['page-message'],
     client: ['session/saved-session', 'commands/devices', 'text/'],
     wire: 'types',
     chat: [...NAMES_AND_SAID, 'features/'],
   },
-  'doors/web': {
+  'gateway/http': {
     lib: 'all',
-    doors: 'all',
+    gateway: 'all',
     client: ['session/', 'commands/'],
     chat: ['attachments', 'commands', 'limits', 'people', 'queries'],
     keys: ['token'],
-    webhooks: 'all',
+    'gateway/webhooks': 'all',
     wire: ['client', 'frames'],
     transport: 'types',
   },
@@ -133,7 +133,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['preferences'],
     generated: ['emoji-names', 'emoji-groups'],
     transport: 'types',
-    'doors/web': 'types',
+    'gateway/http': 'types',
   },
   // Looks at the other parts from outside.
   monitor: {
@@ -158,17 +158,17 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'data-folder': 'all',
     server: ['reports/backup-questions', 'perform', 'round-error'],
   },
-  webhooks: { chat: ['text'], client: ['text/emoji', 'text/inert'] },
+  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/inert'] },
   transfer: {
     lib: 'all',
-    webhooks: ['slack-message'],
+    'gateway/webhooks': ['slack-message'],
     chat: 'all',
     history: 'all',
     backup: 'all',
     storage: ['work'],
     config: ['problems'],
     'data-folder': 'types',
-    'doors/irc': ['message', 'text'],
+    'gateway/irc': ['message', 'text'],
     client: ['text/emoji'],
   },
   cli: {
@@ -176,10 +176,10 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     transfer: 'all',
     lib: 'all',
     monitor: 'all',
-    doors: 'all',
-    'doors/irc': 'all',
-    'doors/web': 'all',
-    'doors/push': 'all',
+    gateway: 'all',
+    'gateway/irc': 'all',
+    'gateway/http': 'all',
+    'gateway/push': 'all',
     'data-folder': 'all',
     config: 'all',
     keys: 'all',
@@ -222,10 +222,10 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'preact/hooks': ['page/sheets/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],
-  'web-push': ['doors/push/deliver.ts'],
-  ws: ['doors/websockets.ts'],
-  hono: ['doors/web/'],
-  '@hono/node-server': ['doors/web/'],
+  'web-push': ['gateway/push/deliver.ts'],
+  ws: ['gateway/httpsockets.ts'],
+  hono: ['gateway/http/'],
+  '@hono/node-server': ['gateway/http/'],
   commander: ['cli/', 'main.ts'],
 };
 

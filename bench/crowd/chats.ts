@@ -1,4 +1,4 @@
-/** The chats that a crowd can come to: a build of Synod with a door, and Ergo. */
+/** The chats that a crowd can come to: a build of Synod with a gateway, and Ergo. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { statusKeys } from '../../src/cli/security';
 import { loadConfig } from '../../src/config/load';
-import { keyOfPassword } from '../../src/doors/accounts';
-import { connectOver, DoorSession } from '../../src/doors/cluster-link';
-import { DoorLink } from '../../src/doors/link';
+import { keyOfPassword } from '../../src/gateway/accounts';
+import { connectOver, GatewaySession } from '../../src/gateway/cluster-link';
+import { GatewayLink } from '../../src/gateway/link';
 import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/transport/zeromq';
@@ -47,7 +47,7 @@ export class Synod extends RealCluster implements Chat {
   static async start(bin: string, isSupervised = false): Promise<Synod> {
     const synod = new Synod(isSupervised);
     synod.bin = bin;
-    // Earlier builds are always open, and have another name for the door.
+    // Earlier builds are always open, and have another name for the gateway.
     synod.isOpen = (await synod.command('init', '--help')).includes('--open');
     await synod.init(3, isSupervised ? 2 : 1);
     synod.configure((config) => {
@@ -56,7 +56,7 @@ export class Synod extends RealCluster implements Chat {
     synod.startAll();
     synod.port = await freePorts(2);
     const web = synod.isOpen ? ['--web-port', String(synod.port + 1)] : [];
-    synod.start('door', [synod.isOpen ? 'door' : 'irc', '--shared', '--port', String(synod.port), ...web]);
+    synod.start('gateway', [synod.isOpen ? 'gateway' : 'irc', '--shared', '--port', String(synod.port), ...web]);
     await untilOpen(synod.port + web.length / 2);
     while ((await synod.leader()) === 0) await sleep(100);
     return synod;
@@ -72,12 +72,12 @@ export class Synod extends RealCluster implements Chat {
     const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
     const endpoints = balancers.map(({ clients }) => clients);
     const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-    const sharedLink = new DoorLink(where);
+    const sharedLink = new GatewayLink(where);
     const secret = Buffer.from(readFileSync(path.join(config.keys, 'irc.secret'), 'utf8').trim(), 'hex');
     const register = async (nick: string) => {
       const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
       const connect = connectOver({ ...where, sharedLink }, () => ({ signer: signerOfKey(key) }));
-      const session = new DoorSession(connect, { nick, key, guest: false }, { onEvent: () => {} });
+      const session = new GatewaySession(connect, { nick, key, guest: false }, { onEvent: () => {} });
       this.keys.set(nick, key);
       await session.opened;
       await session.close();
@@ -97,9 +97,9 @@ export class Synod extends RealCluster implements Chat {
     return [...this.logs.keys()].flatMap((name) => familyOf(this.pidOf(name)));
   }
 
-  /** Kills a process, and starts it again. The front of the door does that for its worker. */
+  /** Kills a process, and starts it again. The front of the gateway does that for its worker. */
   async kill(whom: 'leader' | 'balancer' | 'worker'): Promise<void> {
-    if (whom === 'worker') return void process.kill(familyOf(this.pidOf('door'))[1] as number, 'SIGKILL');
+    if (whom === 'worker') return void process.kill(familyOf(this.pidOf('gateway'))[1] as number, 'SIGKILL');
     const leader = await this.leader();
     await this.signal(whom === 'leader' ? `server ${leader}` : 'balancer', 'SIGKILL');
     if (whom === 'leader') this.startServer(leader);

@@ -1,8 +1,8 @@
-/** Somebody of a crowd with a page: the real client, over a WebSocket to the door (src/page/socket.ts). */
+/** Somebody of a crowd with a page: the real client, over a WebSocket to the gateway (src/page/socket.ts). */
 import { WebSocket } from 'ws';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
-import type { Greeting } from '../../src/doors/web/page-link';
+import type { Greeting } from '../../src/gateway/http/page-link';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
 import type { ClientTransport, Frames, OnLink } from '../../src/transport/transport';
@@ -36,7 +36,7 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
         return { send, close: () => socket.terminate() };
       },
     };
-    const where = { endpoints: ['the door'], cluster, limits, transport, machine };
+    const where = { endpoints: ['the gateway'], cluster, limits, transport, machine };
     client = new Client({ ...where, nick, signer, device: 'page', history: 0, onEvent });
     for (const room of rooms) client.post({ type: 'join', room });
   };

@@ -1,4 +1,4 @@
-/** A bot that posts through a door, on many connections: how many posts, and how soon. */
+/** A bot that posts through a gateway, on many connections: how many posts, and how soon. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCluster } from '../lib/cluster';
 import { figure } from '../lib/figures';
@@ -13,7 +13,7 @@ const ROOM = 'bench';
 const LOOK_MS = 50;
 
 export async function http(cluster: BenchCluster, settings: WorkloadSettings): Promise<Figures> {
-  const [url, token] = await Promise.all([openDoor(cluster), addBot(cluster)]);
+  const [url, token] = await Promise.all([openGateway(cluster), addBot(cluster)]);
   const confirmed = new Tally();
   const endpoint = {
     url: new URL('/api/post', url),
@@ -21,24 +21,24 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
     bodyOf: (post: number) => `{"room":"${ROOM}","text":"${String(post).padEnd(settings.size, 'x')}"}`,
     onConfirmed: (post: number, answer: string) => confirmed.add(post, JSON.parse(answer).position),
   };
-  // The peer has no door and no balancer, so all of them count.
+  // The peer has no gateway and no balancer, so all of them count.
   const cpuMs = () => {
     const { balancer, servers } = cluster.cpuMs();
-    return familyOf(cluster.pidOf('door')).reduce((sum, pid) => sum + cpuMsOf(pid), balancer + servers);
+    return familyOf(cluster.pidOf('gateway')).reduce((sum, pid) => sum + cpuMsOf(pid), balancer + servers);
   };
   const ballots = await cluster.ballots();
   const figures = await write(endpoint, cpuMs, settings);
   const elections = figure([(await cluster.ballots()) - ballots]);
-  await cluster.signal('door', 'SIGTERM');
+  await cluster.signal('gateway', 'SIGTERM');
   settings.progress('verifying');
   return { ...figures, elections, verified: figure([await verified(cluster, confirmed)]) };
 }
 
 /** @returns its address, once it answers there */
-async function openDoor(cluster: BenchCluster): Promise<string> {
+async function openGateway(cluster: BenchCluster): Promise<string> {
   const port = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
-  cluster.start('door', ['door', '--identity', `${cluster.file}.pem`, '--port', '0', '--web-port', String(port)]);
+  cluster.start('gateway', ['gateway', '--identity', `${cluster.file}.pem`, '--port', '0', '--web-port', String(port)]);
   while (!(await fetch(url, { method: 'HEAD' }).catch(() => false))) await sleep(LOOK_MS);
   return url;
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:irc`: what the door for IRC clients costs. How long a line takes from one IRC client to another, compared with two
- * clients of the chat, in turns on the same cluster; and how long while others abuse the door.
+ * `npm run bench:irc`: what the gateway for IRC clients costs. How long a line takes from one IRC client to another, compared with two
+ * clients of the chat, in turns on the same cluster; and how long while others abuse the gateway.
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -23,13 +23,13 @@ endWith(run());
 async function run(): Promise<void> {
   const cluster = await BenchCluster.start({ servers: 3, storage: 'disk' });
   const port = await freePorts(1);
-  const door = cluster.start('door', ['door', '--shared', '--port', String(port)]);
+  const gateway = cluster.start('gateway', ['gateway', '--shared', '--port', String(port)]);
   try {
     const say = await ircPair(port);
     await compareLatency(cluster, say);
-    await measureAbuse(door, port, say);
+    await measureAbuse(gateway, port, say);
   } finally {
-    await cluster.signal('door', 'SIGTERM');
+    await cluster.signal('gateway', 'SIGTERM');
     await cluster.stop();
   }
 }
@@ -60,7 +60,7 @@ async function compareLatency(cluster: BenchCluster, overIrc: Say): Promise<void
   progress('');
   const ratio = (irc / chat).toFixed(2);
   process.stdout.write(
-    `a line: ${irc.toFixed(2)} ms between IRC clients, ${chat.toFixed(2)} ms without the door, ${ratio} times\n`,
+    `a line: ${irc.toFixed(2)} ms between IRC clients, ${chat.toFixed(2)} ms without the gateway, ${ratio} times\n`,
   );
 }
 
@@ -103,11 +103,11 @@ function processesOf({ pid = 0 }: ChildProcess): readonly [number, number] {
   return [pid, Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'))];
 }
 
-function sumOf(door: ChildProcess, measure: (pid: number) => number): number {
-  return processesOf(door).reduce((sum, pid) => sum + measure(pid), 0);
+function sumOf(gateway: ChildProcess, measure: (pid: number) => number): number {
+  return processesOf(gateway).reduce((sum, pid) => sum + measure(pid), 0);
 }
 
-async function measureAbuse(door: ChildProcess, port: number, say: Say): Promise<void> {
+async function measureAbuse(gateway: ChildProcess, port: number, say: Say): Promise<void> {
   const report = async (what: string) => {
     const times: number[] = [];
     for (let line = 0; line < 200; line += 1) {
@@ -119,7 +119,7 @@ async function measureAbuse(door: ChildProcess, port: number, say: Say): Promise
     times.sort((a, b) => a - b);
     const [p50, p99] = [0.5, 0.99].map((share) => quantile(times, share).toFixed(1));
     process.stdout.write(
-      `${what}: a line of others p50 ${p50} ms, p99 ${p99} ms; ${sumOf(door, residentMbOf).toFixed(0)} MB\n`,
+      `${what}: a line of others p50 ${p50} ms, p99 ${p99} ms; ${sumOf(gateway, residentMbOf).toFixed(0)} MB\n`,
     );
   };
   await report('calm');
@@ -146,7 +146,7 @@ interface User {
   until(text: string): Promise<void>;
 }
 
-/** Connects an IRC client, as soon as the door is open, and waits until it is in. */
+/** Connects an IRC client, as soon as the gateway is open, and waits until it is in. */
 async function user(port: number, nick: string): Promise<User> {
   const socket = await dial(port);
   let wanted: { readonly text: string; readonly resolve: () => void } | undefined;

@@ -1,4 +1,4 @@
-/** Writes to a peer's gateway for HTTP, with the load that the product's door gets. */
+/** Writes to a peer's gateway for HTTP, with the load that the product's gateway gets. */
 import { write } from '../http/writers';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import type { PeerNodes } from './nodes';

@@ -45,7 +45,7 @@ groups:
           summary: "{{ $labels.instance }} runs but cannot serve. Run synod doctor."
 
       - alert: SynodRestarting
-        expr: changes(process_start_time_seconds{job=~"synod.*"}[15m]) > 3 or increase(synod_door_worker_starts_total[15m]) > 4
+        expr: changes(process_start_time_seconds{job=~"synod.*"}[15m]) > 3 or increase(synod_gateway_worker_starts_total[15m]) > 4
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} starts again and again. Its log says why."
@@ -92,14 +92,14 @@ groups:
           summary: "The clock of {{ $labels.instance }} differs from the others. Set it right."
 
       - alert: SynodCertificateRunsOut
-        expr: synod_door_certificates_running_out > 0
+        expr: synod_gateway_certificates_running_out > 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "A certificate of {{ $labels.instance }} or of its proxy runs out soon, or has. Renew it; synod doctor says which."
 
       - alert: SynodVersionsDiffer
-        expr: count by (job) (count by (job, version, protocol) (synod_build_info{part!="door"})) > 1
+        expr: count by (job) (count by (job, version, protocol) (synod_build_info{part!="gateway"})) > 1
         for: 6h
         labels: { severity: warning }
         annotations:

@@ -12,4 +12,4 @@ scrape_configs:
     static_configs:
       - targets: ["node1:9741", "node2:9741", "node3:9741"] # servers
       - targets: ["node1:9742", "node2:9742"] # balancers
-      - targets: ["node1:9743"] # doors
+      - targets: ["node1:9743"] # gateways

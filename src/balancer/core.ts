@@ -4,7 +4,7 @@
  * servers and clients register again.
  *
  * This file receives all events and passes messages on. `client-lifecycle.ts` and `server-lifecycle.ts` handle who
- * comes and goes, `links.ts` the clients of doors. `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
+ * comes and goes, `links.ts` the clients of gateways. `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
  */
 
 import { Throttle } from '../lib/rate';
@@ -113,7 +113,7 @@ export class Balancer {
     return this.out.take();
   }
 
-  /** A message from the link of a door. */
+  /** A message from the link of a gateway. */
   onBundle(connection: PeerKey, bundle: Bundle, nowMs: number): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     const { link, number, parcels } = bundle;
@@ -147,7 +147,7 @@ export class Balancer {
     return this.links.take().map((one) => ({ type: 'toLink', ...one }));
   }
 
-  /** @returns false if the link sends more that is of no client than a door would */
+  /** @returns false if the link sends more that is of no client than a gateway would */
   private onParcel(connection: PeerKey, { routes, payload }: Parcel, nowMs: number): boolean {
     // Only the balancer sends a payload to many.
     const [first, second] = routes;

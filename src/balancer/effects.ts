@@ -95,7 +95,7 @@ export class EffectQueue {
     this.count(account, 0);
   }
 
-  /** Tells a door that this link has ended: with a bundle that is out of turn. */
+  /** Tells a gateway that this link has ended: with a bundle that is out of turn. */
   refuseLink(peer: PeerKey, link: number): void {
     // It may have read more than its tokens show.
     if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');

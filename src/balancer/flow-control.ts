@@ -6,7 +6,7 @@
  * the client returns the token, it has read everything that was sent before it. So a lost token does no harm.
  *
  * An account belongs to a connection. It stays when the client says hello again, because the queue stays too. The clients on
- * the link of a door share its account.
+ * the link of a gateway share its account.
  */
 
 import { TokenBucket } from '../lib/rate';

@@ -44,7 +44,7 @@ export const DROPS_BEFORE_REST = 16;
 export const DROPPED_BYTES = 2048;
 export const REST_MS = 2;
 export const LONGEST_REST_MS = 8;
-/** The link of a door may have as much to read as this many clients. */
+/** The link of a gateway may have as much to read as this many clients. */
 export const LINK_QUEUES = 8;
 
 /** The most tokens that a client may leave unanswered. After that it gets the last one again. */

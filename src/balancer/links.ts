@@ -1,5 +1,5 @@
 /**
- * The links of doors (ADR 41). Each channel of a link is a client with a key of its own. But all of them share one heartbeat and one
+ * The links of gateways (ADR 41). Each channel of a link is a client with a key of its own. But all of them share one heartbeat and one
  * flow account, and what they get is gathered into bundles. Nothing gets lost on a link, or it ends with all its clients.
  */
 import type { PeerKey } from '../transport/transport';

@@ -14,7 +14,7 @@ export const AccessRules = record({
   unlimited: listOf(PersonKey, MAX_KEYS),
   /** Whether anybody may come in as a guest. */
   guests: flag,
-  /** The key with which doors prove that they may send pushes. It belongs to no person. */
+  /** The key with which gateways prove that they may send pushes. It belongs to no person. */
   doorKey: optional(PersonKey),
 });
 export type AccessRules = Of<typeof AccessRules>;

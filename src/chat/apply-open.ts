@@ -129,7 +129,7 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 /** Says why a device that the log does not know cannot come in without a code. */
 function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
-  if (isDoor(state, open)) return undefined;
+  if (isGateway(state, open)) return undefined;
   if (isGuest(open))
     return mayStay(access, { role: 'guest', cameAs: cameAs(open) }) ? undefined : open.guest ? NO_GUESTS : NOT_INVITED;
   return access.mode === 'open' || state.isFirstOperator(open.key) ? undefined : NOT_INVITED;
@@ -152,8 +152,8 @@ function onlyReads(state: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' || (visit === 'command' && !state.isFirstOperator(key));
 }
 
-/** Whether a door comes to send pushes. It stays nobody. */
-function isDoor({ access }: ChatState, { visit, key }: Open): boolean {
+/** Whether a gateway comes to send pushes. It stays nobody. */
+function isGateway({ access }: ChatState, { visit, key }: Open): boolean {
   return visit === 'reading' && key === access.doorKey;
 }
 
@@ -164,7 +164,7 @@ function refuseSession(application: Application, open: Open, person: Person | un
   const key = person?.key ?? open.key;
   // Anybody can be many guests or readers, so they get no session once half of all are taken.
   const isPassing = person ? person.role === 'guest' : isGuest(open) || onlyReads(state, open);
-  if (isPassing && !isDoor(state, open) && sessions.size >= limits.sessions / 2) {
+  if (isPassing && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
     return {
       code: 'too-many-sessions',
       message: 'the cluster is too full for guests; an operator can raise limits.clients',

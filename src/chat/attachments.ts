@@ -1,4 +1,4 @@
-/** A file as its line shows it: its id, its name and its type. Clients, doors and servers judge these alike. */
+/** A file as its line shows it: its id, its name and its type. Clients, gateways and servers judge these alike. */
 import { sha256 } from '#crypto';
 import { count, countFrom, flag, nested, type Of, optional, text, textLike } from '../lib/schema';
 import { isLongerThan } from './text';

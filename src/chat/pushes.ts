@@ -1,6 +1,6 @@
 /**
  * What the log keeps for Web Push (ADR 46): subscriptions, the lines that call for each, when their people were last active, and which
- * door sends. It has no text of a line. Which lines call is worked out beside the log (server/push).
+ * gateway sends. It has no text of a line. Which lines call is worked out beside the log (server/push).
  */
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import type { Application, Request } from './apply';
@@ -170,13 +170,13 @@ export function isSenderCommand(command: GroupCommand): command is SenderCommand
   return command.type === 'send-pushes' || command.type === 'add-call' || command.type === 'pushed';
 }
 
-/** Whether a session is that of a door which has proved that it may send. */
+/** Whether a session is that of a gateway which has proved that it may send. */
 export function maySend({ sessions, people, access }: ChatState, id: SessionId): boolean {
   const session = sessions.get(id);
   return session !== undefined && session.device === access.doorKey && !people.has(session.person);
 }
 
-/** The session that sends; '' if there is none, or if its door is gone. */
+/** The session that sends; '' if there is none, or if its gateway is gone. */
 export function presentSender(state: ChatState): SessionId {
   const { session } = state.pushes.sender;
   return state.sessions.get(session)?.online && maySend(state, session) ? session : '';

@@ -59,7 +59,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     for (let id = 1; id <= SERVERS; id += 1) run('server', '--id', String(id));
     const webPort = basePort + PORTS - 1;
     // Shared, as other users of this machine could otherwise be this one.
-    if (mode === 'window') run('door', '--shared', '--port', '0', '--web-port', String(webPort));
+    if (mode === 'window') run('gateway', '--shared', '--port', '0', '--web-port', String(webPort));
     await log.close();
     const link = mode === 'window' ? inviteBrowser(config, webPort, nick) : undefined;
     return await chat({ ...flags, config }, { greeting: greetingOf(folder, link), isTemporary: true });
@@ -72,7 +72,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
 /** @returns a link for a second person, which works as soon as the cluster has started */
 function inviteBrowser(config: string, webPort: number, ownNick: string): string {
   const nick = fold(ownNick) === 'web' ? 'www' : 'web';
-  // A short one, so that the link fits into a row. The door limits how often one can try.
+  // A short one, so that the link fits into a row. The gateway limits how often one can try.
   const code = newCode('invite', thisMachine);
   // If that fails, the window says what is wrong with the cluster.
   rescue(configOf({ config }), {}, { nick, code }).catch(() => {});

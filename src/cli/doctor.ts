@@ -8,7 +8,7 @@ import { pageAddress } from '../keys/link';
 import { EXIT } from '../lib/exit';
 import { freshRandom, systemClock } from '../lib/machine';
 import { checkHost, portsOf } from '../monitor/checkup';
-import { type DoorCheck, diagnose, type Host, showFindings } from '../monitor/diagnosis';
+import { diagnose, type GatewayCheck, type Host, showFindings } from '../monitor/diagnosis';
 import { validityOf } from '../monitor/validity';
 import { visit } from '../monitor/visit';
 import type { Transport } from '../transport/transport';
@@ -40,8 +40,8 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
-  const [door, report, checkup, ...servers] = await Promise.all([
-    checkDoor(config),
+  const [gateway, report, checkup, ...servers] = await Promise.all([
+    checkGateway(config),
     look(config, transport, keys),
     checkHost(config, transport, withKey),
     ...config.servers.map((server) => examine(config, server, transport)),
@@ -51,7 +51,7 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
     ports,
     problems: problemsOf(report, limits.server.servingLagRounds),
     electionTimeoutMs: limits.paxos.electionTimeoutMs,
-    door,
+    gateway,
   });
   const lines = flags.json ? findings.map((finding) => JSON.stringify(finding)) : showFindings(findings);
   process.stdout.write(`${lines.join('\n')}\n`);
@@ -59,17 +59,17 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
   return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
 }
 
-async function checkDoor(config: ClusterConfig): Promise<DoorCheck> {
+async function checkGateway(config: ClusterConfig): Promise<GatewayCheck> {
   const url = config.url && pageAddress(config.url);
   const page = url ? { url, ...(await visit(url)) } : undefined;
   return { nowMs: systemClock.wallMs(), page, own: certificateIn(config.door?.tlsCert) };
 }
 
-function certificateIn(file: string | undefined): DoorCheck['own'] {
+function certificateIn(file: string | undefined): GatewayCheck['own'] {
   try {
     return file ? { file, ...validityOf(new X509Certificate(readFileSync(file))) } : undefined;
   } catch {
-    // Only the host of the door has it, and the door says what is wrong with it.
+    // Only the host of the gateway has it, and the gateway says what is wrong with it.
     return undefined;
   }
 }

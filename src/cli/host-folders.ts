@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type ClusterConfig, hostOf, isThisHost } from '../config/schema';
-import { doorSecretFile } from '../keys/door-secret';
+import { gatewaySecretFile } from '../keys/gateway-secret';
 import { CLIENT, keyFileOf, partsOf } from '../keys/holders';
 import { publicKeysFile } from '../keys/public-keys';
 import { BY_UMASK, makeFolder } from '../lib/directories';
@@ -30,7 +30,7 @@ export function belongsHere(config: ClusterConfig): (address: string) => boolean
 }
 
 /**
- * Copies what a host needs: the configuration, the keys of its processes, a client's key for `synod status`, and the secret for a door.
+ * Copies what a host needs: the configuration, the keys of its processes, a client's key for `synod status`, and the secret for a gateway.
  * @returns the folder
  */
 export async function fillHostFolder(
@@ -39,7 +39,7 @@ export async function fillHostFolder(
   processes: readonly string[],
 ): Promise<string> {
   const folder = path.join(path.dirname(config.file), folderOf(host));
-  const secrets = [...[...processes, CLIENT].map((holder) => keyFileOf(config, holder)), doorSecretFile(config)];
+  const secrets = [...[...processes, CLIENT].map((holder) => keyFileOf(config, holder)), gatewaySecretFile(config)];
   makeFolder(path.join(folder, KEYS), BY_UMASK);
   await nameHost(folder, host);
   await copyFile(config.file, path.join(folder, FILE));

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { loadConfig } from '../config/load';
 import { showPath } from '../config/problems';
 import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isPageUrl, isThisHost } from '../config/schema';
-import { doorKeyOf, doorSecretFile, makeDoorSecret, newDoorSecret } from '../keys/door-secret';
+import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } from '../keys/gateway-secret';
 import { BALANCER, serverHolder } from '../keys/holders';
 import { makeKeys } from '../keys/make';
 import { BY_UMASK, makeFolder } from '../lib/directories';
@@ -16,7 +16,7 @@ import { ownName } from '../lib/processes';
 import { keyText } from '../lib/signer';
 import { FILE, fillHostFolder, folderOf, KEYS } from './host-folders';
 import { type IdentityFlags, signerFor } from './identity';
-import { doorFor, firstNickOf, oneHostFiles, oneHostSteps } from './one-host';
+import { firstNickOf, gatewayFor, oneHostFiles, oneHostSteps } from './one-host';
 
 export interface InitFlags extends IdentityFlags {
   /** The number of servers: 1, 3, 5 or 7. */
@@ -73,11 +73,11 @@ export async function init(flags: InitFlags): Promise<string> {
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
   // On the host of a page this runs as root or in a container, which is nobody's device.
   const operator = flags.operator ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
-  const secret = newDoorSecret();
+  const secret = newGatewaySecret();
   const people = {
     ...(operator !== undefined && { firstOperator: operator }),
     ...(page && { firstNick: firstNickOf(nick) }),
-    doorKey: doorKeyOf(secret),
+    doorKey: gatewayKeyOf(secret),
   };
   const config = configurationOf(flags, hosts, balancers, people, page);
   const file = path.join(out, FILE);
@@ -89,7 +89,7 @@ export async function init(flags: InitFlags): Promise<string> {
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
     const written = loadConfig(file);
     await makeKeys(written);
-    makeDoorSecret(doorSecretFile(written), secret);
+    makeGatewaySecret(gatewaySecretFile(written), secret);
     for (const [name, text] of Object.entries(others)) await writeFile(path.join(out, name), text, { flag: 'wx' });
     for (const [at, host] of isHere ? [] : hosts.entries()) {
       await fillHostFolder(written, host, [serverHolder(at + 1), ...(at < balancers ? [BALANCER] : [])]);
@@ -171,7 +171,7 @@ function configurationOf(
     keys: KEYS,
     access: open ? 'open' : 'closed',
     ...(url !== undefined && { url }),
-    ...(page && { door: doorFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
+    ...(page && { door: gatewayFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
     servers: hosts.map((host, index) => ({
       id: index + 1,
@@ -184,7 +184,7 @@ function configurationOf(
   const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
   if (!issue) return config;
   if (issue.path[0] === 'door')
-    throw new ExitError(EXIT.usage, `--base-port ${basePort}: the door needs two more ports`);
+    throw new ExitError(EXIT.usage, `--base-port ${basePort}: the gateway needs two more ports`);
   const key = issue.path[0] === 'people' ? 'operator' : showPath(issue.path);
   const found = key === 'operator' ? people.firstOperator : Reflect.get(config, key);
   throw new ExitError(EXIT.usage, `--${key} ${found}: allowed: ${issue.message}`);

@@ -57,7 +57,7 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   ].join('\n');
 }
 
-const NEW_KEY_FILE = 'Doors and terminals need the new client.key, or a new link. Then restart the doors.';
+const NEW_KEY_FILE = 'Gateways and terminals need the new client.key, or a new link. Then restart the gateways.';
 
 function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
   if (holder === CLIENT) return [copyList(config), NEW_KEY_FILE];

@@ -1,4 +1,4 @@
-/** Lets Prometheus, systemd and `synod run` watch a server, a balancer or a door. */
+/** Lets Prometheus, systemd and `synod run` watch a server, a balancer or a gateway. */
 import { ConfigError } from '../config/problems';
 import { requireOwnerOnly, textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';

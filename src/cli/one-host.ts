@@ -1,4 +1,4 @@
-/** What `synod init --url` adds, so that one host serves a team: a door behind Caddy, and the files for systemd and Docker. */
+/** What `synod init --url` adds, so that one host serves a team: a gateway behind Caddy, and the files for systemd and Docker. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { badNick, nickName } from '../chat/names';
@@ -11,7 +11,7 @@ import { ownName } from '../lib/processes';
 import { userName } from '../lib/system-errors';
 import { ROOT } from '../lib/version';
 
-/** With these ports of the cluster, the door has its usual ones. */
+/** With these ports of the cluster, the gateway has its usual ones. */
 const USUAL = { basePort: 7400, port: 6667, webPort: 6680 };
 /** Has nothing that means something else in a Caddyfile, or in the name of a folder. */
 const PLAIN_URL = /^https?:\/\/[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[\w.~-]+)*\/?$/;
@@ -23,7 +23,7 @@ function hasProxy(url: string): boolean {
 }
 
 /** @param freePort the first one after those of the cluster @throws ExitError */
-export function doorFor(url: string, basePort: number, freePort: number) {
+export function gatewayFor(url: string, basePort: number, freePort: number) {
   const { port, webPort } = basePort === USUAL.basePort ? USUAL : { port: freePort, webPort: freePort + 1 };
   const refuse = (why: string) => new ExitError(EXIT.usage, `--url ${url}: ${why}`);
   const { href, hostname, port: written, pathname } = new URL(url);
@@ -60,12 +60,12 @@ export function oneHostFiles(url: string, webPort: number): Readonly<Record<stri
 }
 
 function caddyfileOf({ host, pathname }: URL, webPort: number): string {
-  const toDoor = `reverse_proxy 127.0.0.1:${webPort}`;
-  const below = [`redir ${pathname.slice(0, -1)} ${pathname}`, `handle_path ${pathname}* {`, `\t${toDoor}`, '}'];
+  const toGateway = `reverse_proxy 127.0.0.1:${webPort}`;
+  const below = [`redir ${pathname.slice(0, -1)} ${pathname}`, `handle_path ${pathname}* {`, `\t${toGateway}`, '}'];
   return [
-    '# Caddy gets the certificate and renews it. It passes WebSockets on, and tells the door where each request comes from.',
+    '# Caddy gets the certificate and renews it. It passes WebSockets on, and tells the gateway where each request comes from.',
     `https://${host} {`,
-    ...(pathname === '/' ? [toDoor] : below).map((line) => `\t${line}`),
+    ...(pathname === '/' ? [toGateway] : below).map((line) => `\t${line}`),
     '}\n',
   ].join('\n');
 }

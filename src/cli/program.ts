@@ -27,7 +27,7 @@ stopped with all that it has started. The exit status is its own, or else
 const RUN_NOTES = `
 Each is a process of its own, and is started again if it crashes or is stuck.
 SIGHUP reloads certificate, configuration and program. No line is lost.
-With --metrics, the server takes that port, balancer and door the next two.
+With --metrics, the server takes that port, balancer and gateway the next two.
 `;
 const MEMBERS_EXAMPLES = `
 A cluster has 3, 5 or 7 members. A server uses its port and the next one.
@@ -40,7 +40,7 @@ From one host to three:
 const CONNECT = 'where the balancers are, if not where the configuration says: tcp://host:port, several with commas';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
 const URL =
-  'where browsers reach the page of synod door (default: url of the configuration, else http://localhost:6680)';
+  'where browsers reach the page of synod gateway (default: url of the configuration, else http://localhost:6680)';
 const NICK = 'your nick (default: the one that your key has, else your user name)';
 const KEYGEN = 'first create the keys of the cluster if it has none';
 const KEY =
@@ -48,7 +48,7 @@ const KEY =
 /** The highest line number that the servers can calculate with. */
 const MAX_INDEX = 2 ** 52;
 /** The commands that run until they are stopped, and can be watched. */
-const SERVICES = ['run', 'server', 'balancer', 'door'];
+const SERVICES = ['run', 'server', 'balancer', 'gateway'];
 
 // Not with Option.env: commander would take an empty variable for the name of a file.
 const config = () =>
@@ -203,7 +203,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => say(await (await import('./init')).init(flags)));
   program
     .command('run')
-    .description('run the servers, the balancer and the door that belong on this host')
+    .description('run the servers, the balancer and the gateway that belong on this host')
     .addOption(config())
     .addHelpText('after', RUN_NOTES)
     .action(async (flags) => onEnd(await (await import('./run')).run(flags)));
@@ -225,7 +225,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./balancer')).balancer(flags)));
   program
-    .command('door')
+    .command('gateway')
     .description('let IRC clients and browsers take part in the chat')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
@@ -236,7 +236,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--host <address>', 'where to listen; :: is everywhere, with IPv4 and IPv6', '127.0.0.1')
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
-    .option('--name <name>', 'what the door calls itself (default: the name of the cluster and .synod)')
+    .option('--name <name>', 'what the gateway calls itself (default: the name of the cluster and .synod)')
     .option('--shared', 'for everybody, with a password or as a guest, and not only for you')
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
     .option('--tls-key <file>', 'the key of the certificate')
@@ -247,11 +247,14 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--proxy <addresses>', 'believe X-Forwarded-For and the PROXY protocol from these: 127.0.0.1,10.0.0.0/8')
     .option('--password-file <file>', 'a file with a password that every client has to send')
-    .option('--secret <file>', 'what the doors of a cluster share (default: irc.secret among the keys of the cluster)')
-    .option('--register <name>', 'give somebody a password for a shared door, read from standard input, and exit')
+    .option(
+      '--secret <file>',
+      'what the gateways of a cluster share (default: irc.secret among the keys of the cluster)',
+    )
+    .option('--register <name>', 'give somebody a password for a shared gateway, read from standard input, and exit')
     .option('--join <code>', 'with --register: for the person whose device gave this code with /devices add')
     .addOption(new Option('--worker').hideHelp())
-    .action(async (flags) => onEnd(await (await import('./door')).door(flags)));
+    .action(async (flags) => onEnd(await (await import('./gateway')).gateway(flags)));
   program
     .command('supervise')
     .description('run a synod command, and start it again if it crashes')

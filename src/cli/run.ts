@@ -33,9 +33,9 @@ const READY_MS = 30_000;
 const POLL_MS = 50;
 /** At the first start these mean that the cluster runs already. */
 const TAKEN = [EXIT.system, EXIT.locked];
-const DOOR = 'door';
+const GATEWAY = 'gateway';
 /** In the order of their ports for metrics. Further processes of a kind get the ports after these. */
-const KINDS = ['server', 'balancer', DOOR] as const;
+const KINDS = ['server', 'balancer', GATEWAY] as const;
 
 const log = logOf('synod');
 
@@ -50,10 +50,10 @@ export function run(flags: RunFlags): Promise<number> {
   );
 }
 
-/** The command of each process that belongs on this host, by its name. The door is beside the first balancer. @throws ConfigError */
+/** The command of each process that belongs on this host, by its name. The gateway is beside the first balancer. @throws ConfigError */
 export function commandsOf(config: ClusterConfig, flags: RunFlags): ReadonlyMap<string, readonly string[]> {
   const isHere = belongsHere(config);
-  const { servers, balancers, door } = config;
+  const { servers, balancers, door: gateway } = config;
   const commands = new Map<string, readonly string[]>();
   const offsets = new Set<number>();
   const add = (name: string, kind: (typeof KINDS)[number], ...words: readonly string[]) => {
@@ -67,11 +67,11 @@ export function commandsOf(config: ClusterConfig, flags: RunFlags): ReadonlyMap<
   for (const { id, pub } of servers) if (isHere(pub)) add(`server ${id}`, 'server', `--id=${id}`);
   for (const { id, servers: address } of balancers)
     if (isHere(address)) add(`balancer ${id}`, 'balancer', `--id=${id}`);
-  if (door && isHere(balancers[0].servers)) {
-    const { shared, host, port, webPort, tlsPort, tlsCert, tlsKey, proxies } = door;
+  if (gateway && isHere(balancers[0].servers)) {
+    const { shared, host, port, webPort, tlsPort, tlsCert, tlsKey, proxies } = gateway;
     const ports = { host, port, 'web-port': webPort, 'tls-port': tlsPort };
     const guards = { 'tls-cert': tlsCert, 'tls-key': tlsKey, proxy: proxies.join() || undefined };
-    add(DOOR, 'door', ...(shared ? ['--shared'] : []), ...optionsOf({ ...ports, ...guards }));
+    add(GATEWAY, 'gateway', ...(shared ? ['--shared'] : []), ...optionsOf({ ...ports, ...guards }));
   }
   if (commands.size > 0) return commands;
   const advice = `write its name, as the addresses have it, into the file ${THIS_HOST_FILE} beside it`;
@@ -117,11 +117,11 @@ class Host {
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
   }
 
-  /** The door ends first, as it still has to tell the servers how far its clients have read. */
+  /** The gateway ends first, as it still has to tell the servers how far its clients have read. */
   stop(signal: EndingSignal, status = 128 + constants.signals[signal]): void {
     this.status ??= status;
-    const door = this.parts.get(DOOR);
-    for (const part of door ? [door] : this.parts.values()) part.process.stop(signal);
+    const gateway = this.parts.get(GATEWAY);
+    for (const part of gateway ? [gateway] : this.parts.values()) part.process.stop(signal);
     if (this.parts.size === 0) this.onEnd(this.status);
   }
 
@@ -131,7 +131,7 @@ class Host {
     );
   }
 
-  /** The door holds the connections, so people notice only a pause. */
+  /** The gateway holds the connections, so people notice only a pause. */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
     const commands = commandsOf(config, this.flags);
@@ -141,9 +141,10 @@ class Host {
     if (hasChanged) await this.restartCluster(config);
     if (this.status !== undefined) return;
     for (const [name, command] of commands) if (!this.parts.has(name)) this.add(name, command, false);
-    const door = this.parts.get(DOOR);
-    if (door?.command.join() !== commands.get(DOOR)?.join()) log.warn('changes of "door" count only after a restart');
-    door?.process.signal('SIGHUP');
+    const gateway = this.parts.get(GATEWAY);
+    if (gateway?.command.join() !== commands.get(GATEWAY)?.join())
+      log.warn('changes of "door" count only after a restart');
+    gateway?.process.signal('SIGHUP');
     log.info('reloaded');
   }
 
@@ -151,7 +152,7 @@ class Host {
   private async restartCluster({ storage }: ClusterConfig): Promise<void> {
     if (storage === 'memory') return log.warn('the servers stay as they are, as a restart would lose their data');
     log.info('the configuration or the version has changed: servers and balancers start again');
-    const parts = [...this.parts].flatMap(([name, part]) => (name === DOOR ? [] : part));
+    const parts = [...this.parts].flatMap(([name, part]) => (name === GATEWAY ? [] : part));
     for (const part of parts) part.replace();
     await this.until(() => parts.every(({ isReady }) => isReady), READY_MS);
   }
@@ -165,7 +166,7 @@ class Host {
       this.parts.delete(name);
       if (this.status === undefined && (status === EXIT.removed || !isNeeded) && this.parts.size > 0)
         return log.warn(`goes on without ${name}`);
-      if (this.status === undefined || name === DOOR || this.parts.size === 0) this.stop('SIGTERM', status);
+      if (this.status === undefined || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
     });
   }
 
@@ -182,9 +183,9 @@ class Host {
   private async welcome(): Promise<void> {
     const { config } = this;
     await this.until(() => this.status === undefined && this.health().isReady);
-    const hasDoor = this.parts.has(DOOR);
-    log.info(hasDoor && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config, {})}`);
-    if (!hasDoor || config.firstNick === undefined) return;
+    const hasGateway = this.parts.has(GATEWAY);
+    log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config, {})}`);
+    if (!hasGateway || config.firstNick === undefined) return;
     const { inviteFirstOperator } = await import('./first-operator');
     await inviteFirstOperator(config, config.firstNick, this.flags.log === 'json', log);
   }

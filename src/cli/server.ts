@@ -11,7 +11,7 @@ import path from 'node:path';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { HistoryError } from '../history/bytes';
-import { doorKeyOf, doorSecretFile, makeDoorSecret, readDoorSecret } from '../keys/door-secret';
+import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, readGatewaySecret } from '../keys/gateway-secret';
 import { serverHolder } from '../keys/holders';
 import { EXIT, ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
@@ -64,7 +64,8 @@ async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFl
   let config = first;
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
-  const { firstOperator = starterOf(flags), doorKey = flags.keygen ? ownDoorKey(config) : undefined } = config.access;
+  const { firstOperator = starterOf(flags), doorKey = flags.keygen ? ownGatewayKey(config) : undefined } =
+    config.access;
   const access = { ...config.access, firstOperator, doorKey };
   const random = freshRandom();
   const log = logOf(`server ${self.id}`);
@@ -218,9 +219,9 @@ async function repair(
   log.warn(`${damage.message}; moved it to ${dataDir}/${aside}, and getting what is missing from the other servers`);
 }
 
-/** A cluster that makes its own keys runs on one host, with its doors. */
-function ownDoorKey(config: ClusterConfig): string {
-  const file = doorSecretFile(config);
-  makeDoorSecret(file);
-  return doorKeyOf(readDoorSecret(file));
+/** A cluster that makes its own keys runs on one host, with its gateways. */
+function ownGatewayKey(config: ClusterConfig): string {
+  const file = gatewaySecretFile(config);
+  makeGatewaySecret(file);
+  return gatewayKeyOf(readGatewaySecret(file));
 }

@@ -39,8 +39,8 @@ const HEAPS = { MALLOC_ARENA_MAX: '2' };
  *   memory. The bytes of posts count as old objects, so long ones need this most.
  */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
-/** A door has thousands of sessions, so its heap is not small, and must not grow as much. Its cores are busy without helper threads. */
-const DOOR_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=40', '--no-parallel-scavenge'];
+/** A gateway has thousands of sessions, so its heap is not small, and must not grow as much. Its cores are busy without helper threads. */
+const GATEWAY_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=40', '--no-parallel-scavenge'];
 
 /** A program and its arguments. */
 export type CommandLine = readonly [program: string, ...args: string[]];
@@ -179,7 +179,7 @@ export class Supervised {
 
 /** What Node is started with for a synod command. */
 export function nodeFlagsOf([command]: readonly string[]): readonly string[] {
-  return command === 'door' ? DOOR_FLAGS : NODE_FLAGS;
+  return command === 'gateway' ? GATEWAY_FLAGS : NODE_FLAGS;
 }
 
 /** The command line that runs a synod command, from the source or from the built files. */

@@ -101,7 +101,7 @@ const file = z
   .optional();
 const port = wholeNumber(1, MAX_PORT).optional();
 
-/** The options of `synod door`, for `synod run`. */
+/** The options of `synod gateway`, for `synod run`. */
 const door = z.strictObject(
   {
     shared: flag,
@@ -287,7 +287,7 @@ export function hostOf(address: string): string {
   return new URL(address).hostname.toLowerCase();
 }
 
-/** The addresses that links name. If the balancer beside the door listens on all interfaces, the name of the page leads to it, too. */
+/** The addresses that links name. If the balancer beside the gateway listens on all interfaces, the name of the page leads to it, too. */
 export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'door' | 'url'>): readonly string[] {
   const { balancers, door, url } = config;
   const listened = balancers[0].listen?.clients;

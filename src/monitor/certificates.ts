@@ -1,13 +1,13 @@
-/** Keeps an eye on the certificates that the clients of a door see: its own, and that of its proxy. */
+/** Keeps an eye on the certificates that the clients of a gateway see: its own, and that of its proxy. */
 import { X509Certificate } from 'node:crypto';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
-import type { DoorFigures } from './metrics';
+import type { GatewayFigures } from './metrics';
 import { runsOut, type Validity, validityInWords, validityOf } from './validity';
 import { visit } from './visit';
 
 const LOOK_MS = 3_600_000;
-/** A proxy may start later than the door, and then has to get its certificate. */
+/** A proxy may start later than the gateway, and then has to get its certificate. */
 const RETRY_MS = 60_000;
 const REPEAT_MS = 86_400_000;
 
@@ -17,7 +17,7 @@ interface Known extends Validity {
 }
 
 export class Certificates {
-  private readonly known = new Map<'door' | 'proxy', Known>();
+  private readonly known = new Map<'gateway' | 'proxy', Known>();
   private readonly alarm: Alarm;
   private url: string | undefined;
 
@@ -29,7 +29,7 @@ export class Certificates {
   }
 
   onOwn(file: string, pem: Buffer): void {
-    this.learn('door', file, validityOf(new X509Certificate(pem)));
+    this.learn('gateway', file, validityOf(new X509Certificate(pem)));
     this.warn();
   }
 
@@ -40,7 +40,7 @@ export class Certificates {
     void this.look();
   }
 
-  figures(): DoorFigures['certificates'] {
+  figures(): GatewayFigures['certificates'] {
     const nowMs = this.machine.clock.wallMs();
     return Array.from(this.known, ([of, known]) => ({ of, untilMs: known.untilMs, runsOut: runsOut(known, nowMs) }));
   }
@@ -53,7 +53,7 @@ export class Certificates {
     this.warn();
   }
 
-  private learn(of: 'door' | 'proxy', name: string, validity: Validity): void {
+  private learn(of: 'gateway' | 'proxy', name: string, validity: Validity): void {
     if (this.known.get(of)?.untilMs !== validity.untilMs) this.known.set(of, { name, ...validity });
   }
 

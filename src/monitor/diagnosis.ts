@@ -27,14 +27,14 @@ export interface Examination {
   /** What `synod status` finds. */
   readonly problems: readonly string[];
   readonly electionTimeoutMs: number;
-  readonly door?: DoorCheck;
+  readonly gateway?: GatewayCheck;
 }
 
-/** What people meet who come through a door. */
-export interface DoorCheck {
+/** What people meet who come through a gateway. */
+export interface GatewayCheck {
   readonly nowMs: number;
   readonly page?: (Visit & { readonly url: string }) | undefined;
-  /** The door's own certificate, if it is on this host. */
+  /** The gateway's own certificate, if it is on this host. */
   readonly own?: (Validity & { readonly file: string }) | undefined;
 }
 
@@ -50,7 +50,7 @@ export type Finding = Verdict & { readonly subject: string };
 type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
 
 /** Causes come before their effects. A subject of which nothing is known is left out. */
-export function diagnose({ hosts, ports, problems, electionTimeoutMs, door }: Examination): readonly Finding[] {
+export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }: Examination): readonly Finding[] {
   const checked = hosts.flatMap(({ name, isServer, checkup }) =>
     typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
   );
@@ -64,8 +64,8 @@ export function diagnose({ hosts, ports, problems, electionTimeoutMs, door }: Ex
       .filter(({ isServer }) => isServer)
       .flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
     cluster: ofCluster(problems, hosts),
-    page: door?.page ? [ofPage(door.page)] : [],
-    tls: door ? ofCertificates(door) : [],
+    page: gateway?.page ? [ofPage(gateway.page)] : [],
+    tls: gateway ? ofCertificates(gateway) : [],
   };
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));
 }
@@ -194,7 +194,7 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
   return [problem(texts.join('; '), 'mend what is named above, and try again. If that is nothing, read their logs')];
 }
 
-function ofPage({ url, status }: NonNullable<DoorCheck['page']>): Verdict {
+function ofPage({ url, status }: NonNullable<GatewayCheck['page']>): Verdict {
   if (status === 101) return ok(`${url} answers, and WebSockets get through`);
   // Only a warning: some networks do not let a host reach its own public address.
   if (typeof status === 'string')
@@ -207,10 +207,13 @@ function ofPage({ url, status }: NonNullable<DoorCheck['page']>): Verdict {
       `${url} answers, but WebSockets do not get through`,
       'let the proxy send the headers Upgrade and Connection',
     );
-  return problem(`${url} answers with ${status}`, 'check that the door runs, and that the proxy leads to its web port');
+  return problem(
+    `${url} answers with ${status}`,
+    'check that the gateway runs, and that the proxy leads to its web port',
+  );
 }
 
-function ofCertificates({ nowMs, page, own }: DoorCheck): readonly Verdict[] {
+function ofCertificates({ nowMs, page, own }: GatewayCheck): readonly Verdict[] {
   const judge = (name: string, validity: Validity, distrust?: string) => {
     const text = `the certificate of ${name} ${validityInWords(validity, nowMs)}`;
     if (runsOut(validity, nowMs))

@@ -40,7 +40,7 @@ export const STARTING: Watched = {
   metrics: async () => [],
 };
 
-export type Part = 'server' | 'balancer' | 'door';
+export type Part = 'server' | 'balancer' | 'gateway';
 
 /** Those of every process. */
 export function commonMetrics(part: Part, version: string, protocol: number, { isReady }: Health): readonly Metric[] {
@@ -107,9 +107,9 @@ export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
   ];
 }
 
-// ---- A door -------------------------------------------------------------------------------------------------------
+// ---- A gateway -------------------------------------------------------------------------------------------------------
 
-/** What the worker of a door that is watched tells the front, again and again. */
+/** What the worker of a gateway that is watched tells the front, again and again. */
 export interface Pulse {
   /** Whether it is connected to one. */
   readonly hasBalancer: boolean;
@@ -117,7 +117,7 @@ export interface Pulse {
   readonly cpuSeconds: number;
 }
 
-export interface DoorFigures {
+export interface GatewayFigures {
   readonly connections: number;
   readonly workerStarts: number;
   /** The last one of the present worker. */
@@ -131,22 +131,26 @@ export const PULSE_MS = 1000;
 /** After this silence the front replaces the worker. After twice as much, that has not helped. */
 export const STUCK_MS = 15 * PULSE_MS;
 
-export function doorHealth({ pulse, silentMs }: Pick<DoorFigures, 'pulse' | 'silentMs'>): Health {
+export function gatewayHealth({ pulse, silentMs }: Pick<GatewayFigures, 'pulse' | 'silentMs'>): Health {
   if (silentMs > 2 * STUCK_MS) return { isAlive: false, isReady: false, state: 'no worker answers' };
   if (!pulse) return STARTING.health();
   return { isAlive: true, isReady: pulse.hasBalancer, state: pulse.hasBalancer ? 'serving' : 'no balancer' };
 }
 
-export function doorMetrics({ connections, workerStarts, pulse, certificates }: DoorFigures): readonly Metric[] {
+export function gatewayMetrics({ connections, workerStarts, pulse, certificates }: GatewayFigures): readonly Metric[] {
   const ends = certificates.map(({ of, untilMs }) => ({ labels: { of }, value: untilMs / 1000 }));
   const late = certificates.filter(({ runsOut }) => runsOut);
   return [
-    gauge('door_connections', 'IRC clients and browsers that are connected', connections),
-    counter('door_worker_starts', 'Workers that were started', workerStarts),
-    gauge('door_worker_peak_memory_bytes', 'The most memory that the worker has had', pulse?.peakBytes ?? []),
-    counter('door_worker_cpu_seconds', 'The processor time of the worker', pulse?.cpuSeconds ?? []),
-    gauge('door_certificate_expiry_timestamp_seconds', 'When the certificate of the door or its proxy runs out', ends),
-    gauge('door_certificates_running_out', 'Certificates that should have been renewed by now', late.length),
+    gauge('gateway_connections', 'IRC clients and browsers that are connected', connections),
+    counter('gateway_worker_starts', 'Workers that were started', workerStarts),
+    gauge('gateway_worker_peak_memory_bytes', 'The most memory that the worker has had', pulse?.peakBytes ?? []),
+    counter('gateway_worker_cpu_seconds', 'The processor time of the worker', pulse?.cpuSeconds ?? []),
+    gauge(
+      'gateway_certificate_expiry_timestamp_seconds',
+      'When the certificate of the gateway or its proxy runs out',
+      ends,
+    ),
+    gauge('gateway_certificates_running_out', 'Certificates that should have been renewed by now', late.length),
   ];
 }
 

@@ -29,7 +29,7 @@ import type { Outbox } from '../client/session/saved-session';
 import { folded } from '../client/text/folding';
 import { calls, isOfOthers } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
-import type { Greeting } from '../doors/web/page-link';
+import type { Greeting } from '../gateway/http/page-link';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
 import { toSend } from './files';
@@ -37,7 +37,7 @@ import { isPutOut, LastSeenStore } from './last-seen-store';
 import { Navigation } from './navigation';
 import { sentence } from './sentence';
 import type { Sheet } from './sheets/sheet';
-import { DoorSocket } from './socket';
+import { GatewaySocket } from './socket';
 import { load, save } from './storage';
 import { Threads } from './threads';
 import { Toasts } from './toasts';
@@ -45,7 +45,7 @@ import { Writing } from './writing';
 
 export interface ChatParts {
   readonly greeting: Greeting;
-  readonly socket: DoorSocket;
+  readonly socket: GatewaySocket;
   readonly signer: DeviceKey;
   /** The last one is new. */
   readonly outboxes: readonly Outbox[];
@@ -261,7 +261,12 @@ export class Chat {
     return 'problem' in result ? result.problem : '';
   }
 
-  private connect(transport: DoorSocket, outbox: Outbox, code: string, onEvent: (event: ClientEvent) => void): Client {
+  private connect(
+    transport: GatewaySocket,
+    outbox: Outbox,
+    code: string,
+    onEvent: (event: ClientEvent) => void,
+  ): Client {
     const {
       greeting: { cluster, limits },
       signer,
@@ -385,7 +390,7 @@ export class Chat {
     withPush((push) => push.start(this, (on) => this.client.active(on)));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
     for (const outbox of this.others) {
-      const client = this.connect(new DoorSocket(), outbox, '', (event) => {
+      const client = this.connect(new GatewaySocket(), outbox, '', (event) => {
         if (event.type === 'ended') client.dispose();
         if (event.type === 'error') this.act((model) => notice(model, `a post from a closed tab: ${event.message}`));
       });

@@ -1,11 +1,11 @@
 /** The page: the chat in a browser. It has the same session and model as the terminal's window, and draws with Preact. */
 
 import { render } from 'preact';
-import type { Greeting } from '../doors/web/page-link';
+import type { Greeting } from '../gateway/http/page-link';
 import { linkParts } from '../lib/format';
 import { type Banner, Chat } from './chat';
-import { DoorCheck } from './door-check';
-import { DoorSocket } from './socket';
+import { GatewayCheck } from './gateway-check';
+import { GatewaySocket } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { Ending, Joining, Waiting } from './view/welcome';
@@ -19,8 +19,8 @@ async function start(): Promise<void> {
     onGreeting = resolve;
   });
   let onBanner = (banner?: Banner) => banner && render(<Waiting text={banner.text} />, document.body);
-  const check = new DoorCheck((banner) => onBanner(banner));
-  const socket = new DoorSocket({
+  const check = new GatewayCheck((banner) => onBanner(banner));
+  const socket = new GatewaySocket({
     onGreeting: (told) => {
       save('greeting', told);
       onGreeting(told);

@@ -99,7 +99,7 @@ async function subscribe(chat: Chat): Promise<string> {
   if (Notification.permission !== 'granted') return 'this browser does not allow them';
   const answer = await chat.requests.ask({ type: 'query', what: 'push', name: '' });
   const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
-  if (!known) return 'no door of this chat sends pushes';
+  if (!known) return 'no gateway of this chat sends pushes';
   const { vapid, subscribed } = known;
   const late = new Promise<undefined>((resolve) => setTimeout(resolve, SUBSCRIBE_MS));
   const subscription = await Promise.race([subscriptionFor(vapid, subscribed), late]);

@@ -1,11 +1,11 @@
-/** The page's connection to its door (doors/web/page-link.ts), as the transport and the machine of a client. It connects again by itself. */
+/** The page's connection to its gateway (gateway/http/page-link.ts), as the transport and the machine of a client. It connects again by itself. */
 
 import { randomBytes } from '#crypto';
-import type { Greeting } from '../doors/web/page-link';
+import type { Greeting } from '../gateway/http/page-link';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnLink } from '../transport/transport';
 
-/** The door sends something every second or two. After this silence the network has changed, or the machine has slept. */
+/** The gateway sends something every second or two. After this silence the network has changed, or the machine has slept. */
 const SILENCE_MS = 5000;
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
@@ -18,8 +18,8 @@ export interface SocketNews {
   onFailed(): void;
 }
 
-export class DoorSocket implements ClientTransport {
-  /** Its timers also run whenever the door sends a sign of life, as browsers slow down those of hidden pages. */
+export class GatewaySocket implements ClientTransport {
+  /** Its timers also run whenever the gateway sends a sign of life, as browsers slow down those of hidden pages. */
   readonly machine: Machine = {
     clock: systemClock,
     pid: 0,
@@ -33,7 +33,7 @@ export class DoorSocket implements ClientTransport {
       },
     },
   };
-  /** What all links have after the address of the page. The door tells it to those who are in. */
+  /** What all links have after the address of the page. The gateway tells it to those who are in. */
   wayIn = '#';
   private socket: WebSocket | undefined;
   private greeting: Greeting | undefined;
@@ -109,7 +109,7 @@ export class DoorSocket implements ClientTransport {
     }
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
     const greeting: Greeting = JSON.parse(line);
-    // The door greets again when it has gone to another balancer.
+    // The gateway greets again when it has gone to another balancer.
     if (this.greeting) this.onLink('down');
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;

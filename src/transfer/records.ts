@@ -7,7 +7,7 @@ import { MAX_DEVICES } from '../chat/people';
 import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
 import { showPath } from '../config/problems';
-import { plain } from '../doors/irc/text';
+import { plain } from '../gateway/irc/text';
 import { EXIT, ExitError } from '../lib/exit';
 import { PERSON_KEY } from '../lib/signer';
 

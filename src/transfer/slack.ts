@@ -7,7 +7,7 @@ import type { LineKind } from '../chat/features/lines';
 import { MAX_EMOJI_UNITS } from '../chat/features/reactions';
 import { MAX_IN_CONVERSATION } from '../chat/limits';
 import { emojiOf } from '../client/text/emoji';
-import { plainMessage, type Workspace } from '../webhooks/slack-message';
+import { plainMessage, type Workspace } from '../gateway/webhooks/slack-message';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
 import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';

@@ -1,5 +1,5 @@
 /**
- * What crosses the *link* between a door and a balancer (ADR 41). Each client of the door has a *channel* on it. A *bundle* is one
+ * What crosses the *link* between a gateway and a balancer (ADR 41). Each client of the gateway has a *channel* on it. A *bundle* is one
  * message with all that the channels have to send in a turn of the event loop. A payload for several channels is in it once.
  *
  *   header   kind u8 · link u32 · number u32
@@ -18,7 +18,7 @@ export interface Parcel {
 }
 
 export interface Bundle {
-  /** The door counts up each time that it begins again. */
+  /** The gateway counts up each time that it begins again. */
   readonly link: number;
   /** Each side counts its bundles from 1, modulo 2³². One that is out of turn ends the link. */
   readonly number: number;

@@ -1,4 +1,4 @@
-/** What a server tells the door that sends pushes (ADR 46). */
+/** What a server tells the gateway that sends pushes (ADR 46). */
 import { CALLED_LINE, DESTINATION, MAX_CALLS, NEW_CALL } from '../chat/features/push';
 import { bytes, count, flag, listOf, type Of, oneOf, optional, record, text, typed } from '../lib/schema';
 import { WireRuns } from './events';

@@ -1,4 +1,4 @@
-/** The cluster under test, run with the commands that its operator has. Processes are named `server-1`, `balancer-1`, `door`. */
+/** The cluster under test, run with the commands that its operator has. Processes are named `server-1`, `balancer-1`, `gateway`. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
@@ -20,9 +20,9 @@ function idOf(name: string): string {
 export class Cluster extends RealCluster {
   readonly config = this.file;
   readonly balancers = ['balancer-1', 'balancer-2'];
-  doorPort = 0;
-  /** Where the door speaks HTTP. */
-  doorUrl = '';
+  gatewayPort = 0;
+  /** Where the gateway speaks HTTP. */
+  gatewayUrl = '';
   /** The last one that `synod status` has named. */
   leader = '';
   private problems: readonly string[] = [];
@@ -49,9 +49,9 @@ export class Cluster extends RealCluster {
     return this.read().servers.map(({ id }) => `server-${id}`);
   }
 
-  /** The process ids of all workers that the door has had. */
+  /** The process ids of all workers that the gateway has had. */
   private get workers(): number[] {
-    const log = readFileSync(this.logOf('door'), 'utf8');
+    const log = readFileSync(this.logOf('gateway'), 'utf8');
     return [...log.matchAll(/worker (\d+) is ready/g)].map(([, pid]) => Number(pid));
   }
 
@@ -70,10 +70,10 @@ export class Cluster extends RealCluster {
     for (const server of this.servers) await this.install(server);
     this.watch();
     await this.untilHealthy();
-    this.doorPort = await this.freePair();
-    this.doorUrl = `http://127.0.0.1:${this.doorPort + 1}`;
-    this.start('door', ['door', '--port', `${this.doorPort}`, '--web-port', `${this.doorPort + 1}`]);
-    await this.untilDoorWorks();
+    this.gatewayPort = await this.freePair();
+    this.gatewayUrl = `http://127.0.0.1:${this.gatewayPort + 1}`;
+    this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);
+    await this.untilGatewayWorks();
   }
 
   /** Runs `synod members`, and starts the newcomers when it has admitted them. Those who leave must end by themselves. */
@@ -154,11 +154,11 @@ export class Cluster extends RealCluster {
     this.fail(`${name} ended with ${end}: see ${this.logOf(name)}`);
   }
 
-  /** The door starts the next one by itself. */
+  /** The gateway starts the next one by itself. */
   killWorker(): Promise<void> {
     process.kill(Number(this.workers.at(-1)), 'SIGKILL');
     this.killedWorkers += 1;
-    return this.untilDoorWorks();
+    return this.untilGatewayWorks();
   }
 
   setClock(server: string, aheadMs: number): void {
@@ -207,13 +207,13 @@ export class Cluster extends RealCluster {
     // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
     if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
-    if (this.doorPort !== 0 && this.workers.length > this.killedWorkers + 1) {
-      throw new Error(`a worker of the door ended by itself: see ${this.logOf('door')}`);
+    if (this.gatewayPort !== 0 && this.workers.length > this.killedWorkers + 1) {
+      throw new Error(`a worker of the gateway ended by itself: see ${this.logOf('gateway')}`);
     }
   }
 
-  private untilDoorWorks(): Promise<void> {
-    return untilNone(() => (this.workers.length > this.killedWorkers ? [] : ['the door has no worker']));
+  private untilGatewayWorks(): Promise<void> {
+    return untilNone(() => (this.workers.length > this.killedWorkers ? [] : ['the gateway has no worker']));
   }
 
   private async freePair(): Promise<number> {

@@ -44,7 +44,7 @@ export const FAULTS: readonly Fault[] = [
   { name: 'wrong-clock', scope: 'server', happen: setClock },
   { name: 'kill-balancer', scope: 'balancer', happen: killBalancer },
   { name: 'stop-balancer', scope: 'balancer', happen: stop },
-  { name: 'kill-irc-worker', scope: 'door', happen: ({ cluster }) => cluster.killWorker() },
+  { name: 'kill-irc-worker', scope: 'gateway', happen: ({ cluster }) => cluster.killWorker() },
   { name: 'rolling-restart', scope: 'cluster', happen: restartAll },
   { name: 'replace-server', scope: 'cluster', happen: replaceServer },
   { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },

@@ -1,4 +1,4 @@
-/** Programs at the door for HTTP, as careful ones are written: they send a request again until it has an answer. */
+/** Programs at the gateway for HTTP, as careful ones are written: they send a request again until it has an answer. */
 import { randomUUID } from 'node:crypto';
 import { get, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,7 +6,7 @@ import { errorCode } from '../../src/lib/files';
 import { JsonClient } from '../e2e/json-client';
 import type { Cluster } from './cluster';
 
-/** Shorter than most faults, so that a request is sent again while the first one still waits in the door. */
+/** Shorter than most faults, so that a request is sent again while the first one still waits in the gateway. */
 const HANG_UP_MS = 1500;
 const RETRY_MS = 100;
 /** A reader hangs up after so many events, as faults alone would seldom make it. */
@@ -31,7 +31,7 @@ export class Programs {
     const { owner } = this;
     owner.write(JSON.stringify({ type: 'join', room }));
     await owner.joined(room);
-    const client = new HttpClient(this.cluster.doorUrl, await owner.add('bot', nick, room));
+    const client = new HttpClient(this.cluster.gatewayUrl, await owner.add('bot', nick, room));
     this.clients.push(client);
     const { position } = await owner.until((event) => event.event === 'join' && event.nick === nick, `${nick} joins`);
     return { client, position: Number(position) };
@@ -79,7 +79,7 @@ export class HttpClient {
     }
   }
 
-  /** All events after a position, without end. @throws Error if the door refuses */
+  /** All events after a position, without end. @throws Error if the gateway refuses */
   async *events(after: number): AsyncIterable<Readonly<Record<string, unknown>>> {
     for (let lastId = String(after); ; this.resumptions += 1) {
       const stream = await this.open(lastId);

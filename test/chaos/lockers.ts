@@ -1,4 +1,4 @@
-/** Programs that compete for a lock through the door for HTTP, and the history of their requests (porcupine/locks.go). */
+/** Programs that compete for a lock through the gateway for HTTP, and the history of their requests (porcupine/locks.go). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { HttpClient } from './http';

@@ -125,10 +125,10 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
 }
 
 /** The echo of a line is its acknowledgement. */
-async function withIrc(person: Person, { doorPort }: Cluster): Promise<Say> {
+async function withIrc(person: Person, { gatewayPort }: Cluster): Promise<Say> {
   // Without a key file the person would be a guest, and be forgotten in a long outage.
   readOrMakeIdentity(identityFile(person.nick));
-  const client = await new IrcClient(person.nick, ['CAP REQ echo-message', 'CAP END']).enter(doorPort);
+  const client = await new IrcClient(person.nick, ['CAP REQ echo-message', 'CAP END']).enter(gatewayPort);
   await client.does('JOIN #lobby');
   client.onLine = (line) => {
     if (/^(\*closed|:\S+ (FAIL|[45]\d\d) )/.test(line)) person.fail(line);

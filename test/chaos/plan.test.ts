@@ -1,7 +1,9 @@
 import { seededRandom } from '../../src/lib/prng';
 import { aim, episodesOf } from './plan';
 
-const faults = (['leader', 'follower', 'server', 'balancer', 'door', 'cluster'] as const).map((scope) => ({ scope }));
+const faults = (['leader', 'follower', 'server', 'balancer', 'gateway', 'cluster'] as const).map((scope) => ({
+  scope,
+}));
 
 function planned(servers: readonly string[]) {
   const random = seededRandom(1);

@@ -12,15 +12,15 @@ import { keyFor } from '../people';
 import { endpointOf, subscribing, VAPID } from './subscribing';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
-const [DOOR, OTHER_DOOR, PHONE] = [id(0xd00), id(0xd01), id(0xf0)];
-const AS_DOOR = { key: keyFor(DOOR), visit: 'reading' } as const;
+const [GATEWAY, OTHER_GATEWAY, PHONE] = [id(0xd00), id(0xd01), id(0xf0)];
+const AS_GATEWAY = { key: keyFor(GATEWAY), visit: 'reading' } as const;
 const SEND: Command = { type: 'send-pushes', vapid: VAPID, position: 0 };
 
 /** A closed cluster, of which Alice is the operator. */
 function withSender(): World {
-  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { mode: 'closed', doorKey: keyFor(DOOR) });
-  world.open(DOOR, '', AS_DOOR);
-  world.does(DOOR, SEND);
+  const world = World.withTwo(FIRST_LIMITS).governedBy(ALICE, { mode: 'closed', doorKey: keyFor(GATEWAY) });
+  world.open(GATEWAY, '', AS_GATEWAY);
+  world.does(GATEWAY, SEND);
   return world;
 }
 
@@ -31,26 +31,26 @@ describe('the sender', () => {
   test('gets into a closed cluster by its key, and stays nobody', () => {
     const world = withSender();
     expect(world.knock(id(0x51), '', { visit: 'reading' })).toBe('not-invited');
-    expect(world.knock(id(0x52), 'door', { key: keyFor(DOOR) })).toBe('not-invited');
-    expect(verdicts(world.does(DOOR, { type: 'join', room: 'lobby' }))).toEqual(['not-invited']);
+    expect(world.knock(id(0x52), 'gateway', { key: keyFor(GATEWAY) })).toBe('not-invited');
+    expect(verdicts(world.does(GATEWAY, { type: 'join', room: 'lobby' }))).toEqual(['not-invited']);
   });
 
   test('is one at a time, and the next one takes over when it is gone', () => {
     const world = withSender();
-    world.open(OTHER_DOOR, '', AS_DOOR);
-    expect(verdicts(world.does(OTHER_DOOR, SEND))).toEqual(['not-allowed']);
-    world.detach(DOOR);
-    expect(verdicts(world.does(OTHER_DOOR, SEND))).toEqual(['ok']);
+    world.open(OTHER_GATEWAY, '', AS_GATEWAY);
+    expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['not-allowed']);
+    world.detach(GATEWAY);
+    expect(verdicts(world.does(OTHER_GATEWAY, SEND))).toEqual(['ok']);
     const late: Command = { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] };
-    expect(verdicts(world.does(DOOR, SEND, late))).toEqual(['not-allowed', 'not-allowed']);
+    expect(verdicts(world.does(GATEWAY, SEND, late))).toEqual(['not-allowed', 'not-allowed']);
   });
 
   test('with a new secret ends all subscriptions, and the old one can do nothing more', () => {
     const world = withSender();
     world.does(BOB, subscribing('one'));
-    world.governedBy(ALICE, { doorKey: keyFor(OTHER_DOOR) }).open(OTHER_DOOR, '', { visit: 'reading' });
-    expect(verdicts(world.does(DOOR, SEND))).toEqual(['not-allowed']);
-    world.does(OTHER_DOOR, { ...SEND, vapid: 'another' });
+    world.governedBy(ALICE, { doorKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
+    expect(verdicts(world.does(GATEWAY, SEND))).toEqual(['not-allowed']);
+    world.does(OTHER_GATEWAY, { ...SEND, vapid: 'another' });
     expect([world.state.pushes.size, verdicts(world.does(BOB, subscribing('one')))]).toEqual([0, ['not-allowed']]);
   });
 });
@@ -90,7 +90,7 @@ describe('a subscription', () => {
     world.does(BOB, subscribing('one'));
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
     const call = (room: string, position: number) =>
-      world.does(DOOR, { type: 'add-call', room, index: position, position, time: 0, isDeleted: false, to });
+      world.does(GATEWAY, { type: 'add-call', room, index: position, position, time: 0, isDeleted: false, to });
     const positions = () => subscriptionsOf(world, BOB)[0]?.calls.map(({ position }) => position);
     call('quiet', 100);
     for (const position of [...Array(50).keys(), 49, 3]) call('busy', 101 + position);
@@ -103,7 +103,7 @@ describe('a subscription', () => {
     const world = withSender();
     const subscribe = (session: string, count: number) =>
       verdicts(world.does(session, ...Array.from({ length: count }, (_, at) => subscribing(`n${at}`))));
-    world.governedBy(ALICE, { doorKey: keyFor(DOOR) });
+    world.governedBy(ALICE, { doorKey: keyFor(GATEWAY) });
     for (let at = 0; at < MAX_SUBSCRIPTIONS / MAX_SUBSCRIPTIONS_OF_ONE; at += 1) {
       world.open(id(0x1000 + at), `n${at}`);
       subscribe(id(0x1000 + at), MAX_SUBSCRIPTIONS_OF_ONE);
@@ -112,7 +112,7 @@ describe('a subscription', () => {
   });
 });
 
-test('with a greedy member and a greedy door, the state keeps its bounds, and a snapshot has all of it', () => {
+test('with a greedy member and a greedy gateway, the state keeps its bounds, and a snapshot has all of it', () => {
   const world = withSender();
   const greed = new Greed('g', { random: seededRandom(1), limits: FIRST_LIMITS, mostBytes: 2000, others: () => [] });
   const largest = { endpoint: endpointOf('').padEnd(1020, 'x'), ignored: Array(64).fill('語'.repeat(64)) };
@@ -122,7 +122,7 @@ test('with a greedy member and a greedy door, the state keeps its bounds, and a 
     const fitted = (one: Command, at: number): readonly Command[] =>
       one.type === 'add-call' ? [{ ...one, to, position: 100 * round + at, isDeleted: false }] : [];
     const commands = greed.burst(24, { rooms: [], nicks: [], consumers: [] }).flatMap(fitted);
-    if (commands.length > 0) world.does(DOOR, ...commands);
+    if (commands.length > 0) world.does(GATEWAY, ...commands);
     world.apply({ type: 'active', session: BOB, on: round % 2 === 0 });
   }
   const copy = restored(world.state);

@@ -33,7 +33,7 @@ import { senderCommands, subscriberCommands, subscribing, VAPID } from './subscr
 import { code, groupOf, id, LIMITS } from './world';
 
 const SESSIONS = [1, 2, 3, 4, 5].map(id);
-const DOOR = id(0xd00);
+const GATEWAY = id(0xd00);
 const session = fc.constantFrom(...SESSIONS);
 const ROOMS = ['lobby', 'Lobby', 'garden', 'attic', 'cellar'];
 const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
@@ -126,7 +126,7 @@ const made: fc.Arbitrary<Made> = fc.oneof(
     weight: 2,
     arbitrary: fc.record({
       type: fc.constant('does' as const),
-      session: fc.constant(DOOR),
+      session: fc.constant(GATEWAY),
       back: fc.constant(0),
       unknown: fc.constant(0),
       commands: fc.array(senderCommands, { minLength: 1, maxLength: 5 }),
@@ -191,7 +191,7 @@ export function beginning(): readonly Batch[] {
     { type: 'birth', id: id(0xfff) },
     { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
-    { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)), doorKey: keyFor(DOOR) } },
+    { type: 'access', rules: { ...OPEN_TO_ALL, firstOperator: keyFor(id(1)), doorKey: keyFor(GATEWAY) } },
     open(1, 'ann'),
     open(2, 'bob'),
     { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join, consume]) },
@@ -199,7 +199,7 @@ export function beginning(): readonly Batch[] {
     open(0xd1, '', code('one')),
     open(5, '', code('token')),
     { ...open(0xd00, ''), visit: 'reading' },
-    groupOf(DOOR, 1, 0, [{ type: 'send-pushes', vapid: VAPID, position: 0 }]),
+    groupOf(GATEWAY, 1, 0, [{ type: 'send-pushes', vapid: VAPID, position: 0 }]),
     groupOf(id(0xd1), 1, 0, [subscribing('phone')]),
   ];
   return [{ time: 0, steady: 0, entries }];

@@ -125,7 +125,7 @@ describe('with --url', () => {
   const URL = 'https://chat.example.org';
   const textOf = (out: string, name: string) => readFileSync(path.join(out, name), 'utf8');
 
-  test('one host gets all that it needs, and runs server, balancer and a shared door that believes Caddy', async () => {
+  test('one host gets all that it needs, and runs server, balancer and a shared gateway that believes Caddy', async () => {
     const out = next();
     expect(await init({ url: URL, nick: 'ann', basePort: 7400, out })).toContain(`npx synod run --config ${out}`);
     expect(readdirSync(out).sort().join(' ')).toBe(
@@ -139,7 +139,7 @@ describe('with --url', () => {
     expect(lines.map((line) => line.replace(` --config=${config.file}`, ''))).toEqual([
       'server --id=1 --metrics=9741',
       'balancer --id=1 --metrics=9742',
-      'door --shared --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
+      'gateway --shared --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
     ]);
   });
 
@@ -156,8 +156,8 @@ describe('with --url', () => {
     const out = next();
     await init({ url: 'http://localhost:8080', basePort: 7400, out });
     expect(readdirSync(out)).not.toContain('Caddyfile');
-    const { door, balancers } = loadConfig(path.join(out, 'cluster.json'));
-    expect([door?.webPort, door?.proxies, balancers[0].listen]).toEqual([8080, [], undefined]);
+    const { door: gateway, balancers } = loadConfig(path.join(out, 'cluster.json'));
+    expect([gateway?.webPort, gateway?.proxies, balancers[0].listen]).toEqual([8080, [], undefined]);
   });
 
   test.each([

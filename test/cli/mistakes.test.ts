@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { makeDemoFolder } from '../../src/cli/demo';
-import { register } from '../../src/cli/door-worker';
 import { toExitError } from '../../src/cli/errors';
+import { register } from '../../src/cli/gateway-worker';
 import { signerFor } from '../../src/cli/identity';
 import { init } from '../../src/cli/init';
 import { keygen } from '../../src/cli/keygen';
@@ -46,7 +46,7 @@ const useKeys = () => statusKeys(loadConfig(at('cluster.json')), {}, nothing);
 const chatWith = (key: string) => () => targetOf({ key: at(key) });
 const newKey = (holder?: string) => () => keygen({ config, ...(holder && { for: holder }) });
 const initOn = (hosts: string) => () => init({ hosts, basePort: 7400, out: at('new'), identity: at('me.pem') });
-const door = (secret: string) => () => register({ config, host: '', port: 0, secret: at(secret) }, 'bob');
+const gateway = (secret: string) => () => register({ config, host: '', port: 0, secret: at(secret) }, 'bob');
 const readLog =
   (id = 1) =>
   () =>
@@ -74,8 +74,8 @@ test.each([
   ['a folder for a key', folder('keys/server-1.key'), useKeys, 78, IS_FOLDER],
   ['… for keygen', folder('keys/server-1.key'), newKey('server-1'), 71, IS_FOLDER],
   ['a folder for the own key', folder('me.pem'), () => signerFor({ identity: at('me.pem') }), 78, IS_FOLDER],
-  ['a folder for the secret of a door', nothing, door('keys'), 78, IS_FOLDER],
-  ['an empty secret of a door', file('secret'), door('secret'), 78, /copy it from another door/],
+  ['a folder for the secret of a gateway', nothing, gateway('keys'), 78, IS_FOLDER],
+  ['an empty secret of a gateway', file('secret'), gateway('secret'), 78, /copy it from another gateway/],
   ['the list of keys for a key', nothing, chatWith('keys/public.json'), 78, /not a key file.*--for client$/],
   ["a server's key for a client's", nothing, chatWith('keys/server-1.key'), 78, /such as client\.key$/],
   ['a cut list of keys, for keygen', file('keys/public.json', '{'), newKey(), 78, /copy it from another host/],

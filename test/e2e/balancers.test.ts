@@ -17,13 +17,13 @@ test('nothing is lost and nobody leaves when one balancer is killed, and later t
   cluster.startBalancer(1);
   cluster.startServer(1);
   await cluster.untilLogged('balancer', /ready/);
-  await anna.enter(await cluster.startDoor());
+  await anna.enter(await cluster.startGateway());
   await anna.does('JOIN #lobby');
   const load = await Load.start(cluster, 2);
 
   await cluster.addBalancer(2);
   await cluster.signal('balancer', 'SIGKILL');
-  // The fourth is the door's sender of pushes.
+  // The fourth is the gateway's sender of pushes.
   await cluster.until(({ balancers }) => balancers[1]?.clients === 4, 'everybody on the second one');
   await load.acks(50);
   await cluster.addBalancer(1);

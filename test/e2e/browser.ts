@@ -1,4 +1,4 @@
-/** What the tests of the page share: a real browser, on a real cluster with a door. With PICTURES=FOLDER they leave pictures there. */
+/** What the tests of the page share: a real browser, on a real cluster with a gateway. With PICTURES=FOLDER they leave pictures there. */
 
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,15 +38,15 @@ afterEach(async () => {
 
 interface Settings extends ClusterSettings {
   readonly programs?: readonly 'irssi'[];
-  /** More options for the door. */
-  readonly door?: readonly string[];
-  /** Runs before the door starts. */
+  /** More options for the gateway. */
+  readonly gateway?: readonly string[];
+  /** Runs before the gateway starts. */
   readonly prepare?: () => void;
 }
 
-/** A test with a cluster and a door of its own. */
+/** A test with a cluster and a gateway of its own. */
 export function testPage(name: string, story: () => Promise<void>, settings: Settings = {}): void {
-  const { programs = [], door = [], prepare } = settings;
+  const { programs = [], gateway = [], prepare } = settings;
   testWith(['chromium', ...programs], name, async () => {
     offences = [];
     cluster = await Cluster.create({ servers: 1, ...settings });
@@ -54,7 +54,10 @@ export function testPage(name: string, story: () => Promise<void>, settings: Set
     cluster.startAll();
     prepare?.();
     const web = await freePorts(1);
-    const [irc] = await Promise.all([cluster.startDoor('--web-port', String(web), ...door), cluster.untilServing()]);
+    const [irc] = await Promise.all([
+      cluster.startGateway('--web-port', String(web), ...gateway),
+      cluster.untilServing(),
+    ]);
     ports = { web, irc };
     await story();
   });
@@ -180,7 +183,7 @@ export async function inspect(page: Page, name: string): Promise<void> {
 }
 
 /**
- * A network between browser and door. It can fall silent, as when a laptop sleeps or a phone leaves a WLAN. Or it refuses
+ * A network between browser and gateway. It can fall silent, as when a laptop sleeps or a phone leaves a WLAN. Or it refuses
  * WebSockets, as some proxies do.
  */
 export async function network() {

@@ -130,23 +130,23 @@ export class Cluster extends RealCluster {
     };
   }
 
-  /** Opens a door for IRC clients. @returns its port */
-  async startDoor(...flags: readonly string[]): Promise<number> {
+  /** Opens a gateway for IRC clients. @returns its port */
+  async startGateway(...flags: readonly string[]): Promise<number> {
     const port = await freePorts(1);
-    this.logs.delete('door');
-    this.start('door', ['door', '--port', String(port), ...flags]);
-    await this.untilLogged('door', /open for IRC clients/);
+    this.logs.delete('gateway');
+    this.start('gateway', ['gateway', '--port', String(port), ...flags]);
+    await this.untilLogged('gateway', /open for IRC clients/);
     return port;
   }
 
-  /** Kills the worker of the door, or has the door replace it. Waits until the next one is ready. */
+  /** Kills the worker of the gateway, or has the gateway replace it. Waits until the next one is ready. */
   async replaceWorker(how: 'killed' | 'updated', meanwhile?: (front: number) => Promise<void>): Promise<void> {
-    const [, worker, front] = /.*worker (\d+) is ready.*?HUP (\d+)/s.exec(this.logs.get('door') ?? '') ?? [];
-    this.logs.delete('door');
+    const [, worker, front] = /.*worker (\d+) is ready.*?HUP (\d+)/s.exec(this.logs.get('gateway') ?? '') ?? [];
+    this.logs.delete('gateway');
     if (how === 'killed') process.kill(Number(worker), 'SIGKILL');
     else process.kill(Number(front), 'SIGHUP');
     await meanwhile?.(Number(front));
-    await this.untilLogged('door', /is ready/);
+    await this.untilLogged('gateway', /is ready/);
   }
 
   /** All lines of #lobby. */

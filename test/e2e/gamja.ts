@@ -13,7 +13,7 @@ testWithCluster(
   'gamja talks to irssi and to the window while the leader and the worker die',
   async (cluster) => {
     const webPort = await freePorts(2);
-    const port = await cluster.startDoor('--web-port', String(webPort));
+    const port = await cluster.startGateway('--web-port', String(webPort));
     const files = closedLater(
       createServer(({ url = '' }, response) => {
         if (url === '/config.json')

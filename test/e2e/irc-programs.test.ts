@@ -1,11 +1,11 @@
-/** The IRC clients that people have, unchanged, at the door of a real cluster. */
+/** The IRC clients that people have, unchanged, at the gateway of a real cluster. */
 import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from './programs';
 
 testWithCluster(
   ['irssi', 'weechat-headless'],
   'WeeChat, irssi and irc-framework notice nothing when the leader, the balancer and the worker die',
   async (cluster) => {
-    const port = await cluster.startDoor();
+    const port = await cluster.startGateway();
     const people = [
       closedLater(await weechat(port, cluster.folder, 'wee')),
       closedLater(await irssi(port, cluster.folder, 'irs')),

@@ -1,4 +1,4 @@
-/** IRC clients at the doors of a real cluster: talking while everything behind and at the door fails. */
+/** IRC clients at the gateways of a real cluster: talking while everything behind and at the gateway fails. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 afterEach(async () => {
   for (const client of clients.splice(0)) client.close();
-  await cluster.signal('door', 'SIGTERM');
+  await cluster.signal('gateway', 'SIGTERM');
 });
 
 function client(nick: string, ...setup: readonly string[]): IrcClient {
@@ -33,7 +33,7 @@ function client(nick: string, ...setup: readonly string[]): IrcClient {
   return made;
 }
 
-/** Somebody who has a key file on this machine, and so is no guest at its own door. */
+/** Somebody who has a key file on this machine, and so is no guest at its own gateway. */
 function resident(nick: string, ...setup: readonly string[]): IrcClient {
   readOrMakeIdentity(identityFile(nick));
   return client(nick, ...setup);
@@ -55,8 +55,8 @@ async function talk(
   await during;
 }
 
-test('three clients lose nothing while the leader, the balancer and the door fail', async () => {
-  const port = await cluster.startDoor();
+test('three clients lose nothing while the leader, the balancer and the gateway fail', async () => {
+  const port = await cluster.startGateway();
   const people = await Promise.all(
     ['anna', 'ben', 'cleo'].map((nick) => resident(nick, 'CAP REQ echo-message', 'CAP END').enter(port)),
   );
@@ -84,11 +84,11 @@ test('three clients lose nothing while the leader, the balancer and the door fai
     expect(lines.slice(before[at]).filter((line) => / (?:QUIT|JOIN|PART|NICK|AWAY)\b/.test(line))).toEqual([]);
   }
 
-  // A new door, where somebody speaks before the others are back.
+  // A new gateway, where somebody speaks before the others are back.
   for (const person of people) await person.does();
-  await cluster.signal('door', 'SIGKILL');
+  await cluster.signal('gateway', 'SIGKILL');
   await cluster.until(({ balancer }) => balancer.clients === 0, 'the worker has ended its sessions');
-  const next = await cluster.startDoor();
+  const next = await cluster.startGateway();
   const [anna, ben, cleo] = people as [IrcClient, IrcClient, IrcClient];
   await anna.enter(next);
   anna.send('PRIVMSG #office :line 120');
@@ -101,7 +101,7 @@ test('three clients lose nothing while the leader, the balancer and the door fai
 }, 180_000);
 
 test('whoever returns gets what they missed, once, and nothing else', async () => {
-  const port = await cluster.startDoor();
+  const port = await cluster.startGateway();
   const finn = await resident('finn').enter(port);
   await finn.does('JOIN #yard', 'PRIVMSG #yard :long ago');
   const ella = await resident('ella').enter(port);
@@ -128,7 +128,7 @@ test('whoever returns gets what they missed, once, and nothing else', async () =
 }, 120_000);
 
 test('a new nick is told once, in however many rooms somebody is', async () => {
-  const port = await cluster.startDoor();
+  const port = await cluster.startGateway();
   const [gina, hugo] = [await resident('gina').enter(port), await resident('hugo').enter(port)];
   for (const one of [gina, hugo]) await one.does('JOIN #one,#two,#three');
   const told = await gina.does('NICK gigi');
@@ -146,7 +146,7 @@ test('a new nick is told once, in however many rooms somebody is', async () => {
 }, 120_000);
 
 test('a sender with a random nick is only a guest, and leaves no key file', async () => {
-  const port = await cluster.startDoor();
+  const port = await cluster.startGateway();
   const owner = await resident('owner').enter(port);
   await owner.does('JOIN #builds');
   const sender = await client('ci-4711').enter(port);
@@ -161,19 +161,19 @@ test('a sender with a random nick is only a guest, and leaves no key file', asyn
   expect(existsSync(identityFile('ci-4711'))).toBe(false);
 });
 
-test('a web page cannot talk as the owner of the door', async () => {
-  const port = await cluster.startDoor();
+test('a web page cannot talk as the owner of the gateway', async () => {
+  const port = await cluster.startGateway();
   const page = new IrcClient('page', ['POST / HTTP/1.1', 'Host: 127.0.0.1']);
   clients.push(page);
   await page.enter(port);
   expect(page.lines).toEqual([expect.stringContaining('this is no web server'), '*closed']);
 }, 120_000);
 
-test('at a shared door people log in with a password, and guests leave nothing behind', async () => {
-  const port = await cluster.startDoor('--shared');
-  const made = await synod(['door', '--config', cluster.config, '--register', 'dora'], 'open sesame\n');
+test('at a shared gateway people log in with a password, and guests leave nothing behind', async () => {
+  const port = await cluster.startGateway('--shared');
+  const made = await synod(['gateway', '--config', cluster.config, '--register', 'dora'], 'open sesame\n');
   expect([made.status, made.stderr]).toEqual([0, 'synod: dora can now log in with this password, as dora\n']);
-  const taken = await synod(['door', '--config', cluster.config, '--register', 'dora'], 'another\n');
+  const taken = await synod(['gateway', '--config', cluster.config, '--register', 'dora'], 'another\n');
   expect([taken.status, taken.stderr]).toEqual([1, expect.stringContaining('belongs to somebody else')]);
 
   const login = (password: string) => Buffer.from(`\0dora\0${password}`).toString('base64');
@@ -210,11 +210,11 @@ test('at a shared door people log in with a password, and guests leave nothing b
   await dora.enter(port);
   expect(await dora.until(/ JOIN /, from)).toMatch(/^:dora!dora@\w+\.synod JOIN #yard$/);
 
-  // Also when they move to another door.
+  // Also when they move to another gateway.
   const watcher = cluster.client('watcher', '--room', 'yard');
   await watcher.joined('yard');
-  await cluster.signal('door', 'SIGTERM');
-  await dora.enter(await cluster.startDoor('--shared'));
+  await cluster.signal('gateway', 'SIGTERM');
+  await dora.enter(await cluster.startGateway('--shared'));
   await cluster.replaceWorker('killed');
   await dora.does('PRIVMSG #yard :moved');
   await watcher.sees(['moved'], 'yard');
@@ -233,7 +233,7 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
       { stdio: 'ignore' },
     );
   certify('first');
-  const port = await cluster.startDoor('--shared', '--tls-cert', cert, '--tls-key', key);
+  const port = await cluster.startGateway('--shared', '--tls-cert', cert, '--tls-key', key);
   const dial = () => connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
   let got = '';
   const socket = dial().on('data', (chunk) => {
@@ -256,12 +256,12 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
 });
 
 test('an update while a worker starts is not forgotten', async () => {
-  const ida = await client('ida2').enter(await cluster.startDoor());
+  const ida = await client('ida2').enter(await cluster.startGateway());
   await cluster.replaceWorker('updated', async (front) => {
     // With an answer in between, the front has taken the first signal.
     await ida.does();
     process.kill(front, 'SIGHUP');
   });
-  await cluster.untilLogged('door', /is ready.*is ready/s);
+  await cluster.untilLogged('gateway', /is ready.*is ready/s);
   await ida.does();
 });

@@ -1,4 +1,4 @@
-/** Loaded before a door (`node --require`), it gives every name a public address, and leads all TLS to the port PUSH_PORT on loopback. */
+/** Loaded before a gateway (`node --require`), it gives every name a public address, and leads all TLS to the port PUSH_PORT on loopback. */
 const { Resolver } = require('node:dns/promises');
 const tls = require('node:tls');
 

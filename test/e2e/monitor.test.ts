@@ -10,7 +10,7 @@ import { Cluster, synod } from './cluster';
 import { BIN } from './constants';
 import { testWith } from './programs';
 
-const WATCHED = ['server 1', 'balancer', 'door'];
+const WATCHED = ['server 1', 'balancer', 'gateway'];
 const ops = (file: string) => readFileSync(path.join(__dirname, '../../ops', file), 'utf8');
 let cluster: Cluster;
 let firstPort = 0;
@@ -29,7 +29,7 @@ beforeAll(async () => {
   firstPort = await freePorts(WATCHED.length);
   for (const [at, name] of WATCHED.entries()) cluster.options.set(name, [`--metrics=${firstPort + at}`, '--log=json']);
   cluster.startAll();
-  await Promise.all([cluster.untilServing(), cluster.startDoor()]);
+  await Promise.all([cluster.untilServing(), cluster.startGateway()]);
   for (const name of WATCHED) await untilAnswer(name, 'readyz', /^200/);
 });
 afterAll(() => cluster.stop());
@@ -69,8 +69,8 @@ test('what cannot serve is alive, but not ready', async () => {
   for (const name of ['server 2', 'server 3']) await cluster.signal(name, 'SIGKILL');
   for (const name of ['server 1', 'balancer']) await untilAnswer(name, 'readyz', /^503/);
   await cluster.signal('balancer', 'SIGKILL');
-  await untilAnswer('door', 'readyz', /^503 no balancer/);
-  for (const name of ['server 1', 'door']) expect(await get(name, 'healthz')).toMatch(/^200/);
+  await untilAnswer('gateway', 'readyz', /^503 no balancer/);
+  for (const name of ['server 1', 'gateway']) expect(await get(name, 'healthz')).toMatch(/^200/);
 });
 
 test('with --log json every line is JSON, also the last words', async () => {
@@ -84,7 +84,7 @@ test('with --log json every line is JSON, also the last words', async () => {
 test.each([
   ['server@', 'server'],
   ['balancer@', 'balancer'],
-  ['door', 'door'],
+  ['gateway', 'gateway'],
 ])('the unit synod-%s gives Node the flags that synod supervise gives it', (unit, command) => {
   const flags = commandLine([command]).slice(1, -2).join(' ');
   expect(ops(`systemd/synod-${unit}.service`)).toContain(`=node ${flags} /usr/local/bin/synod ${command} `);

@@ -64,7 +64,7 @@ const run = () => new Program(process.execPath, BIN, 'run', '--config', config, 
 /** On a busy machine, a warning about that may come at any time. */
 const LAST_LINK = /\n(https:\S+#join=\S+)\n(?:$|.* warn: )/;
 
-function configure(change: (content: { door: object; limits?: object }) => void): void {
+function configure(change: (content: { gateway: object; limits?: object }) => void): void {
   const content = JSON.parse(readFileSync(config, 'utf8'));
   change(content);
   writeFileSync(config, JSON.stringify(content));
@@ -105,7 +105,7 @@ test('its last line invites the operator', async () => {
   hook = hooked.stdout.trim().replace(/.*\/hooks/, 'hooks');
 });
 
-test('its door sends pushes', () => host.says(/sends the pushes/));
+test('its gateway sends pushes', () => host.says(/sends the pushes/));
 
 test('a second one for the same cluster ends, and leaves the first alone', async () => {
   expect([71, 73]).toContain(await run().ended);
@@ -244,9 +244,9 @@ testWith(
   ['openssl'],
   'SIGHUP takes a new certificate and configuration, a killed server returns, and nobody is dropped',
   async () => {
-    certify('door', 30);
-    configure(({ door }) =>
-      Object.assign(door, { tlsPort: ports.tlsIrc, tlsCert: '../door.pem', tlsKey: '../door.key' }),
+    certify('gateway', 30);
+    configure(({ door: gateway }) =>
+      Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
     );
     expect(await host.stop()).toBe(143);
     host = run();
@@ -262,16 +262,16 @@ testWith(
     host.child.kill('SIGHUP');
     await host.says(/nothing is reloaded/);
     writeFileSync(config, right);
-    certify('door', 0);
+    certify('gateway', 0);
     configure((content) => Object.assign(content, { limits: { fileBytes: 10 } }));
     host.child.kill('SIGHUP');
     await host.says(/reloaded\n.*worker \d+ is ready/s);
-    await host.says(/the certificate of \S+door.pem has run out/);
+    await host.says(/the certificate of \S+gateway.pem has run out/);
     expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
     expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
-      '\nsynod_door_certificates_running_out 1\n',
+      '\nsynod_gateway_certificates_running_out 1\n',
     );
-    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*door.pem has run out/m);
+    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem has run out/m);
 
     const [server] = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout).servers;
     expect(allProcesses().find(({ pid }) => pid === server.pid)?.parent).toBe(host.child.pid);
@@ -294,5 +294,9 @@ test('synod members gives this host a name for the new ones, and each host runs 
     .find((one) => one?.family === 'IPv4' && !one.internal);
   expect((await synod([...add, '--this-host', own?.address ?? hostname()])).stdout).toContain('systemctl reload synod');
   const runsIn = (name: string) => [...commandsOf(loadConfig(at(`host/${name}/cluster.json`)), {}).keys()].join();
-  expect(['.', '192.0.2.202', '192.0.2.203'].map(runsIn)).toEqual(['server 1,balancer 1,door', 'server 2', 'server 3']);
+  expect(['.', '192.0.2.202', '192.0.2.203'].map(runsIn)).toEqual([
+    'server 1,balancer 1,gateway',
+    'server 2',
+    'server 3',
+  ]);
 });

@@ -149,7 +149,7 @@ testPage(
 );
 
 testPage(
-  'a page keeps its connection to the door when that goes to another balancer',
+  'a page keeps its connection to the gateway when that goes to another balancer',
   async () => {
     await cluster.signal('balancer 2', 'SIGKILL');
     const page = await enter(await invite('bob'));
@@ -775,7 +775,7 @@ testPage(
       expect([got.includes(told), got.includes('without him')]).toEqual([true, false]);
     }
   },
-  { closed: true, door: ['--shared'] },
+  { closed: true, gateway: ['--shared'] },
 );
 
 testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its line', async () => {

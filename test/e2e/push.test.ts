@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
-import { certificate, HOST, Phone, type Posted, pushService } from '../doors/push/service';
+import { certificate, HOST, Phone, type Posted, pushService } from '../gateway/push/service';
 import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';
 import { IrcClient } from './irc-client';
@@ -21,129 +21,133 @@ const ON_SCREEN = 'registration.getNotifications().then((all) => all.map(({ body
 const CLICK = `registration.getNotifications().then((all) =>
   dispatchEvent(new NotificationEvent('notificationclick', { notification: all.find(({ data }) => data) })))`;
 
-testWith(['chromium', 'openssl'], 'a push rings once with the page closed, although its door is killed', async () => {
-  const pem = certificate();
-  const cluster = await Cluster.create({ closed: true });
-  closedLater({ close: () => cluster.stop() });
-  cluster.startAll();
-  const { context, push } = await pushChromium(path.join(cluster.folder, 'profile'), pem);
-  const [phone, onPhone, bodies] = [new Phone(), [] as string[], [] as Buffer[]];
-  let respond = (answer: ServerResponse): unknown => answer.writeHead(201).end();
-  const onPush = async ({ path: to, body }: Posted, answer: ServerResponse) => {
-    if (to === '/phone') return onPhone.push(phone.decrypt(body)) && answer.writeHead(201).end();
-    bodies.push(body);
-    await push(body);
-    return respond(answer);
-  };
-  const service = closedLater(await pushService(pem, onPush));
-  const loopback = path.join(__dirname, 'loopback-push.js');
-  const env = { NODE_OPTIONS: `--require ${JSON.stringify(loopback)}`, PUSH_PORT: String(service.port) };
-  const web = await freePorts(3);
-  const startDoor = async (name: string, ...flags: readonly string[]) => {
-    cluster.environments.set(name, env);
-    cluster.start(name, ['door', ...flags]);
-    await cluster.untilLogged(name, /open for IRC clients/);
-  };
-  const { leader } = await cluster.untilServing();
+testWith(
+  ['chromium', 'openssl'],
+  'a push rings once with the page closed, although its gateway is killed',
+  async () => {
+    const pem = certificate();
+    const cluster = await Cluster.create({ closed: true });
+    closedLater({ close: () => cluster.stop() });
+    cluster.startAll();
+    const { context, push } = await pushChromium(path.join(cluster.folder, 'profile'), pem);
+    const [phone, onPhone, bodies] = [new Phone(), [] as string[], [] as Buffer[]];
+    let respond = (answer: ServerResponse): unknown => answer.writeHead(201).end();
+    const onPush = async ({ path: to, body }: Posted, answer: ServerResponse) => {
+      if (to === '/phone') return onPhone.push(phone.decrypt(body)) && answer.writeHead(201).end();
+      bodies.push(body);
+      await push(body);
+      return respond(answer);
+    };
+    const service = closedLater(await pushService(pem, onPush));
+    const loopback = path.join(__dirname, 'loopback-push.js');
+    const env = { NODE_OPTIONS: `--require ${JSON.stringify(loopback)}`, PUSH_PORT: String(service.port) };
+    const web = await freePorts(3);
+    const startGateway = async (name: string, ...flags: readonly string[]) => {
+      cluster.environments.set(name, env);
+      cluster.start(name, ['gateway', ...flags]);
+      await cluster.untilLogged(name, /open for IRC clients/);
+    };
+    const { leader } = await cluster.untilServing();
 
-  // The personal door sends, and the shared one serves Bob.
-  await startDoor('first door', '--port', String(web + 1));
-  await cluster.untilLogged('first door', /sends the pushes/);
-  await startDoor('second door', '--shared', '--port', String(web + 2), '--web-port', String(web));
-  const ann = cluster.client('ann');
-  await ann.joined();
-  const origin = `http://127.0.0.1:${web}`;
-  const { stdout: link } = await synod(['invite', 'bob', '--config', cluster.config, '--url', origin]);
-  await context.grantPermissions(['notifications'], { origin });
-  let page = await context.newPage();
-  const enter = async (text: string) => {
-    await page.fill('textarea', text);
-    await page.press('textarea', 'Enter');
-  };
-  await page.goto(link.trim());
-  await page.getByRole('button', { name: 'Join', exact: true }).click();
-  await ann.until((event) => event.type === 'presence' && event.nick === 'bob' && event.event === 'join', 'Bob');
-  await enter('/set notify desktop');
-  await until('the page has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
-  await enter('/devices password');
-  const password = /(?:[2-9A-Z]{4}-){5}[2-9A-Z]{4}/;
-  const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
-  const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
-  await worker.evaluate(LISTEN);
-  const has = (what: string, wanted: readonly string[]) =>
-    until(`${what} is ${wanted}`, async () => String(await worker.evaluate(what)) === String(wanted));
-  const comesSilently = (what: string) =>
-    until(`${what} comes silently`, async () => (await worker.evaluate<string[]>('silent')).includes(what));
-  await page.close();
+    // The personal gateway sends, and the shared one serves Bob.
+    await startGateway('first gateway', '--port', String(web + 1));
+    await cluster.untilLogged('first gateway', /sends the pushes/);
+    await startGateway('second gateway', '--shared', '--port', String(web + 2), '--web-port', String(web));
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const origin = `http://127.0.0.1:${web}`;
+    const { stdout: link } = await synod(['invite', 'bob', '--config', cluster.config, '--url', origin]);
+    await context.grantPermissions(['notifications'], { origin });
+    let page = await context.newPage();
+    const enter = async (text: string) => {
+      await page.fill('textarea', text);
+      await page.press('textarea', 'Enter');
+    };
+    await page.goto(link.trim());
+    await page.getByRole('button', { name: 'Join', exact: true }).click();
+    await ann.until((event) => event.type === 'presence' && event.nick === 'bob' && event.event === 'join', 'Bob');
+    await enter('/set notify desktop');
+    await until('the page has subscribed', () => page.evaluate<boolean>('localStorage.push !== undefined'));
+    await enter('/devices password');
+    const password = /(?:[2-9A-Z]{4}-){5}[2-9A-Z]{4}/;
+    const [secret = ''] = password.exec(await page.getByText(password).first().innerText()) ?? [];
+    const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
+    await worker.evaluate(LISTEN);
+    const has = (what: string, wanted: readonly string[]) =>
+      until(`${what} is ${wanted}`, async () => String(await worker.evaluate(what)) === String(wanted));
+    const comesSilently = (what: string) =>
+      until(`${what} comes silently`, async () => (await worker.evaluate<string[]>('silent')).includes(what));
+    await page.close();
 
-  const login = ['CAP REQ :sasl soju.im/webpush draft/read-marker', 'AUTHENTICATE PLAIN'];
-  const irc = closedLater(new IrcClient('bob', [...login, `AUTHENTICATE ${btoa(`\0bob\0${secret}`)}`, 'CAP END']));
-  await irc.enter(web + 2);
-  await irc.until(/ 005 .* VAPID=B[\w-]{86} /);
-  const keys = `p256dh=${phone.keys.p256dh};auth=${phone.keys.auth}`;
-  const answers = await irc.does(
-    `WEBPUSH REGISTER http://${HOST}/phone ${keys}`,
-    `WEBPUSH REGISTER https://${HOST}/phone ${keys}`,
-  );
-  expect(answers.filter((line) => line.includes('WEBPUSH'))).toEqual([
-    expect.stringContaining(' FAIL WEBPUSH INVALID_PARAMS REGISTER http://'),
-    expect.stringMatching(/^:\S+ WEBPUSH REGISTER https:\S+$/),
-  ]);
+    const login = ['CAP REQ :sasl soju.im/webpush draft/read-marker', 'AUTHENTICATE PLAIN'];
+    const irc = closedLater(new IrcClient('bob', [...login, `AUTHENTICATE ${btoa(`\0bob\0${secret}`)}`, 'CAP END']));
+    await irc.enter(web + 2);
+    await irc.until(/ 005 .* VAPID=B[\w-]{86} /);
+    const keys = `p256dh=${phone.keys.p256dh};auth=${phone.keys.auth}`;
+    const answers = await irc.does(
+      `WEBPUSH REGISTER http://${HOST}/phone ${keys}`,
+      `WEBPUSH REGISTER https://${HOST}/phone ${keys}`,
+    );
+    expect(answers.filter((line) => line.includes('WEBPUSH'))).toEqual([
+      expect.stringContaining(' FAIL WEBPUSH INVALID_PARAMS REGISTER http://'),
+      expect.stringMatching(/^:\S+ WEBPUSH REGISTER https:\S+$/),
+    ]);
 
-  // The service hands the push on, and the door dies before it hears so. So does the leader.
-  respond = () => {};
-  ann.post('1', 'bob: are you there?');
-  const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, bob?'];
-  await has('rung', [first]);
-  respond = (answer) => answer.writeHead(201).end();
-  await Promise.all([cluster.signal('first door', 'SIGKILL'), cluster.signal(`server ${leader}`, 'SIGKILL')]);
-  ann.post('2', 'not for him');
-  ann.post('3', 'and now, bob?');
-  await has('rung', [first, second]);
-  await comesSilently(first);
-  expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
-  expect(cluster.logs.get('second door')).toContain('sends the pushes');
-  await until('the IRC client has the line', () =>
-    onPhone.some((line) => / PRIVMSG #lobby :and now, bob\?$/.test(line)),
-  );
+    // The service hands the push on, and the gateway dies before it hears so. So does the leader.
+    respond = () => {};
+    ann.post('1', 'bob: are you there?');
+    const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, bob?'];
+    await has('rung', [first]);
+    respond = (answer) => answer.writeHead(201).end();
+    await Promise.all([cluster.signal('first gateway', 'SIGKILL'), cluster.signal(`server ${leader}`, 'SIGKILL')]);
+    ann.post('2', 'not for him');
+    ann.post('3', 'and now, bob?');
+    await has('rung', [first, second]);
+    await comesSilently(first);
+    expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
+    expect(cluster.logs.get('second gateway')).toContain('sends the pushes');
+    await until('the IRC client has the line', () =>
+      onPhone.some((line) => / PRIVMSG #lobby :and now, bob\?$/.test(line)),
+    );
 
-  // He reads the first one elsewhere.
-  const [, time] = /time=(\S+)/.exec(onPhone[0] ?? '') ?? [];
-  irc.send(`MARKREAD #lobby timestamp=${time}`);
-  await comesSilently(second);
-  await has(ON_SCREEN, ['and now, bob?']);
-  await until('the IRC client is told', () =>
-    onPhone.some((line) => line.endsWith(` MARKREAD #lobby timestamp=${time}`)),
-  );
-  expect(await irc.does(`WEBPUSH UNREGISTER https://${HOST}/phone`)).toContainEqual(
-    expect.stringContaining('UNREGISTER'),
-  );
+    // He reads the first one elsewhere.
+    const [, time] = /time=(\S+)/.exec(onPhone[0] ?? '') ?? [];
+    irc.send(`MARKREAD #lobby timestamp=${time}`);
+    await comesSilently(second);
+    await has(ON_SCREEN, ['and now, bob?']);
+    await until('the IRC client is told', () =>
+      onPhone.some((line) => line.endsWith(` MARKREAD #lobby timestamp=${time}`)),
+    );
+    expect(await irc.does(`WEBPUSH UNREGISTER https://${HOST}/phone`)).toContainEqual(
+      expect.stringContaining('UNREGISTER'),
+    );
 
-  // The other one leads to its line, and goes when that is read.
-  const place = await worker.evaluate('registration.getNotifications().then(([{ data }]) => data.link)');
-  expect(place).toBe(`synod://lobby/${ann.transcript().at(-1)?.position}`);
-  page = await context.newPage();
-  await page.goto(`${origin}/#${place}`);
-  await page.getByText('and now, bob?').first().waitFor();
-  await has(ON_SCREEN, []);
+    // The other one leads to its line, and goes when that is read.
+    const place = await worker.evaluate('registration.getNotifications().then(([{ data }]) => data.link)');
+    expect(place).toBe(`synod://lobby/${ann.transcript().at(-1)?.position}`);
+    page = await context.newPage();
+    await page.goto(`${origin}/#${place}`);
+    await page.getByText('and now, bob?').first().waitFor();
+    await has(ON_SCREEN, []);
 
-  // A line that has left the screen does not come back with a late copy of its push.
-  await push(bodies[0] as Buffer);
-  await comesSilently('Nothing new: undefined');
+    // A line that has left the screen does not come back with a late copy of its push.
+    await push(bodies[0] as Buffer);
+    await comesSilently('Nothing new: undefined');
 
-  // An open page rings by itself. The push that follows when he leaves it does not ring again.
-  ann.write(JSON.stringify({ type: 'post', room: '@bob', text: 'psst' }));
-  await has('rung', [first, second, 'ann: psst']);
-  await has(ON_SCREEN, ['psst']);
-  await page.evaluate(`dispatchEvent(new Event('pagehide'))`);
-  await comesSilently('ann: psst');
-  expect(await worker.evaluate('rung')).toHaveLength(3);
-  await worker.evaluate(CLICK);
-  await page.getByText('psst', { exact: true }).first().waitFor();
+    // An open page rings by itself. The push that follows when he leaves it does not ring again.
+    ann.write(JSON.stringify({ type: 'post', room: '@bob', text: 'psst' }));
+    await has('rung', [first, second, 'ann: psst']);
+    await has(ON_SCREEN, ['psst']);
+    await page.evaluate(`dispatchEvent(new Event('pagehide'))`);
+    await comesSilently('ann: psst');
+    expect(await worker.evaluate('rung')).toHaveLength(3);
+    await worker.evaluate(CLICK);
+    await page.getByText('psst', { exact: true }).first().waitFor();
 
-  // A browser that is put out gets no push that could take a line off its screen.
-  await worker.evaluate(`registration.showNotification('', { body: 'unread', data: { room: 'dev', index: 1 } })`);
-  await has(ON_SCREEN, ['unread']);
-  await enter('/devices remove Chrome on Linux');
-  await has(ON_SCREEN, []);
-});
+    // A browser that is put out gets no push that could take a line off its screen.
+    await worker.evaluate(`registration.showNotification('', { body: 'unread', data: { room: 'dev', index: 1 } })`);
+    await has(ON_SCREEN, ['unread']);
+    await enter('/devices remove Chrome on Linux');
+    await has(ON_SCREEN, []);
+  },
+);

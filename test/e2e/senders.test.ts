@@ -1,4 +1,4 @@
-/** Real programs of other people at the door for HTTP, and the examples that are written for them. All share one cluster. */
+/** Real programs of other people at the gateway for HTTP, and the examples that are written for them. All share one cluster. */
 import { type ChildProcess, type ExecFileOptions, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
@@ -24,12 +24,12 @@ beforeAll(async () => {
   port = await freePorts(1);
   url = `http://127.0.0.1:${port}`;
   alice = cluster.client('alice');
-  await Promise.all([cluster.startDoor('--web-port', String(port)), alice.joined()]);
+  await Promise.all([cluster.startGateway('--web-port', String(port)), alice.joined()]);
 });
 afterEach(closeAll);
 afterAll(async () => {
   // Its worker would wait some seconds for servers that are gone.
-  await cluster.signal('door', 'SIGTERM');
+  await cluster.signal('gateway', 'SIGTERM');
   await cluster.stop();
 });
 
@@ -89,7 +89,7 @@ testWith(
     await ping('to both');
     await untilAnswered(3);
 
-    await cluster.replaceWorker('killed', () => ping('while the door has no worker'));
+    await cluster.replaceWorker('killed', () => ping('while the gateway has no worker'));
     await untilAnswered(4);
     await ping('last');
     await untilAnswered(5);
@@ -175,7 +175,7 @@ async function textsOf(nick: string): Promise<string[]> {
   return alice.transcript().flatMap((line) => (line.nick === nick ? [line.text] : []));
 }
 
-/** A port that keeps connections waiting until it opens, so that their requests reach the door at a chosen moment. */
+/** A port that keeps connections waiting until it opens, so that their requests reach the gateway at a chosen moment. */
 async function openGate(): Promise<{ host: string; waiting: readonly Socket[]; open(): void }> {
   const waiting: Socket[] = [];
   const pass = (socket: Socket) => pipeline(socket, connect(port, '127.0.0.1'), socket, () => {});

@@ -35,7 +35,7 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   cluster = await Cluster.start();
   const web = await freePorts(1);
   cluster.configure((config) => Object.assign(config, { url: `http://127.0.0.1:${web}` }));
-  await cluster.startDoor('--web-port', String(web));
+  await cluster.startGateway('--web-port', String(web));
   const { file, content } = fileWith('dump.bin', 12_000_000);
   const ann = cluster.client('ann');
   await ann.joined();
@@ -58,7 +58,7 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
     [1, 2, 3].every((id) => filesWith(path.join(dataOf(id)), WORD).some((one) => one.includes('search'))),
   );
   expect((await run('status')).stdout).toContain('files 1   11.4 MB of 10 GB');
-  // The door's client for files gets the server that was wiped, and keeps it when that loses its majority.
+  // The gateway's client for files gets the server that was wiped, and keeps it when that loses its majority.
   expect((await fetch(url, { method: 'HEAD' })).status).toBe(200);
   await cluster.signal(`server ${others[0]}`, 'SIGKILL');
   await cluster.signal(`server ${others[1]}`, 'SIGKILL');
@@ -93,7 +93,7 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
   cluster.configure(({ limits }) => Object.assign(limits, { fileBytes: 1_000_000 }));
   cluster.startAll();
   await cluster.untilServing();
-  const port = await cluster.startDoor('--web-port', String(await freePorts(1)));
+  const port = await cluster.startGateway('--web-port', String(await freePorts(1)));
   const bob = closedLater(await new IrcClient('bob', ['CAP REQ :batch soju.im/search', 'CAP END']).enter(port));
   await bob.does('JOIN #lobby');
   const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'ann', columns: 120 });

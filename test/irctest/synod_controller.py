@@ -1,8 +1,8 @@
-"""Runs irctest, the test suite that IRC servers share, on the door of Synod (`synod door`). docs/TESTING.md has the commands.
+"""Runs irctest, the test suite that IRC servers share, on the gateway of Synod (`synod gateway`). docs/TESTING.md has the commands.
 
 Each test gets a cluster with an empty log, because nicks belong to people: in an old log the `foo` of the test before would refuse the
-next one. The cluster is started while the test before runs (DOOR_SPARE=0: not). It has DOOR_SERVERS servers (1), which keep their data
-in memory (DOOR_STORAGE=disk: on disk). DOOR_SHARED=1 takes one cluster for all tests, and a new door for each: that is faster.
+next one. The cluster is started while the test before runs (GATEWAY_SPARE=0: not). It has GATEWAY_SERVERS servers (1), which keep their data
+in memory (GATEWAY_STORAGE=disk: on disk). GATEWAY_SHARED=1 takes one cluster for all tests, and a new gateway for each: that is faster.
 """
 import atexit
 import functools
@@ -21,24 +21,24 @@ from typing import Any, List, Optional, Set, Type
 from irctest.basecontrollers import BaseServerController, DirectoryBasedController
 from irctest.specifications import Capabilities, OptionalBehaviors
 
-SYNOD = Path(os.environ.get("DOOR_SYNOD", ".")).resolve()
-SERVERS = int(os.environ.get("DOOR_SERVERS", "1"))
-STORAGE = os.environ.get("DOOR_STORAGE", "memory")
-SHARED = os.environ.get("DOOR_SHARED", "0") == "1"
-SPARE = os.environ.get("DOOR_SPARE", "1") == "1" and not SHARED
+SYNOD = Path(os.environ.get("GATEWAY_SYNOD", ".")).resolve()
+SERVERS = int(os.environ.get("GATEWAY_SERVERS", "1"))
+STORAGE = os.environ.get("GATEWAY_STORAGE", "memory")
+SHARED = os.environ.get("GATEWAY_SHARED", "0") == "1"
+SPARE = os.environ.get("GATEWAY_SPARE", "1") == "1" and not SHARED
 BIN = ["node", str(SYNOD / "src" / "bin.js")]
 
 # Some tests want the server to call itself My.Little.Server.
-DOOR = ["door", "--shared", "--secret", "{secret}", "--config", "{config}", "--host", "{host}", "--port", "{port}"]
-DOOR += ["--name", "My.Little.Server"]
-DOOR_PASSWORD = ["--password-file", "{password}"]
-DOOR_TLS = ["--tls-cert", "{cert}", "--tls-key", "{key}"]
-DOOR_WEBSOCKET = ["--web-port", "{port}"]
-REGISTER = "door --config {config} --secret {secret} --register {name}"
-# The tests log in as this operator. Its key follows from its password and the secret of the door.
+GATEWAY = ["gateway", "--shared", "--secret", "{secret}", "--config", "{config}", "--host", "{host}", "--port", "{port}"]
+GATEWAY += ["--name", "My.Little.Server"]
+GATEWAY_PASSWORD = ["--password-file", "{password}"]
+GATEWAY_TLS = ["--tls-cert", "{cert}", "--tls-key", "{key}"]
+GATEWAY_WEBSOCKET = ["--web-port", "{port}"]
+REGISTER = "gateway --config {config} --secret {secret} --register {name}"
+# The tests log in as this operator. Its key follows from its password and the secret of the gateway.
 SECRET = "ab" * 32
 OPERATOR_KEY = """
-const { keyOfPassword, signerOfKey } = require(process.argv[1] + '/dist/doors/accounts');
+const { keyOfPassword, signerOfKey } = require(process.argv[1] + '/dist/gateway/accounts');
 keyOfPassword(Buffer.from(process.argv[2], 'hex'), 'operuser', 'operpassword')
   .then(signerOfKey)
   .then(({ key }) => console.log(Buffer.from(key).toString('base64url')));
@@ -51,7 +51,7 @@ def operator_key() -> str:
 
 
 def free_base_port(count: int) -> int:
-    first, last = map(int, os.environ.get("DOOR_PORTS", "23800-23999").split("-"))
+    first, last = map(int, os.environ.get("GATEWAY_PORTS", "23800-23999").split("-"))
     offset = (os.getpid() * 16 + free_base_port.calls * 16) % max(1, last - first - count)  # type: ignore[attr-defined]
     free_base_port.calls += 1  # type: ignore[attr-defined]
     for at in range(last - first):
@@ -68,7 +68,7 @@ def free_base_port(count: int) -> int:
         finally:
             for s in held:
                 s.close()
-    raise RuntimeError("no ports are free: set DOOR_PORTS")
+    raise RuntimeError("no ports are free: set GATEWAY_PORTS")
 
 
 free_base_port.calls = 0  # type: ignore[attr-defined]
@@ -125,9 +125,9 @@ class SynodController(BaseServerController, DirectoryBasedController):
     supported_sasl_mechanisms: Set[str] = {"PLAIN"}
     supports_sts = False
     # What one client says reaches another after a round of the log: the PONG of the other one does not wait for it.
-    sync_sleep_time = float(os.environ.get("DOOR_SYNC", "0.1"))
+    sync_sleep_time = float(os.environ.get("GATEWAY_SYNC", "0.1"))
 
-    # What the door must offer: a test that finds one of these missing fails instead of being skipped.
+    # What the gateway must offer: a test that finds one of these missing fails instead of being skipped.
     capabilities = frozenset(
         (
             Capabilities.ACCOUNT_TAG,
@@ -165,15 +165,15 @@ class SynodController(BaseServerController, DirectoryBasedController):
         self.cluster = type(self).spare or Cluster()
         type(self).spare = self.cluster if SHARED else Cluster() if SPARE else None
         self.cluster.ready.wait(60)
-        arguments = [*DOOR]
+        arguments = [*GATEWAY]
         if password:
             (self.cluster.folder / "password").write_text(password)
-            arguments += DOOR_PASSWORD
+            arguments += GATEWAY_PASSWORD
         if ssl:
             self.gen_ssl()
-            arguments += DOOR_TLS
+            arguments += GATEWAY_TLS
         if websocket_port:
-            arguments += [part.replace("{port}", str(websocket_port)) for part in DOOR_WEBSOCKET]
+            arguments += [part.replace("{port}", str(websocket_port)) for part in GATEWAY_WEBSOCKET]
         values = dict(config=self.cluster.config, secret=self.cluster.secret, host=hostname, port=port, password=self.cluster.folder / "password")
         if ssl:
             values |= dict(cert=self.pem_path, key=self.key_path)
@@ -184,7 +184,7 @@ class SynodController(BaseServerController, DirectoryBasedController):
         self.cluster.register(username, password or "")
 
     def wait_for_services(self) -> None:
-        """The door is all there is."""
+        """The gateway is all there is."""
 
     def kill(self) -> None:
         super().kill()

@@ -182,8 +182,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'synod_door_certificates_running_out{job="synod", instance="a"}', values: 1x30 }
-      - { series: 'synod_door_certificates_running_out{job="synod", instance="b"}', values: 0x30 }
+      - { series: 'synod_gateway_certificates_running_out{job="synod", instance="a"}', values: 1x30 }
+      - { series: 'synod_gateway_certificates_running_out{job="synod", instance="b"}', values: 0x30 }
     alert_rule_test:
       - { alertname: SynodCertificateRunsOut, eval_time: 14m }
       - alertname: SynodCertificateRunsOut

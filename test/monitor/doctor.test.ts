@@ -54,7 +54,7 @@ test.each<[Visit, string]>([
     ports: [],
     problems: [],
     electionTimeoutMs: 400,
-    door: { nowMs: 0, page: { url: 'U', ...page } },
+    gateway: { nowMs: 0, page: { url: 'U', ...page } },
   });
   expect(findings.flatMap(({ level, text }) => (level === 'ok' ? [] : `${level}: ${text}`)).join()).toBe(words);
 });

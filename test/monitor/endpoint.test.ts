@@ -4,18 +4,18 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { freePorts } from '../../bench/lib/ports';
 import { openEndpoint } from '../../src/monitor/endpoint';
-import { doorMetrics, STARTING, type Watched } from '../../src/monitor/metrics';
+import { gatewayMetrics, STARTING, type Watched } from '../../src/monitor/metrics';
 
 const TOKEN = '0123456789abcdef';
-const DOOR: Watched = {
+const GATEWAY: Watched = {
   ...STARTING,
   metrics: async () =>
-    doorMetrics({ connections: 3, workerStarts: 2, pulse: undefined, silentMs: 0, certificates: [] }),
+    gatewayMetrics({ connections: 3, workerStarts: 2, pulse: undefined, silentMs: 0, certificates: [] }),
 };
 let server: Server | undefined;
 let port = 0;
 
-async function open(token?: string, watched = DOOR): Promise<void> {
+async function open(token?: string, watched = GATEWAY): Promise<void> {
   port = await freePorts(1);
   server = await openEndpoint(String(port), token, watched);
 }
@@ -32,14 +32,14 @@ test('a port alone serves OpenMetrics to this host', async () => {
   expect(server?.address()).toMatchObject({ address: '127.0.0.1' });
   for (const { type, body } of [await ask('/metrics'), await ask('/metrics?again')]) {
     expect(type).toMatch(/^application\/openmetrics-text/);
-    expect(body).toContain('# TYPE synod_door_worker_starts counter\nsynod_door_worker_starts_total 2\n');
+    expect(body).toContain('# TYPE synod_gateway_worker_starts counter\nsynod_gateway_worker_starts_total 2\n');
     expect(body).toMatch(/\nprocess_cpu_seconds_total \d.*# EOF\n$/s);
     expect(body).not.toContain('_total gauge');
   }
   expect(await ask('/metrics', { headers: { host: '127.0.0.1.example.org' } })).toMatchObject({ status: 403 });
   expect(await ask('/metrics', { method: 'POST' })).toMatchObject({ status: 405 });
   expect(await ask('//')).toMatchObject({ status: 404 });
-  await expect(openEndpoint(String(port), undefined, DOOR)).rejects.toMatchObject({ status: 71 });
+  await expect(openEndpoint(String(port), undefined, GATEWAY)).rejects.toMatchObject({ status: 71 });
 });
 
 test('metrics need the token, probes do not', async () => {
@@ -55,11 +55,11 @@ test('metrics need the token, probes do not', async () => {
 
 test.each(['0.0.0.0:9741', '[::]:9741', '0:9741', '127.example.org:9741', ':9741', '0', '65536', 'localhost', ''])(
   '"%s" without a token is a wrong command line',
-  (address) => expect(openEndpoint(address, undefined, DOOR)).rejects.toMatchObject({ status: 2 }),
+  (address) => expect(openEndpoint(address, undefined, GATEWAY)).rejects.toMatchObject({ status: 2 }),
 );
 
 test('a scrape that fails does not end the process', async () => {
-  await open(undefined, { ...DOOR, metrics: () => Promise.reject(new Error('too many open files')) });
+  await open(undefined, { ...GATEWAY, metrics: () => Promise.reject(new Error('too many open files')) });
   expect(await ask('/metrics')).toMatchObject({ status: 500 });
 });
 

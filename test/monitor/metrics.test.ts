@@ -1,6 +1,6 @@
 import { Durations } from '../../src/lib/durations';
 import type { Timers } from '../../src/lib/machine';
-import { doorHealth, serverHealth, serverMetrics } from '../../src/monitor/metrics';
+import { gatewayHealth, serverHealth, serverMetrics } from '../../src/monitor/metrics';
 import { keepNotifying } from '../../src/monitor/systemd';
 import { ServerHarness, say } from '../server/harness';
 
@@ -69,14 +69,14 @@ test('a server that cannot serve, or does not vote, is alive but not ready', () 
   expect(serverHealth({ ...figures, status: recovering })).toMatchObject({ isAlive: true, isReady: false });
 });
 
-test('the watchdog is fed while a door waits for a balancer, but not while its worker is stuck', () => {
+test('the watchdog is fed while a gateway waits for a balancer, but not while its worker is stuck', () => {
   const pulse = { hasBalancer: false, peakBytes: 0, cpuSeconds: 0 };
-  const door = { connections: 0, workerStarts: 1, pulse, silentMs: 0 };
+  const gateway = { connections: 0, workerStarts: 1, pulse, silentMs: 0 };
   const [notify, every] = [jest.fn(), jest.fn()];
-  keepNotifying(notify, () => doorHealth(door), { every } as unknown as Timers, '20000000');
+  keepNotifying(notify, () => gatewayHealth(gateway), { every } as unknown as Timers, '20000000');
   const [everyMs, tick] = every.mock.calls[0];
   tick();
-  door.silentMs = 60_000;
+  gateway.silentMs = 60_000;
   tick();
   expect(everyMs).toBe(5000);
   expect(notify.mock.calls.map((call) => call.join(' '))).toEqual(['READY=1 no balancer', 'WATCHDOG=1 no balancer']);

@@ -9,13 +9,13 @@ import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
 import { personKey } from '../people';
 import { ServerHarness, say } from './harness';
 
-const [ANN, BOB, DOOR] = [1, 2, 9];
+const [ANN, BOB, GATEWAY] = [1, 2, 9];
 
 /** Ann and Bob are in the lobby, and Bob has subscribed. */
 class Story {
   readonly server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, {
     ...OPEN_TO_ALL,
-    doorKey: personKey(DOOR),
+    doorKey: personKey(GATEWAY),
   });
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
 
@@ -23,9 +23,9 @@ class Story {
     const { server } = this;
     server.enter(ANN, ANN, 'ann');
     server.enter(BOB, BOB, 'bob');
-    server.attach(DOOR);
-    server.open(DOOR, DOOR, '', { visit: 'reading' });
-    this.does(DOOR, { type: 'send-pushes', vapid: VAPID, position: 0 });
+    server.attach(GATEWAY);
+    server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
+    this.does(GATEWAY, { type: 'send-pushes', vapid: VAPID, position: 0 });
     if (subscription !== 'none') this.does(BOB, subscribing('phone', subscription));
   }
 
@@ -49,8 +49,8 @@ class Story {
   }
 
   ask(): PushesAnswer {
-    this.server.request(DOOR, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
-    return this.server.toldTo(DOOR, 'pushes').at(-1) as PushesAnswer;
+    this.server.request(GATEWAY, { type: 'pushes', id: 1, after: 0, busy: new Uint8Array() });
+    return this.server.toldTo(GATEWAY, 'pushes').at(-1) as PushesAnswer;
   }
 
   /** Does what a sender does, until nothing is due. It never moves the position, and so is like a new one each time. */
@@ -58,12 +58,12 @@ class Story {
     const told: string[] = [];
     for (;;) {
       const { calls, pushes } = this.ask();
-      for (const call of calls) this.does(DOOR, { type: 'add-call', ...call });
+      for (const call of calls) this.does(GATEWAY, { type: 'add-call', ...call });
       for (const { subscription, line, ended } of pushes) {
         told.push(...line.map(({ room, texts }) => `${room}: ${texts.at(0)}`));
         told.push(...ended.flatMap(({ why, index }) => (why === 'quietly' ? [] : `${why} ${index}`)));
         const positions = { shown: line[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
-        this.does(DOOR, { type: 'pushed', subscription, result, ...positions });
+        this.does(GATEWAY, { type: 'pushed', subscription, result, ...positions });
       }
       if (calls.length + pushes.length === 0) return told;
     }
@@ -151,7 +151,8 @@ describe('who may read', () => {
   ])('a line that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
     const story = withBob(secret(new Story()));
     story.pushes();
-    for (const call of story.does(ANN, say('bob', 'den')).ask().calls) story.does(DOOR, { type: 'add-call', ...call });
+    for (const call of story.does(ANN, say('bob', 'den')).ask().calls)
+      story.does(GATEWAY, { type: 'add-call', ...call });
     const answer = jest.spyOn(PushRequests.prototype, 'answer');
     expect(story.ask().pushes).toHaveLength(1);
     const { contexts, calls } = answer.mock;
@@ -160,19 +161,19 @@ describe('who may read', () => {
     expect(calls.map((read) => (contexts[0] as PushRequests).answer(...read).answer.pushes)).toEqual([[]]);
   });
 
-  test('a call that a door makes up gets it no line', () => {
+  test('a call that a gateway makes up gets it no line', () => {
     const story = secret(new Story()).does(ANN, say('bob'), say('for nobody', 'den'));
     const { calls } = story.ask();
     const { position } = story.server.core.status();
     expect(calls).toHaveLength(1);
-    for (const call of calls) story.does(DOOR, { type: 'add-call', ...call, room: 'den', position });
+    for (const call of calls) story.does(GATEWAY, { type: 'add-call', ...call, room: 'den', position });
     expect(story.pushes()).toEqual([]);
   });
 
-  test('the key of doors opens nothing else', () => {
+  test('the key of gateways opens nothing else', () => {
     const { server } = new Story().does(ANN, say('hello'));
-    server.request(DOOR, { type: 'query', id: 7, what: 'rooms', name: '' });
-    expect(server.toldTo(DOOR, 'error')).toMatchObject([{ id: 7, code: 'not-allowed' }]);
+    server.request(GATEWAY, { type: 'query', id: 7, what: 'rooms', name: '' });
+    expect(server.toldTo(GATEWAY, 'error')).toMatchObject([{ id: 7, code: 'not-allowed' }]);
   });
 });
 
@@ -223,18 +224,18 @@ describe('a notification goes away', () => {
 });
 
 describe('what it costs', () => {
-  test('without a subscription: no message to the door, and no round for being active', () => {
+  test('without a subscription: no message to the gateway, and no round for being active', () => {
     const story = new Story('none');
     story.ask();
     const { rounds } = story.does(ANN, ...LINES);
-    expect([story.active().rounds, story.server.toldTo(DOOR, 'pushes-due')]).toEqual([rounds, []]);
+    expect([story.active().rounds, story.server.toldTo(GATEWAY, 'pushes-due')]).toEqual([rounds, []]);
   });
 
-  test('with one: a door is told once until it asks, and being active takes a round now and then', () => {
+  test('with one: a gateway is told once until it asks, and being active takes a round now and then', () => {
     const story = new Story();
     story.ask();
     const { rounds } = story.does(ANN, say('one')).does(ANN, say('two'));
-    expect(story.server.toldTo(DOOR, 'pushes-due')).toHaveLength(1);
+    expect(story.server.toldTo(GATEWAY, 'pushes-due')).toHaveLength(1);
     expect(story.active().active().active().rounds).toBe(rounds + 1);
     for (let turn = 0; turn < 20; turn += 1) story.active(turn % 2 === 0);
     expect(story.rounds).toBeLessThanOrEqual(rounds + 5);

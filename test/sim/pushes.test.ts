@@ -1,10 +1,10 @@
-/** Real senders of pushes on the simulator's cluster and under its faults, while doors are killed and push services fail. */
+/** Real senders of pushes on the simulator's cluster and under its faults, while gateways are killed and push services fail. */
 import type { Command } from '../../src/chat/commands';
 import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/pushes';
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
-import { pageMessage } from '../../src/doors/push/page-message';
-import { type Deliver, PushSender } from '../../src/doors/push/sender';
+import { pageMessage } from '../../src/gateway/push/page-message';
+import { type Deliver, PushSender } from '../../src/gateway/push/sender';
 import { createLogger } from '../../src/lib/log';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { person, personKey } from '../people';
@@ -14,7 +14,7 @@ import { Host, type VirtualProcess } from './process';
 import { Trace } from './trace';
 import { Trouble } from './trouble';
 
-const [DOOR, WRITER, FIRST_READER] = [9200, 9201, 9202];
+const [GATEWAY, WRITER, FIRST_READER] = [9200, 9201, 9202];
 /** The service of the first one never answers. */
 const READERS = ['stuck', 'ann', 'bob', 'cy'];
 /** No more than a subscription keeps of one room. */
@@ -28,7 +28,7 @@ class Run {
   /** How many pushes went to services that never answer. */
   stuck = 0;
   private readonly random;
-  private readonly doors: VirtualProcess[] = [];
+  private readonly gateways: VirtualProcess[] = [];
 
   constructor(
     seed: number,
@@ -36,7 +36,7 @@ class Run {
   ) {
     this.cluster = new VirtualCluster({ ...plan, clients: 0 }, new Trace(false));
     const { config } = this.cluster;
-    this.cluster.config = { ...config, access: { ...config.access, doorKey: personKey(DOOR) } };
+    this.cluster.config = { ...config, access: { ...config.access, doorKey: personKey(GATEWAY) } };
     this.random = streamOf(seed, 46);
     this.cluster.start();
   }
@@ -58,11 +58,11 @@ class Run {
     return new ChatSession((hooks) => this.client(machine, number, hooks), { onEvent: () => {} });
   }
 
-  /** Kills the door in this place, and starts another one. */
-  startDoor(place: number): void {
-    this.doors[place]?.kill();
-    const machine = this.cluster.process(new Host(`door-${place}`));
-    this.doors[place] = machine;
+  /** Kills the gateway in this place, and starts another one. */
+  startGateway(place: number): void {
+    this.gateways[place]?.kill();
+    const machine = this.cluster.process(new Host(`gateway-${place}`));
+    this.gateways[place] = machine;
     const deliver: Deliver = ({ nick }, payload) =>
       new Promise((resolve) => {
         if (nick === 'stuck') return void this.stuck++;
@@ -72,9 +72,9 @@ class Run {
           machine.timers.after(100 * this.random.next(), () => resolve({ result, why: '' }));
         });
       });
-    const log = createLogger('door', 'error', () => {});
+    const log = createLogger('gateway', 'error', () => {});
     const connect = (hooks: Pick<ConnectOptions, 'onEvent'>) =>
-      this.client(machine, DOOR, { ...hooks, visit: 'reading' });
+      this.client(machine, GATEWAY, { ...hooks, visit: 'reading' });
     new PushSender({ connect, doorKey: '', vapid: VAPID, write: pageMessage, deliver, machine, log });
   }
 
@@ -101,7 +101,7 @@ class Run {
 test.each(SEEDS)('no push is missed, and one service that hangs holds up no other: seed %d', async (seed) => {
   const run = new Run(seed);
   const { cluster, plan, pushed } = run;
-  for (const place of [0, 1]) run.startDoor(place);
+  for (const place of [0, 1]) run.startGateway(place);
   const writer = run.enter('writer', WRITER);
   while ((await run.settled(writer.query('push')))?.length === 0);
   for (const [at, nick] of READERS.entries()) {
@@ -119,7 +119,7 @@ test.each(SEEDS)('no push is missed, and one service that hangs holds up no othe
       if (nick !== 'stuck') wanted.push(text);
     }
     await run.until(() => false, 30 * line);
-    if (line % 3 === 2) run.startDoor(line % 2);
+    if (line % 3 === 2) run.startGateway(line % 2);
     await run.until(() => false, plan.durationMs / LINES);
   }
   trouble.mend();
@@ -130,7 +130,7 @@ test.each(SEEDS)('no push is missed, and one service that hangs holds up no othe
 
 test('a crowd gets its pushes, while one member subscribes again and again at services that hang', async () => {
   const run = new Run(1, planOf(1, { servers: 3, kinds: [] }));
-  run.startDoor(0);
+  run.startGateway(0);
   const writer = run.enter('writer', WRITER);
   while ((await run.settled(writer.query('push')))?.length === 0);
   const all = (name: string) => Array.from({ length: MAX_SUBSCRIPTIONS_OF_ONE }, (_, at) => subscribing(name + at));

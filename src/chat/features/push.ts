@@ -1,4 +1,4 @@
-/** Web Push (ADR 46): devices subscribe, and one door sends. What these commands do is in pushes.ts, which clients do not load. */
+/** Web Push (ADR 46): devices subscribe, and one gateway sends. What these commands do is in pushes.ts, which clients do not load. */
 import { count, flag, listOf, oneOf, text, textTo } from '../../lib/schema';
 import { command, feature, internal, query, type Result } from '../feature';
 
@@ -54,7 +54,7 @@ const pushed = command(
   ofPerson,
 );
 
-/** One row, if a door has ever been the sender. `subscribed`: whether the device that asks is. */
+/** One row, if a gateway has ever been the sender. `subscribed`: whether the device that asks is. */
 const ownPush = query(
   'push',
   { vapid: text, subscribed: flag },

@@ -1,4 +1,4 @@
-/** A client with promises: each command and question gives one of its outcome. The library, the doors and the commands use it. */
+/** A client with promises: each command and question gives one of its outcome. The library, the gateways and the commands use it. */
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';

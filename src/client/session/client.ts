@@ -19,7 +19,7 @@ import { Transfers } from './transfers';
 
 const NO_PAYLOAD = new Uint8Array(0);
 
-// The clients of a door get the same payload, one after the other. It is decoded once.
+// The clients of a gateway get the same payload, one after the other. It is decoded once.
 const codecOf = rememberingLast(createClientCodec);
 const messageOf = rememberingLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
 

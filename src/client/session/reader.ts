@@ -20,7 +20,7 @@ export interface LogReaderOut {
   take(event: WireEvent): void;
 }
 
-/** The clients of a door get the same delivery, one after the other. */
+/** The clients of a gateway get the same delivery, one after the other. */
 const sharedEventsOf = rememberingLast((runs: readonly WireRun[]) => eventsOf(runs));
 
 export class LogReader {

@@ -59,7 +59,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly after?: number | undefined;
   /** A `snapshot` to go on from, for an owner that saves the session itself. */
   readonly resumed?: SavedSession | undefined;
-  /** For a door that sends pushes: it should ask for them again. */
+  /** For a gateway that sends pushes: it should ask for them again. */
   readonly onPushesDue?: () => void;
 }
 

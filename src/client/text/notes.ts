@@ -1,4 +1,4 @@
-/** What a browser shows for a line. The page and the door that pushes write the same, so that the two are one on the screen. */
+/** What a browser shows for a line. The page and the gateway that pushes write the same, so that the two are one on the screen. */
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/place';

@@ -45,7 +45,7 @@ async function newest(
     (resolve) => kept && isOpening && setTimeout(resolve, PATIENCE_MS, Response.error()),
   );
   const response = await Promise.race([fetched, late]);
-  // A proxy answers 502 while the door is down. It may also send people to a page where they log in.
+  // A proxy answers 502 while the gateway is down. It may also send people to a page where they log in.
   const isDown = response.type === 'error' || response.status >= 500;
   return kept && isDown ? { response: kept, isKept: true } : { response, isKept: false };
 }

@@ -161,7 +161,7 @@ export class ClientRequests {
       return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a hook reads nothing' });
     }
     if (request.type !== 'read' && (request.type === 'pushes') !== maySend(this.parts.chat, client.session)) {
-      const [id, message] = ['id' in request ? request.id : 0, 'only a door asks for pushes, and for nothing else'];
+      const [id, message] = ['id' in request ? request.id : 0, 'only a gateway asks for pushes, and for nothing else'];
       return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message });
     }
     if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
@@ -398,7 +398,7 @@ export class ClientRequests {
   }
 
   /**
-   * Somebody with a session gets the file only if they may read its message. A door asks without a session, for whoever has the
+   * Somebody with a session gets the file only if they may read its message. A gateway asks without a session, for whoever has the
    * file's link, which only that message contains. All such clients together get as much as one person.
    */
   private onContent(client: AttachedClient, request: RequestOf<'content'>): void {

@@ -14,7 +14,7 @@ import type { Interval, Missed } from '../../history/reading';
 import { addTo } from '../../lib/multimap';
 import type { PushesAnswer } from '../../wire/pushes';
 
-/** Older lines call nobody. They are only found if no door has run since. */
+/** Older lines call nobody. They are only found if no gateway has run since. */
 const OLDEST_MS = 24 * 60 * 60_000;
 /** One answer ends with the line by which so many subscriptions, and characters of texts, were looked at. */
 const MOST_LOOKED_AT = 4096;

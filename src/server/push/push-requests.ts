@@ -1,5 +1,5 @@
 /**
- * Serves the doors that may send pushes, and puts into the log when subscribers are active (ADR 46). Nothing here has a timer: a door is
+ * Serves the gateways that may send pushes, and puts into the log when subscribers are active (ADR 46). Nothing here has a timer: a gateway is
  * told when a round may have changed its answer.
  */
 import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
@@ -41,7 +41,7 @@ const LINE_UNITS = 1000;
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
 
-interface Door {
+interface Gateway {
   /** Who sent at its last question, and whether there were subscriptions. */
   known: string;
   /** Whether it has asked since it was last told to. */
@@ -65,7 +65,7 @@ export interface PushWork {
 }
 
 export class PushRequests {
-  private readonly doors = new Map<AttachedClient, Door>();
+  private readonly gateways = new Map<AttachedClient, Gateway>();
   private readonly activities = new WeakMap<AttachedClient, TokenBucket>();
 
   constructor(private readonly parts: ServerParts) {}
@@ -88,15 +88,15 @@ export class PushRequests {
   onApplied({ runs }: Applied): void {
     const { chat, clients, send } = this.parts;
     const { touched, size } = chat.pushes;
-    for (const [client, door] of this.doors) {
+    for (const [client, gateway] of this.gateways) {
       if (clients.get(client.attachment) !== client) {
-        this.doors.delete(client);
+        this.gateways.delete(client);
         continue;
       }
-      for (const person of touched) door.people?.add(person);
-      const hasWork = door.people !== undefined && size > 0 && runs.length + touched.size > 0;
-      if (!door.isWaiting || (!hasWork && door.known === this.situation())) continue;
-      door.isWaiting = false;
+      for (const person of touched) gateway.people?.add(person);
+      const hasWork = gateway.people !== undefined && size > 0 && runs.length + touched.size > 0;
+      if (!gateway.isWaiting || (!hasWork && gateway.known === this.situation())) continue;
+      gateway.isWaiting = false;
       send({ type: 'toClients', to: [address(client)], message: { type: 'pushes-due' } });
     }
   }
@@ -104,13 +104,13 @@ export class PushRequests {
   onAsked(client: AttachedClient): void {
     const { chat } = this.parts;
     const isSender = presentSender(chat) === client.session;
-    const people = isSender ? (this.doors.get(client)?.people ?? new Set(chat.pushes.byPerson.keys())) : undefined;
-    this.doors.set(client, { known: this.situation(), isWaiting: true, people });
+    const people = isSender ? (this.gateways.get(client)?.people ?? new Set(chat.pushes.byPerson.keys())) : undefined;
+    this.gateways.set(client, { known: this.situation(), isWaiting: true, people });
   }
 
   *read(client: AttachedClient, { after, busy }: PushesRequest): Work<PushWork> {
     const { chat, history, options } = this.parts;
-    const { people } = this.doors.get(client) ?? {};
+    const { people } = this.gateways.get(client) ?? {};
     const from = Math.max(after, chat.pushes.sender.position);
     const ranges = people && chat.pushes.size > 0 ? calledRanges(chat, from) : [];
     const lookedAt = (people?.size ?? 0) + (ranges.length > 0 ? chat.roomsByKey.size : 0);
@@ -137,7 +137,7 @@ export class PushRequests {
   ): { readonly answer: PushesAnswer; readonly lookedAt: number } {
     const { chat } = this.parts;
     const present = presentSender(chat);
-    const isSender = present === client.session && this.doors.get(client)?.people !== undefined;
+    const isSender = present === client.session && this.gateways.get(client)?.people !== undefined;
     const events = isSender ? eventsOf(shown(work.missed.events.map(runOf))) : [];
     const { calls, through, lookedAt } = findCalls(chat, { events, through: work.missed.through });
     const chosen = isSender ? work.chosen.filter((one) => this.stillHolds(one)) : [];

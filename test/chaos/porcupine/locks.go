@@ -25,7 +25,7 @@ type request struct {
 	client uint64
 }
 
-// The door answers "lock", "try" and "renew" with what it reads afterwards. So each is two operations: itself, and then this one.
+// The gateway answers "lock", "try" and "renew" with what it reads afterwards. So each is two operations: itself, and then this one.
 const look = "look"
 
 type claim struct {

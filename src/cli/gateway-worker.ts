@@ -1,0 +1,278 @@
+/** The parts of `synod gateway` that talk to the cluster: the worker of a gateway, and `--register`. */
+
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createInterface } from 'node:readline/promises';
+import { Writable } from 'node:stream';
+import { badNick, fold, nickName } from '../chat/names';
+import { Client } from '../client/session/client';
+import type { IdentityOptions } from '../client/session/identity';
+import { ConfigError } from '../config/problems';
+import { keyOfPassword } from '../gateway/accounts';
+import { PERSONAL_GATEWAY, sharedGateway } from '../gateway/authenticator';
+import { type ClusterLink, connectOver, GatewaySession } from '../gateway/cluster-link';
+import type { FrontEvent } from '../gateway/front';
+import { ApiService } from '../gateway/http/api/service';
+import type { FileGateway } from '../gateway/http/files';
+import { pageService } from '../gateway/http/page-link';
+import { ircMessage } from '../gateway/irc/push-message';
+import { ircService } from '../gateway/irc/service';
+import { GatewayLink } from '../gateway/link';
+import { pageMessage } from '../gateway/push/page-message';
+import { type Deliver, PushSender } from '../gateway/push/sender';
+import { Worker } from '../gateway/worker';
+import {
+  gatewayKeyOf,
+  gatewaySecretFile,
+  gatewaySigner,
+  makeGatewaySecret,
+  readGatewaySecret,
+  vapidKeysOf,
+} from '../keys/gateway-secret';
+import { identityFile } from '../keys/identity';
+import { DEFAULT_URL, parseInvitation } from '../keys/link';
+import { textOf } from '../keys/text-file';
+import { EXIT, ExitError } from '../lib/exit';
+import { logOf } from '../lib/log';
+import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
+import { keyOfSeed, newKey, signerOfKey } from '../lib/secret-keys';
+import { PULSE_MS, type Pulse } from '../monitor/metrics';
+import { createZeroMqTransport } from '../transport/zeromq';
+import { configOf, namesTo, tell } from './context';
+import type { GatewayFlags, Ready } from './gateway';
+import { signerFor, signersFor } from './identity';
+import { keygen } from './keygen';
+import { untilSignal } from './lifetime';
+import { isWatched } from './monitor';
+import { exitWithParent } from './supervise';
+import { type Target, targetOf } from './target';
+
+/** Service managers signal all processes at once. So after a signal, the worker waits this long whether the front ends, too. */
+const FRONT_MS = 500;
+/** How long the sessions may take to end after the front has. */
+const GOODBYE_MS = 5000;
+/** How long `--register` looks for a server. */
+const CONNECT_MS = 10_000;
+
+/** Works for the front that started this process. @returns the exit status */
+export async function work(flags: GatewayFlags): Promise<number> {
+  exitWithParent();
+  if (flags.keygen) await keygen({ config: configOf(flags).file });
+  const target = targetOf(flags);
+  const { cluster, limits } = target;
+  // A wrong file should not wait for the first client.
+  if (flags.identity !== undefined && !flags.shared) signerFor(flags);
+  const link = linkTo(withOwnUrl(target, flags));
+  const url = link.wayIn?.() ?? '';
+  const name = flags.name ?? `${cluster || 'chat'}.synod`;
+  const secret = secretIfAny(flags);
+  const pushes = secret && pushSenderOf(link, secret, url, name);
+  const irc = ircService({
+    ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
+    name,
+    pushes,
+    network: cluster || 'Synod',
+    names: limits.chat,
+    textBytes: limits.client.textBytes,
+    password: passwordOf(flags),
+    keeper: flags.shared && secret ? sharedGateway(secret, thisMachine) : PERSONAL_GATEWAY,
+    connect: connectOver(link, (nick) => ownKeys(flags, nick)),
+    machine: thisMachine,
+    log: logOf('gateway'),
+  });
+  const page = pageService(link, limits.clientIntake.frameBytes);
+  const http = new ApiService(link, logOf('gateway'));
+  const worker = new Worker({ irc, page, http }, thisMachine.timers, (steps, onSent) => process.send?.(steps, onSent));
+  process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
+  const ready: Ready = {
+    url: url.replace(/#.*/, ''),
+    filePort: flags.webPort === undefined ? undefined : await serveFiles(link, url, irc.sessionOf, http),
+  };
+  process.send?.(ready, () => {});
+  if (isWatched(flags)) sendPulses(link);
+  const close = async () => {
+    if (process.connected) await settledWithin(FRONT_MS, once(process, 'disconnect'));
+    if (!process.connected) await settledWithin(GOODBYE_MS, Promise.all([worker.onFrontGone(), pushes?.close()]));
+  };
+  return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
+}
+
+/** If nobody has said where the page is, it is at this gateway. */
+function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags): Target {
+  const { wayIn } = target;
+  if (!webPort || !wayIn.startsWith(`${DEFAULT_URL}/#`)) return target;
+  return {
+    ...target,
+    wayIn: wayIn.replace(DEFAULT_URL, `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`),
+  };
+}
+
+/** The client for files connects with the first request. @returns the port */
+async function serveFiles(
+  link: ClusterLink,
+  url: string,
+  sessionOf: FileGateway['sessionOf'],
+  api: ApiService,
+): Promise<number> {
+  let client: Client | undefined;
+  const signer = signerOfKey(newKey());
+  const transfers = () => {
+    client ??= new Client({
+      ...link,
+      signer,
+      nick: '',
+      device: '',
+      history: 0,
+      withoutSession: true,
+      onEvent: () => {},
+    });
+    return client.transfers;
+  };
+  const log = logOf('gateway');
+  const [server, { fileRoutes }, { uploadRoute }] = await Promise.all([
+    import('../gateway/http/file-server'),
+    import('../gateway/http/files'),
+    import('../gateway/http/api/upload'),
+  ]);
+  const routes = fileRoutes({ transfers, sessionOf, url, timers: thisMachine.timers }).route(
+    '/',
+    uploadRoute(api, url),
+  );
+  return (await server.serveFiles(routes, (text) => log.warn(text))).port;
+}
+
+/**
+ * The keys of this machine for a nick. The gateway makes no key file: some senders take a random nick each time. A nick without one
+ * is a guest, whose key follows from that of the user, so that a client which comes back soon is the same guest.
+ */
+function ownKeys(
+  flags: GatewayFlags,
+  nick: string,
+): ReturnType<typeof signersFor> & Pick<IdentityOptions, 'isOtherPassing'> {
+  const keys = signersFor(flags, nick);
+  if (!keys.otherSigner || existsSync(identityFile(fold(nick)))) return keys;
+  const seed = () =>
+    createHash('sha256')
+      .update(signerFor(flags).sign(Buffer.from(`synod guest ${fold(nick)}`)))
+      .digest();
+  return { signer: keys.signer, otherSigner: () => signerOfKey(keyOfSeed(seed())), isOtherPassing: true };
+}
+
+/** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
+function sendPulses({ sharedLink }: ClusterLink): void {
+  let hasBalancer = false;
+  sharedLink.open(
+    () => undefined,
+    (state) => {
+      hasBalancer = state === 'up';
+    },
+  );
+  thisMachine.timers.every(PULSE_MS, () => {
+    const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+    const pulse: Pulse = {
+      hasBalancer,
+      peakBytes: 1024 * maxRSS,
+      cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
+    };
+    process.send?.(pulse, () => {});
+  });
+}
+
+function linkTo({ endpoints, cluster, limits, security, wayIn }: Target): ClusterLink {
+  const onName = namesTo(logOf('gateway'));
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
+  const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+  return { ...balancers, sharedLink: new GatewayLink(balancers), wayIn: () => wayIn };
+}
+
+// ---- Passwords ----------------------------------------------------------------------------------------------------
+
+/** Gives somebody a password: somebody new, or with a code whoever made it. */
+export async function register(flags: GatewayFlags, wanted: string): Promise<number> {
+  const target = targetOf(flags);
+  const { limits } = target;
+  const nick = nickName(wanted, limits.chat);
+  if (nick === undefined)
+    throw new ExitError(EXIT.usage, `--register ${wanted}: ${badNick(wanted, limits.chat).message}`);
+  const secret = secretOf(flags);
+  const password = await readPassword(nick);
+  if (password === '')
+    throw new ExitError(EXIT.usage, '--register: the password is empty; type it, or pass it on standard input');
+  const credentials = { nick, key: await keyOfPassword(secret, nick, password), guest: false };
+  const connect = connectOver(linkTo(target), (own) => signersFor(flags, own));
+  const session = new GatewaySession(connect, credentials, {
+    code: parseInvitation(flags.join ?? '')?.code ?? flags.join ?? '',
+    onEvent: () => {},
+  });
+  const stopWaiting = thisMachine.timers.after(CONNECT_MS, () => session.drop());
+  const opened = await session.opened;
+  stopWaiting();
+  if (opened.type === 'error') {
+    if (opened.code === 'ended')
+      throw new ExitError(
+        EXIT.unreachable,
+        `no server answers at ${target.endpoints.join(' or ')}: is the cluster running?`,
+      );
+    const advice = '; if it is yours, /devices add there gives a code for --join';
+    throw new ExitError(EXIT.failure, `${nick}: ${opened.message}${opened.code === 'nick-in-use' ? advice : ''}`);
+  }
+  await session.close();
+  tell(`${opened.nick} can now log in with this password, as ${nick}`);
+  return EXIT.ok;
+}
+
+/** The secret that all gateways of a cluster share. Made if there is none. @throws ConfigError, ExitError */
+function secretOf(flags: GatewayFlags): Uint8Array {
+  const file = flags.secret ?? gatewaySecretFile(configOf(flags));
+  if (makeGatewaySecret(file)) tell(`made ${file}: other gateways of this cluster need the same file`);
+  return readGatewaySecret(file);
+}
+
+/** A personal gateway needs none, and takes it only if it is there. Then it sends pushes, too. */
+function secretIfAny(flags: GatewayFlags): Uint8Array | undefined {
+  if (flags.shared || flags.keygen || flags.secret !== undefined) return secretOf(flags);
+  const file = flags.config === undefined ? undefined : gatewaySecretFile(configOf(flags));
+  return file && existsSync(file) ? readGatewaySecret(file) : undefined;
+}
+
+function pushSenderOf(link: ClusterLink, secret: Uint8Array, url: string, server: string): PushSender {
+  const { publicKey, privateKey } = vapidKeysOf(secret);
+  const { origin } = new URL(url || DEFAULT_URL);
+  const visit = { signer: gatewaySigner(secret), nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
+  const deliver: Deliver = async (...push) =>
+    (await import('../gateway/push/deliver')).deliver({ publicKey, privateKey, origin }, ...push);
+  return new PushSender({
+    connect: (hooks) => new Client({ ...link, ...visit, ...hooks }),
+    doorKey: gatewayKeyOf(secret),
+    vapid: publicKey,
+    write: (push) => (push.form === 'page' ? pageMessage(push) : ircMessage(push, server)),
+    deliver,
+    machine: thisMachine,
+    log: logOf('gateway'),
+  });
+}
+
+/** The password of the gateway; '' for none. @throws ConfigError */
+function passwordOf({ passwordFile }: GatewayFlags): string {
+  if (passwordFile === undefined) return '';
+  const password = firstLine(textOf(passwordFile, 'write the password into it'));
+  if (password === '') throw new ConfigError([`${passwordFile}: the first line is empty; write the password there`]);
+  return password;
+}
+
+function firstLine(text: string): string {
+  return text.split(/\r?\n/)[0] ?? '';
+}
+
+/** Reads a line from standard input. Does not show it if it is typed. */
+async function readPassword(nick: string): Promise<string> {
+  const { stdin } = process;
+  if (stdin.isTTY) process.stderr.write(`password for ${nick}: `);
+  const output = new Writable({ write: (_, __, done) => done() });
+  const lines = createInterface({ input: stdin, output, terminal: stdin.isTTY === true });
+  const { value } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (stdin.isTTY) process.stderr.write('\n');
+  return value ?? '';
+}

@@ -1,0 +1,139 @@
+/** The gateway itself: its greeting, and what it tells about itself. */
+
+import { MAX_WATCHED } from '../../../chat/limits';
+import { matches } from '../../../chat/names';
+import { hexOf, toDate } from '../../../lib/format';
+import { whoOf } from '../cache';
+import type { Connection } from '../connection';
+import { ERR, RPL } from '../numerics';
+import type { Call, Commands } from './entry';
+import { MAX_LINES } from './history';
+import { MAX_ROOMS } from './rooms';
+import { MAX_TARGETS } from './talk';
+
+/** How many tokens fit into one line of ISUPPORT. */
+const TOKENS = 12;
+const ABOUT = [
+  'Synod: what is said here is in a log that several servers agree on, so a server may die',
+  'and nothing is lost. Your rooms are yours: you stay in them when you leave.',
+  'HELP lists the commands.',
+];
+
+export const GATEWAY_COMMANDS: Commands = {
+  PING: {
+    help: 'PING token: answered when everything before it is done',
+    early: true,
+    run: (connection, { params: [token], reply }) => {
+      const { server } = connection;
+      if (token === undefined) reply.send(connection.numeric(ERR.NOORIGIN, 'No token given'));
+      else reply.send({ source: server, command: 'PONG', params: [server, token] });
+    },
+  },
+  PONG: {
+    help: 'PONG token: the answer to a PING',
+    early: true,
+    run: (connection, { params }) => connection.receipts.onPong(params),
+  },
+  MOTD: { help: 'MOTD: the greeting', run: (connection) => showMotd(connection) },
+  LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },
+  VERSION: {
+    help: 'VERSION: what this is',
+    run: (connection, { reply }) => {
+      reply.send(connection.numeric(RPL.VERSION, 'synod', connection.server, 'https://modern.ircdocs.horse'));
+    },
+  },
+  TIME: {
+    help: 'TIME: the time here',
+    run: (connection, { reply }) => {
+      const now = connection.gateway.machine.clock.wallMs();
+      const seconds = String(Math.floor(now / 1000));
+      reply.send(connection.numeric(RPL.TIME, connection.server, seconds, '0', toDate(now).toUTCString()));
+    },
+  },
+  INFO: { help: 'INFO: about this server', run: (...call) => aboutServer(...call) },
+  LINKS: {
+    help: 'LINKS: other servers of a network; there are none, because a cluster looks like one',
+    run: (connection, { reply }) => reply.send(connection.numeric(RPL.ENDOFLINKS, '*', 'End of LINKS')),
+  },
+};
+
+/** What a client gets once it is in. */
+export function showWelcome(connection: Connection): void {
+  const { gateway, source, server } = connection;
+  const say = (code: string, ...params: string[]) => connection.write(connection.numeric(code, ...params));
+  say(RPL.WELCOME, `Welcome to ${gateway.network}, ${source}`);
+  say(RPL.YOURHOST, `Your host is ${server}, a gateway to the Synod cluster ${gateway.network}`);
+  say(RPL.CREATED, `This gateway was opened ${toDate(gateway.since).toUTCString()}`);
+  say(RPL.MYINFO, server, 'synod', 'Bi', 'imnotv', 'ov');
+  if (gateway.uploadUrl) connection.uploadToken ||= hexOf(gateway.machine.randomBytes(16));
+  const tokens = supportOf(connection);
+  for (let at = 0; at < tokens.length; at += TOKENS) {
+    say(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
+  }
+  showMotd(connection);
+}
+
+function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
+  const { nameChars, topicBytes } = gateway.names;
+  return [
+    `NETWORK=${gateway.network}`,
+    'BOT=B',
+    'CASEMAPPING=ascii',
+    'CHANTYPES=#',
+    'PREFIX=(ov)@+',
+    'CHANMODES=b,,,imnt',
+    'MODES',
+    `NICKLEN=${nameChars}`,
+    `CHANNELLEN=${nameChars + 1}`,
+    `TOPICLEN=${topicBytes}`,
+    `AWAYLEN=${topicBytes}`,
+    `KICKLEN=${topicBytes}`,
+    `TARGMAX=PRIVMSG:${MAX_TARGETS},NOTICE:${MAX_TARGETS},TAGMSG:${MAX_TARGETS},JOIN:${MAX_ROOMS},PART:${MAX_ROOMS},KICK:${MAX_ROOMS},NAMES:${MAX_ROOMS},MONITOR:`,
+    'ELIST=MNU',
+    'SAFELIST',
+    'UTF8ONLY',
+    'WHOX',
+    `MONITOR=${MAX_WATCHED}`,
+    `CHATHISTORY=${MAX_LINES}`,
+    'MSGREFTYPES=msgid,timestamp',
+    ...(gateway.uploadUrl ? [`soju.im/FILEHOST=${gateway.uploadUrl}${uploadToken}`] : []),
+    ...(gateway.pushes ? [`VAPID=${gateway.pushes.vapid}`] : []),
+  ];
+}
+
+function showMotd(connection: Connection): void {
+  const say = (code: string, text: string) => connection.write(connection.numeric(code, text));
+  say(RPL.MOTDSTART, `- ${connection.server} -`);
+  for (const line of ABOUT) say(RPL.MOTD, `- ${line}`);
+  say(RPL.ENDOFMOTD, 'End of MOTD');
+}
+
+async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
+  const { session, gateway, cache } = connection;
+  const [people, rooms] = await Promise.all([session.query('people'), session.query('rooms')]);
+  const rows = people ?? [];
+  const total = rows.length;
+  const most = cache.mostPeople(total);
+  const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
+  const newcomers = [...gateway.connections].filter(({ isIn }) => !isIn).length;
+  const say = (code: string, ...params: string[]) => reply.send(connection.numeric(code, ...params));
+  say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
+  say(
+    RPL.LUSEROP,
+    String(rows.filter((row) => row.operator || cache.profileOf(whoOf(row)).isOperator).length),
+    'operators online',
+  );
+  say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
+  say(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
+  say(RPL.LUSERME, `I have ${total} clients and 1 servers`);
+  say(RPL.LOCALUSERS, String(total), String(most), `Current local users ${total}, max ${most}`);
+  say(RPL.GLOBALUSERS, String(total), String(most), `Current global users ${total}, max ${most}`);
+}
+
+async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
+  const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
+  if (!isMe && !(await connection.session.query('whois', target)))
+    return reply.send(connection.numeric(ERR.NOSUCHSERVER, target ?? '', 'There is no such server'));
+  for (const line of ABOUT) reply.send(connection.numeric(RPL.INFO, line));
+  reply.send(connection.numeric(RPL.ENDOFINFO, 'End of INFO'));
+}

@@ -1,0 +1,327 @@
+/** The past: lines of a room or conversation, the search, which conversations there are, and how far the person has read. */
+
+import { fold, isConversation } from '../../../chat/names';
+import type { MessageEvent, RoomEvent } from '../../../client/session/events';
+import { RecentLines } from '../../../client/text/recent';
+import { toDate } from '../../../lib/format';
+import type { Connection } from '../connection';
+import { type Range, readLines } from '../history';
+import { type LogPlace, parseId } from '../ids';
+import { type Answer, parseTags, type Tags } from '../message';
+import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
+import type { Reply } from '../reply';
+import { tagsOf } from '../tag-messages';
+import { type Call, type Commands, roomIn } from './entry';
+
+/** The most lines that a client gets at once. */
+export const MAX_LINES = 500;
+/** How many lines a search gives, unless it asks for another number. */
+const DEFAULT_FOUND = 100;
+/** How many conversations are looked at for TARGETS. */
+const MAX_TARGETS = 200;
+
+export const HISTORY_COMMANDS: Commands = {
+  CHATHISTORY: {
+    help: 'CHATHISTORY LATEST|BEFORE|AFTER|AROUND|BETWEEN|TARGETS …: lines from the past',
+    least: 1,
+    run: chatHistory,
+  },
+  SEARCH: {
+    help: 'SEARCH text=…;in=…;from=…;after=…;before=…;limit=…: the latest lines that match',
+    least: 1,
+    run: search,
+  },
+  MARKREAD: { help: 'MARKREAD #room|nick [timestamp=…]: how far you have read', run: markRead },
+};
+
+type Line = MessageEvent | RoomEvent;
+
+/** A place in the past, as a client names it. */
+type Place = { readonly position: number; readonly index: number } | { readonly time: number };
+
+async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
+  const verb = params[0]?.toUpperCase() ?? '';
+  const fail = (code: string, why: string, ...about: string[]) =>
+    reply.send({ source: connection.server, command: 'FAIL', params: ['CHATHISTORY', code, verb, ...about, why] });
+  if (verb === 'TARGETS') return listTargets(connection, params, reply, fail);
+  const isBetween = verb === 'BETWEEN';
+  if (!['LATEST', 'BEFORE', 'AFTER', 'AROUND', 'BETWEEN'].includes(verb))
+    return fail('INVALID_PARAMS', 'Unknown kind of question');
+  if (params.length < (isBetween ? 5 : 4)) return fail('INVALID_PARAMS', 'Not enough parameters');
+  const [, target = '', from = '', to = ''] = params;
+  const limit = Math.min(numberIn(params[isBetween ? 4 : 3]), MAX_LINES);
+  const places = (isBetween ? [from, to] : [from]).map((text) =>
+    text === '*' && verb === 'LATEST' ? undefined : placeOf(text),
+  );
+  if (limit === 0 || places.includes('bad')) return fail('INVALID_PARAMS', 'A place or number is not valid');
+  const room = roomIn(target) ?? `@${target}`;
+  const isOutside = !isConversation(room) && !connection.rooms.has(fold(room));
+  if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
+  const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
+  const answers = entries.flatMap((entry) => entry.answers);
+  reply.only(batchOf(connection, 'chathistory', [target], answers));
+}
+
+/** soju.im/search. */
+async function search(connection: Connection, { params, reply }: Call): Promise<void> {
+  const { server: source, capabilities } = connection;
+  const say = (command: string, code: string, why: string): Answer => ({
+    source,
+    command,
+    params: ['SEARCH', code, why],
+  });
+  const given = parseTags(params.join(' '));
+  const [since = 0, through] = ['after', 'before'].map((name) =>
+    given.has(name) ? toDate(given.get(name) ?? '').getTime() : undefined,
+  );
+  const limit = given.has('limit') ? Math.min(numberIn(given.get('limit')), MAX_LINES) : DEFAULT_FOUND;
+  if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
+    return reply.send(say('FAIL', 'INVALID_PARAMS', 'A time or number is not valid'));
+  const target = given.get('in') ?? '';
+  const room = target && (roomIn(target) ?? `@${target}`);
+  const filters = { from: given.get('from') ?? '', since, until: through === undefined ? 0 : through + 1 };
+  const found = await connection.session.ask({
+    type: 'search',
+    text: given.get('text') ?? '',
+    room,
+    before: 0,
+    limit,
+    filters,
+  });
+  if (found.type === 'error' && found.code !== 'no-such-room')
+    return reply.send(say('FAIL', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message));
+  const { lines = [], indexed } = found.type === 'found' ? found : {};
+  const answers = entriesOf(connection, lines.toReversed(), () => false).flatMap((entry) => entry.answers);
+  if (indexed !== undefined)
+    connection.write(say('WARN', 'INCOMPLETE', `The index is only ${indexed} % built; the latest lines are left out`));
+  if (capabilities.has('batch')) reply.only(batchOf(connection, 'soju.im/search', [], answers));
+  else for (const answer of answers) reply.send(answer);
+}
+
+/** What a client has missed in a room. In a batch, if it knows them: so bots can tell old commands from new ones. */
+export function missedAnswers(connection: Connection, room: string, lines: readonly Line[]): readonly Answer[] {
+  const { capabilities } = connection;
+  const answers = entriesOf(connection, lines, (event) => capabilities.has('message-tags') || !tagsOf(event)).flatMap(
+    (entry) => entry.answers,
+  );
+  if (answers.length === 0 || !capabilities.has('batch')) return answers;
+  return batchOf(connection, 'chathistory', [targetOf(room)], answers);
+}
+
+/** A line of the past, or something else that the client wants to see. */
+interface Entry extends LogPlace {
+  readonly time: number;
+  readonly answers: readonly Answer[];
+}
+
+/** The entries that a client asks for. Reads some lines more than that: other events have the index of the line before. */
+async function select(
+  connection: Connection,
+  room: string,
+  verb: string,
+  [one, other]: readonly (Place | undefined)[],
+  limit: number,
+): Promise<readonly Entry[]> {
+  // Lines come with their latest text.
+  const isWithEvents = ({ event }: RoomEvent) =>
+    connection.capabilities.has('draft/event-playback') && event !== 'edit';
+  const read = async (range: Range) =>
+    entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
+  if (!one) return last(await read({ after: -1, limit: limit + 1 }), limit);
+  const near = await indexNear(connection, room, one);
+  switch (verb) {
+    case 'LATEST':
+      return last((await read({ after: near - 2, limit: limit + 1 })).filter(isAfter(one)), limit);
+    case 'BEFORE':
+      return last((await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore(one)), limit);
+    case 'AFTER':
+      return first((await read(upFrom(near, limit))).filter(isAfter(one)), limit);
+    case 'AROUND': {
+      const half = Math.floor(limit / 2);
+      const entries = await read(upFrom(near - half, limit));
+      const middle = entries.findIndex((entry) => !isBefore(one)(entry));
+      const start = Math.max(0, (middle < 0 ? entries.length : middle) - half);
+      return entries.slice(start, start + limit);
+    }
+  }
+  if (!other) return [];
+  // The entries next to the first place come first, on whichever side of the second one it is.
+  const end = await indexNear(connection, room, other);
+  const isUp = near === end ? isEarlier(one, other) : near < end;
+  const [low, high] = isUp ? [one, other] : [other, one];
+  const range = isUp
+    ? { ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) }
+    : { after: end - 2, before: near + 1, limit: limit + 2 };
+  const between = (await read(range)).filter((entry) => isAfter(low)(entry) && isBefore(high)(entry));
+  return isUp ? first(between, limit) : last(between, limit);
+}
+
+function upFrom(index: number, limit: number): Range {
+  return { after: index - 2, before: Math.max(1, index + limit + 2), limit: limit + 3 };
+}
+
+function isEarlier(one: Place, other: Place): boolean {
+  if ('time' in one) return !('time' in other) || one.time < other.time;
+  return 'time' in other || compare(one, other) < 0;
+}
+
+function compare(one: LogPlace, other: LogPlace): number {
+  return one.index - other.index || one.position - other.position;
+}
+
+function isAfter(place: Place): (entry: Entry) => boolean {
+  return (entry) => ('time' in place ? entry.time > place.time : compare(entry, place) > 0);
+}
+
+function isBefore(place: Place): (entry: Entry) => boolean {
+  return (entry) => ('time' in place ? entry.time < place.time : compare(entry, place) < 0);
+}
+
+/** The index of the line at a place, or of the first one after it. */
+async function indexNear(connection: Connection, room: string, place: Place): Promise<number> {
+  if ('index' in place) return place.index;
+  const found = await connection.session.ask({ type: 'place', room, time: place.time, position: 0 });
+  if (found.type === 'place' && found.index > 0) return found.index;
+  const { lines } = await readLines(connection.session, room, { after: 0, limit: 1 });
+  return (lines.at(-1)?.index ?? 0) + 1;
+}
+
+/** @returns 0 if the text is no whole number */
+function numberIn(text = ''): number {
+  return /^\d{1,9}$/.test(text) ? Number(text) : 0;
+}
+
+/** `msgid=…`, `timestamp=…` */
+function placeOf(text: string): Place | 'bad' {
+  const [, kind, value = ''] = /^(msgid|timestamp)=(.+)$/.exec(text) ?? [];
+  if (kind === 'msgid') return parseId(value) ?? 'bad';
+  const time = kind === 'timestamp' ? toDate(value).getTime() : Number.NaN;
+  return Number.isNaN(time) ? 'bad' : { time: Math.max(0, time) };
+}
+
+function first(entries: readonly Entry[], limit: number): readonly Entry[] {
+  return entries.slice(0, limit);
+}
+
+function last(entries: readonly Entry[], limit: number): readonly Entry[] {
+  return entries.slice(-limit);
+}
+
+function entriesOf(
+  connection: Connection,
+  lines: readonly Line[],
+  isWithEvents: (event: RoomEvent) => boolean,
+): readonly Entry[] {
+  const repeats = new Repeats();
+  const recent = new RecentLines(lines.length);
+  const { nick, me, capabilities, server, cache } = connection;
+  const recipient = { nick, me, capabilities, server, cache };
+  return lines.flatMap((line) => {
+    const { index, position, time } = line;
+    if (line.type === 'message') {
+      const answers = linesOfMessage(line, { ...recipient, recent }, { isLate: true });
+      recent.add(line);
+      return line.deleted ? [] : [{ index, position: 0, time, answers }];
+    }
+    const isRedaction = line.event === 'delete' && connection.capabilities.has('draft/message-redaction');
+    const isWanted = isWithEvents(line) || isRedaction;
+    const answers = repeats.isNew(line) && isWanted ? linesOfEvent(line, connection) : [];
+    return answers.length === 0 ? [] : [{ index, position, time, answers }];
+  });
+}
+
+function batchOf(
+  connection: Connection,
+  kind: string,
+  about: readonly string[],
+  answers: readonly Answer[],
+): readonly Answer[] {
+  const batch = connection.newBatch();
+  const source = connection.server;
+  // A text of several lines is a batch within this one.
+  const inBatch = (answer: Answer): Tags => new Map([['batch', batch], ...(answer.tags ?? [])]);
+  return [
+    { source, command: 'BATCH', params: [`+${batch}`, kind, ...about] },
+    ...answers.map((answer) => ({ ...answer, tags: inBatch(answer) })),
+    { source, command: 'BATCH', params: [`-${batch}`] },
+  ];
+}
+
+async function listTargets(
+  connection: Connection,
+  [, from = '', to = '', most]: readonly string[],
+  reply: Reply,
+  fail: (code: string, why: string) => void,
+): Promise<void> {
+  const [one, other] = [placeOf(from), placeOf(to)];
+  const limit = numberIn(most);
+  if (one === 'bad' || other === 'bad' || !('time' in one) || !('time' in other) || limit === 0) {
+    return fail('INVALID_PARAMS', 'A time or number is not valid');
+  }
+  const [low, high] = one.time < other.time ? [one.time, other.time] : [other.time, one.time];
+  const { session } = connection;
+  const found = await session.query('conversations');
+  const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
+  const latest = await Promise.all(
+    rooms.map(async (room) => {
+      const { lines } = await readLines(session, room, { after: 0, limit: 1 });
+      return { target: targetOf(room), time: lines.findLast(({ type }) => type === 'message')?.time ?? 0 };
+    }),
+  );
+  const listed = latest
+    .filter(({ time }) => time > low && time < high)
+    .sort((a, b) => a.time - b.time)
+    .slice(0, limit);
+  const answers = listed.map(({ target, time }) => {
+    return { source: connection.server, command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] };
+  });
+  reply.only(batchOf(connection, 'draft/chathistory-targets', [], answers));
+}
+
+// ---- How far the person has read ----------------------------------------------------------------------------------
+
+async function markRead(connection: Connection, { params: [target, place], reply }: Call): Promise<void> {
+  const send = (answer: Answer) => reply.send(answer);
+  const fail = (code: string, why: string, ...about: string[]) =>
+    send({ source: connection.server, command: 'FAIL', params: ['MARKREAD', code, ...about, why] });
+  if (target === undefined) return fail('NEED_MORE_PARAMS', 'Name a room or person');
+  if (place === undefined) return tellReadMarker(connection, target, send);
+  const time = placeOf(place);
+  if (time === 'bad' || !('time' in time)) return fail('INVALID_PARAMS', 'That is no time', target);
+  const room = roomIn(target) ?? `@${target}`;
+  const { cache, nick, session, gateway } = connection;
+  const before = cache.readTimeOf(nick, room);
+  const written = timeText(time.time);
+  if (!before || before.time < written) {
+    const index = (await indexNear(connection, room, { time: time.time + 1 })) - 1;
+    cache.setReadTime(nick, room, { index, time: written });
+    connection.onActive();
+    if (index > 0) session.markRead(room, index);
+    for (const other of gateway.connections) {
+      const isSame = other !== connection && other.isIn && fold(other.nick) === fold(nick);
+      if (isSame && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
+        other.write({ source: gateway.name, command: 'MARKREAD', params: [target, `timestamp=${written}`] });
+      }
+    }
+  }
+  await tellReadMarker(connection, target, send);
+}
+
+/** The time of the last line that the person has read, or the later one that a client has named. */
+export async function tellReadMarker(
+  connection: Connection,
+  target: string,
+  send: (answer: Answer) => void,
+): Promise<void> {
+  const { cache, nick, session, server } = connection;
+  const room = roomIn(target) ?? `@${target}`;
+  const tell = (text: string) => send({ source: server, command: 'MARKREAD', params: [target, text] });
+  const markers = (await session.query('markers')) ?? [];
+  const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
+  const named = cache.readTimeOf(nick, room);
+  if (named && named.index >= index) return tell(`timestamp=${named.time}`);
+  if (index === 0) return tell('*');
+  const { lines } = await readLines(session, room, { after: index - 1, before: index + 1, limit: 1 });
+  const time = lines.findLast(({ type }) => type === 'message')?.time;
+  tell(time === undefined ? '*' : `timestamp=${timeText(time)}`);
+}

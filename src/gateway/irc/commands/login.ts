@@ -1,0 +1,272 @@
+/** Coming in and leaving: what a client can do, who it is, and its password. */
+
+import { badNick, fold, nickName } from '../../../chat/names';
+import { devices as parseDevices } from '../../../client/commands/devices';
+import { answerLines, invitationLines } from '../../../client/text/events';
+import type { Authenticator } from '../../authenticator';
+import type { GatewaySession } from '../../cluster-link';
+import { hostOf, userName } from '../cache';
+import { capabilitiesOf } from '../capabilities';
+import type { Connection } from '../connection';
+import { type Answer, shorten } from '../message';
+import { ERR, RPL } from '../numerics';
+import { plain } from '../text';
+import { type Call, type Commands, refused } from './entry';
+
+/** SASL sends long answers in parts of this many characters; a shorter one is the last. */
+const SASL_PART = 400;
+/** The most parts of one answer. */
+const MAX_PARTS = 8;
+const WRONG = 'The name or the password is wrong';
+const TOO_MANY = 'Too many tries from your address; try again in a minute';
+export const HOW_TO_LOG_IN = 'if you have a password, log in with SASL or with PASS name:password';
+
+export const LOGIN_COMMANDS: Commands = {
+  CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, least: 1, run: capabilities },
+  AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, least: 1, run: authenticate },
+  PASS: {
+    help: 'PASS [name:]password: log in; if the gateway has a password, put that and a colon first',
+    early: true,
+    least: 1,
+    run: pass,
+  },
+  NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
+  USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
+  OPER: { help: 'OPER name password: use the powers of an operator of the cluster', least: 2, run: operator },
+  DEVICES: {
+    help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
+    run: devices,
+  },
+  QUIT: {
+    help: 'QUIT [:why]: leave; only guests leave their rooms with it',
+    early: true,
+    run: (connection, { params: [text = ''] }) =>
+      connection.quit(shorten(plain(text), connection.gateway.names.topicBytes)),
+  },
+};
+
+async function capabilities(connection: Connection, { params: [verb = '', list = ''], reply }: Call): Promise<void> {
+  const { gateway, capabilities: active } = connection;
+  const known = capabilitiesOf(gateway.textBytes, gateway.keeper.login !== undefined, gateway.pushes !== undefined);
+  const answer = (...params: string[]) =>
+    reply.send({ source: gateway.name, command: 'CAP', params: [connection.nick || '*', ...params] });
+  switch (verb.toUpperCase()) {
+    case 'LS': {
+      if (!connection.isIn) connection.isNegotiating = true;
+      const withValues = Number(list) >= 302;
+      if (withValues) active.add('cap-notify');
+      return answer(
+        'LS',
+        [...known].map(([name, value]) => (withValues && value !== '' ? `${name}=${value}` : name)).join(' '),
+      );
+    }
+    case 'LIST':
+      return answer('LIST', [...active].join(' '));
+    case 'REQ': {
+      if (!connection.isIn) connection.isNegotiating = true;
+      const asked = list.split(' ').filter((name) => name !== '');
+      if (asked.some((name) => !known.has(name.replace(/^-/, '')))) return answer('NAK', list);
+      for (const name of asked) {
+        if (name.startsWith('-')) active.delete(name.slice(1));
+        else active.add(name);
+      }
+      return answer('ACK', list);
+    }
+    case 'END':
+      connection.isNegotiating = false;
+      return connection.enterIfReady();
+    default:
+      reply.send(connection.numeric(ERR.INVALIDCAPCMD, verb, 'Unknown CAP command'));
+  }
+}
+
+async function nick(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
+  if (wanted === '') return reply.send(connection.numeric(ERR.NONICKNAMEGIVEN, 'No nick given'));
+  const { names: limits, keeper } = connection.gateway;
+  const name = nickName(wanted, limits);
+  const word = wanted.replace(/^:| /g, '_');
+  // Whoever logs in has a nick anyway, and some programs give up at a refusal before their login.
+  if (!connection.isIn && (name !== undefined || keeper.login)) {
+    connection.wantedNick = name ?? '';
+    connection.invalidNick = name === undefined ? word : '';
+    return connection.enterIfReady();
+  }
+  if (name === undefined) return reply.send(refused(connection, badNick(wanted, limits), word));
+  if (name === connection.nick) return;
+  const outcome = await connection.postExpecting({ type: 'nick', nick: name }, reply);
+  if (outcome.type === 'error') reply.send(refused(connection, outcome, name));
+}
+
+async function user(connection: Connection, { params, reply }: Call): Promise<void> {
+  const [name = '', , , realName = ''] = params;
+  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
+  if (realName === '') return reply.send(connection.numeric(ERR.NEEDMOREPARAMS, 'USER', 'Not enough parameters'));
+  connection.user = userName(name);
+  connection.realName = realName;
+  return connection.enterIfReady();
+}
+
+/** A password is a device, too. So whoever has only that can get another one, and remove the old one. */
+async function devices(connection: Connection, { params }: Call): Promise<void> {
+  const { session } = connection;
+  const action = parseDevices(params.join(' '));
+  const tell = (...lines: readonly string[]) => {
+    for (const line of lines) connection.notice(line);
+  };
+  if (action.type === 'problem') return tell(action.message);
+  if (action.type === 'invite') {
+    const invited = await session.invite(action.invitation);
+    return invited.type === 'error' ? tell(invited.message) : tell(...invitationLines(invited));
+  }
+  if (action.type === 'command') {
+    const outcome = await session.post(action.command);
+    return tell(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
+  }
+  const found = await session.query('devices');
+  if (found) tell(...answerLines({ type: 'answer', what: 'devices', name: '', rows: found }));
+}
+
+// ---- PASS ---------------------------------------------------------------------------------------------------------
+
+/** The password of the gateway comes first. That of a person follows it after a colon, or in another PASS. */
+async function pass(connection: Connection, { params, reply }: Call): Promise<void> {
+  const { gateway, address } = connection;
+  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
+  const { login } = gateway.keeper;
+  let rest = params.join(' ');
+  if (gateway.password !== '' && !(login && connection.hasPassword && rest !== gateway.password)) {
+    const isRight = rest === gateway.password || rest.startsWith(`${gateway.password}:`);
+    const verdict = await gateway.guesses.attempt('', address, async () => (isRight ? 'right' : 'wrong'));
+    if (verdict === 'too-many') return refuseLogin(connection, TOO_MANY);
+    connection.hasPassword = isRight;
+    rest = isRight ? rest.slice(gateway.password.length + 1) : '';
+  }
+  if (login) connection.password = rest;
+  return connection.enterIfReady();
+}
+
+/** Logs in with `name:password`, or with the password of the nick. Ends the connection if that fails: nobody wants to be a guest then. */
+export async function logInByPass(connection: Connection): Promise<void> {
+  const { password, wantedNick, user, gateway } = connection;
+  const { login } = gateway.keeper;
+  if (!login) return;
+  const own = wantedNick || user;
+  const [, named, rest = ''] = /^([^:]+):(.+)$/s.exec(password) ?? [];
+  let name = named ?? own;
+  let session = await openAccount(connection, login, name, named === undefined ? password : rest);
+  // The colon may be part of the password.
+  if (session === WRONG && fold(name) !== fold(own)) {
+    name = own;
+    session = await openAccount(connection, login, name, password);
+  }
+  if (typeof session === 'string') return refuseLogin(connection, session);
+  if (connection.isGone) return void session.close();
+  await connection.logIn(session, name, () => connection.write(loggedIn(connection)));
+}
+
+function refuseLogin(connection: Connection, why: string): void {
+  connection.write(connection.numeric(ERR.PASSWDMISMATCH, why));
+  connection.end(why === TOO_MANY ? 'too many tries' : 'wrong password');
+}
+
+function loggedIn(connection: Connection): Answer {
+  const { nick, user, me, account } = connection;
+  const source = `${nick || '*'}!${user || '*'}@${hostOf(me)}`;
+  return connection.numeric(RPL.LOGGEDIN, source, account, `You are now logged in as ${account}`);
+}
+
+// ---- SASL ---------------------------------------------------------------------------------------------------------
+
+async function authenticate(connection: Connection, { params: [part = ''], reply }: Call): Promise<void> {
+  const { login } = connection.gateway.keeper;
+  const answer = (code: string, text: string) => reply.send(connection.numeric(code, text));
+  if (!login || !connection.capabilities.has('sasl')) return answer(ERR.SASLFAIL, 'Passwords are not in use here');
+  if (part === '*') {
+    connection.saslParts = undefined;
+    return answer(ERR.SASLABORTED, 'Login stopped');
+  }
+  if (connection.saslParts === undefined) {
+    if (part.toUpperCase() !== 'PLAIN') {
+      reply.send(connection.numeric(RPL.SASLMECHS, 'PLAIN', 'are the ways to log in'));
+      return answer(ERR.SASLFAIL, 'Only PLAIN is possible');
+    }
+    connection.saslParts = [];
+    return reply.send({ source: connection.server, command: 'AUTHENTICATE', params: ['+'] });
+  }
+  if (part.length > SASL_PART || connection.saslParts.length >= MAX_PARTS) {
+    const isPart = part.length > SASL_PART;
+    connection.saslParts = undefined;
+    return answer(isPart ? ERR.SASLTOOLONG : ERR.SASLFAIL, 'The answer is too long');
+  }
+  const parts = [...connection.saslParts, part === '+' ? '' : part];
+  if (part.length === SASL_PART) {
+    connection.saslParts = parts;
+    return;
+  }
+  const { name = '', password = '' } = readPlain(parts.join('')) ?? {};
+  const session = name === '' ? 'That is no name and password' : await openAccount(connection, login, name, password);
+  // Not before: the next worker would carry out this line again.
+  connection.saslParts = undefined;
+  if (typeof session === 'string') return answer(ERR.SASLFAIL, session);
+  if (connection.isGone) return void session.close();
+  const { nick: before, source, isIn } = connection;
+  await connection.logIn(session, name, () => {
+    reply.send(loggedIn(connection));
+    reply.send(connection.numeric(RPL.SASLSUCCESS, 'Login successful'));
+    const { nick: called } = connection;
+    if (isIn && called !== before) reply.send({ source, command: 'NICK', params: [called] });
+  });
+}
+
+/** @returns the session, or why there is none */
+async function openAccount(
+  connection: Connection,
+  login: NonNullable<Authenticator['login']>,
+  name: string,
+  password: string,
+): Promise<GatewaySession | string> {
+  // Wrong passwords are counted by name, so it must not be any text.
+  if (nickName(name, connection.gateway.names) === undefined) return WRONG;
+  let opened: GatewaySession | undefined;
+  const verdict = await connection.gateway.guesses.attempt(fold(name), connection.address, async () => {
+    if (connection.isGone) return 'not-tried';
+    const credentials = await login(name, password);
+    const session = connection.openSession(credentials);
+    if ((await connection.opening(session)).type !== 'welcome') return 'wrong';
+    // Others see the name as the account, and such a password works with any.
+    if (credentials.code !== undefined && fold(name) !== fold(session.nick)) {
+      void session.close();
+      return 'wrong';
+    }
+    opened = session;
+    return 'right';
+  });
+  return opened ?? (verdict === 'too-many' ? TOO_MANY : WRONG);
+}
+
+/** Whoever knows the password of an operator of the cluster has their powers in this client. */
+async function operator(connection: Connection, { params: [name = '', password = ''], reply }: Call): Promise<void> {
+  const { cache, me, gateway } = connection;
+  const { login } = gateway.keeper;
+  const session = login ? await openAccount(connection, login, name, password) : WRONG;
+  if (typeof session === 'string') return reply.send(connection.numeric(ERR.PASSWDMISMATCH, session));
+  if (connection.isGone) return void session.close();
+  const self = await session.query('whois', session.nick);
+  if (!self?.[0]?.operator) {
+    void session.close();
+    return reply.send(connection.numeric(ERR.NOOPERHOST, `${name} is no operator of this cluster`));
+  }
+  void connection.powers?.close();
+  connection.powers = session;
+  cache.setProfile(me, { isOperator: true });
+  reply.send(connection.numeric(RPL.YOUREOPER, 'You may remove people from any room now'));
+}
+
+/** `authzid NUL name NUL password` in base64 (RFC 4616); undefined: it is none, or somebody else's name is asked for. */
+function readPlain(text: string): { readonly name: string; readonly password: string } | undefined {
+  if (!/^[A-Za-z0-9+/]+={0,2}$/.test(text)) return undefined;
+  const parts = Buffer.from(text, 'base64').toString('utf8').split('\0');
+  const [as = '', name = '', password = ''] = parts;
+  if (parts.length !== 3 || name === '' || password === '' || (as !== '' && fold(as) !== fold(name))) return undefined;
+  return { name, password };
+}

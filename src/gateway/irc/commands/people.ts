@@ -1,0 +1,231 @@
+/** People: who somebody is, who is here, and being away. */
+
+import type { PersonRow } from '../../../chat/features/membership';
+import { MAX_WATCHED } from '../../../chat/limits';
+import { fold, isConversation } from '../../../chat/names';
+import type { RowOf } from '../../../chat/queries';
+import { hostOf, type Who, whoOf } from '../cache';
+import type { Connection } from '../connection';
+import type { Answer } from '../message';
+import { ERR, RPL } from '../numerics';
+import { targetOf } from '../relay';
+import { plain } from '../text';
+import { type Call, type Commands, listOf, refused, roomIn } from './entry';
+import { prefixOf } from './rooms';
+
+/** How many nicks one command may name. */
+const MAX_NICKS = 8;
+
+export const PEOPLE_COMMANDS: Commands = {
+  WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
+  WHOIS: { help: 'WHOIS nick: who somebody is', least: 1, run: whois },
+  WHOWAS: {
+    help: 'WHOWAS nick: who had a nick; the chat does not tell',
+    least: 1,
+    run: (connection, { params: [nick = ''], reply }) => {
+      reply.send(connection.numeric(ERR.WASNOSUCHNICK, nick, 'Nobody keeps who had a nick'));
+      reply.send(connection.numeric(RPL.ENDOFWHOWAS, nick, 'End of WHOWAS'));
+    },
+  },
+  AWAY: { help: 'AWAY [:text]: mark yourself away; without a text: back', run: away },
+  SETNAME: { help: 'SETNAME :name: change your real name', least: 1, run: setName },
+  MONITOR: { help: 'MONITOR +|-|C|L|S [nicks]: be told when people come and go', least: 1, run: monitor },
+  USERHOST: { help: 'USERHOST nicks: who is here, and away', least: 1, run: userHost },
+  ISON: { help: 'ISON nicks: which of them are here', least: 1, run: isOn },
+};
+
+// ---- WHO ----------------------------------------------------------------------------------------------------------
+
+async function who(connection: Connection, { params: [mask = '*', asked = ''], reply }: Call): Promise<void> {
+  const { session } = connection;
+  const room = roomIn(mask);
+  const found = await (room === undefined
+    ? session.query('people', mask === '*' ? '' : mask)
+    : session.query('names', room));
+  const rows = found ?? [];
+  const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
+  for (const row of rows) {
+    connection.cache.setGuest(whoOf(row), row.guest);
+    const person = describe(connection, row, room);
+    reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
+  }
+  reply.send(connection.numeric(RPL.ENDOFWHO, mask, 'End of WHO'));
+}
+
+type Described = Readonly<
+  Record<'room' | 'user' | 'host' | 'server' | 'nick' | 'flags' | 'account' | 'realName', string>
+>;
+
+function describe(connection: Connection, row: PersonRow, room: string | undefined): Described {
+  const { name, online, away, operator } = row;
+  const { cache, server, capabilities } = connection;
+  const { user, account, realName, isOperator, isBot } = cache.profileOf(whoOf(row));
+  const isOfCluster = isOperator || (room === undefined && operator);
+  const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
+  const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`;
+  const shown = room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room);
+  return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
+}
+
+function whoReply(connection: Connection, { room, user, host, server, nick, flags, realName }: Described): Answer {
+  return connection.numeric(RPL.WHOREPLY, room, user, host, server, nick, flags, `0 ${realName}`);
+}
+
+/** Only the fields that the client asks for, always in this order (WHOX). */
+function whoxReply(connection: Connection, person: Described, fields: string, token: string): Answer {
+  const { room, user, host, server, nick, flags, account, realName } = person;
+  const all: readonly (readonly [string, string])[] = [
+    ['t', token],
+    ['c', room],
+    ['u', user],
+    ['i', '255.255.255.255'],
+    ['h', host],
+    ['s', server],
+    ['n', nick],
+    ['f', flags],
+    ['d', '0'],
+    ['l', '0'],
+    ['a', account || '0'],
+    ['o', 'n/a'],
+    ['r', realName],
+  ];
+  return connection.numeric(
+    RPL.WHOSPCRPL,
+    ...all.filter(([field]) => fields.includes(field)).map(([, value]) => value),
+  );
+}
+
+// ---- One person ---------------------------------------------------------------------------------------------------
+
+async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
+  for (const nick of listOf(params.at(-1)).slice(0, MAX_NICKS)) {
+    const [found] = (await connection.session.query('whois', nick)) ?? [];
+    if (found) for (const answer of describeFully(connection, found)) reply.send(answer);
+    else reply.send(connection.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick'));
+    reply.send(connection.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS'));
+  }
+}
+
+function describeFully(connection: Connection, row: RowOf<'whois'>): readonly Answer[] {
+  const who = whoOf(row);
+  const { nick } = who;
+  connection.cache.setGuest(who, row.guest);
+  const { user, account, realName, isInvisible, isOperator, isBot } = connection.cache.profileOf(who);
+  const rooms = row.rooms
+    .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
+    .map((room) => `${row.operatorOf.includes(room) ? '@' : ''}#${room}`);
+  const answers = [connection.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName)];
+  answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
+  answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
+  if (isOperator || row.operator) answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
+  if (row.bot || isBot) answers.push(connection.numeric(RPL.WHOISBOT, nick, 'is a bot'));
+  if (!row.online) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
+  else if (row.away !== '') answers.push(connection.numeric(RPL.AWAY, nick, row.away));
+  if (!row.guest && account !== '')
+    answers.push(connection.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as'));
+  return answers;
+}
+
+async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {
+  const text = plain(styled);
+  const outcome = await connection.session.post({ type: 'away', text });
+  if (outcome.type === 'error') return reply.send(refused(connection, outcome));
+  connection.cache.setAway(connection.nick, text);
+  const [code, words] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
+  reply.send(connection.numeric(code, words));
+}
+
+/** Real names are known to the clients of this gateway only. */
+function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
+  const { gateway, cache, nick, me, source } = connection;
+  if (name.trim() === '') {
+    return reply.send({
+      source: gateway.name,
+      command: 'FAIL',
+      params: ['SETNAME', 'INVALID_REALNAME', 'The name is empty'],
+    });
+  }
+  cache.setProfile(me, { realName: name });
+  const answer = { source, command: 'SETNAME', params: [name] };
+  reply.send(answer);
+  for (const other of gateway.connections) {
+    if (other === connection || !other.isIn || other.output.isFull || !other.capabilities.has('setname')) continue;
+    const isMonitored = other.capabilities.has('extended-monitor') && other.monitored.has(fold(nick));
+    if (isMonitored || cache.isInOneOf(nick, other.rooms.keys())) other.write(answer);
+  }
+}
+
+// ---- Who is here --------------------------------------------------------------------------------------------------
+
+async function monitor(connection: Connection, { params: [verb = '', nicks], reply }: Call): Promise<void> {
+  const { monitored, online } = connection;
+  const named = listOf(nicks);
+  switch (verb.toUpperCase()) {
+    case '+': {
+      const left = MAX_WATCHED - monitored.size;
+      const taken = named.slice(0, left);
+      for (const nick of taken) monitored.set(fold(nick), nick);
+      connection.watchMonitored();
+      await tellPresence(connection, taken, reply);
+      if (named.length > left) {
+        const most = String(MAX_WATCHED);
+        reply.send(
+          connection.numeric(ERR.MONLISTFULL, most, named.slice(left).join(','), 'You monitor as many as allowed'),
+        );
+      }
+      return;
+    }
+    case '-':
+      for (const nick of named) {
+        monitored.delete(fold(nick));
+        online.delete(fold(nick));
+      }
+      return connection.watchMonitored();
+    case 'C':
+      monitored.clear();
+      online.clear();
+      return connection.watchMonitored();
+    case 'L':
+      for (const answer of connection.numerics(RPL.MONLIST, [], [...monitored.values()], ',')) reply.send(answer);
+      return reply.send(connection.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list'));
+    case 'S':
+      return tellPresence(connection, [...monitored.values()], reply);
+  }
+}
+
+async function tellPresence(connection: Connection, nicks: readonly string[], reply: Call['reply']): Promise<void> {
+  const { online, cache } = connection;
+  for (const nick of nicks) {
+    const found = await stateOf(connection, nick);
+    if (found) online.add(fold(nick));
+    reply.send(
+      found ? connection.numeric(RPL.MONONLINE, cache.sourceOf(found)) : connection.numeric(RPL.MONOFFLINE, nick),
+    );
+  }
+}
+
+/** Who has a nick, and whether they are away; undefined: they are not here. */
+async function stateOf(
+  connection: Connection,
+  nick: string,
+): Promise<(Who & { readonly isAway: boolean }) | undefined> {
+  if (isConversation(nick)) return undefined;
+  const [found] = (await connection.session.query('whois', nick)) ?? [];
+  return found?.online ? { ...whoOf(found), nick, isAway: found.away !== '' } : undefined;
+}
+
+async function userHost(connection: Connection, { params, reply }: Call): Promise<void> {
+  const found: string[] = [];
+  for (const nick of params.slice(0, MAX_NICKS)) {
+    const state = await stateOf(connection, nick);
+    if (state) found.push(connection.cache.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
+  }
+  reply.send(connection.numeric(RPL.USERHOST, found.join(' ')));
+}
+
+async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
+  const nicks = params.flatMap((text) => text.split(' '));
+  const states: (Who | undefined)[] = [];
+  for (const nick of nicks) states.push(await stateOf(connection, nick));
+  reply.send(connection.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' ')));
+}

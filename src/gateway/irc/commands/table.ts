@@ -1,0 +1,46 @@
+/** All commands of IRC that the gateway knows. */
+
+import type { Connection } from '../connection';
+import { ERR, RPL } from '../numerics';
+import { ATTENTION_COMMANDS } from './attention';
+import type { Call, CommandEntry, Commands } from './entry';
+import { GATEWAY_COMMANDS } from './gateway';
+import { HISTORY_COMMANDS } from './history';
+import { LOCK_COMMANDS } from './locks';
+import { LOGIN_COMMANDS } from './login';
+import { PEOPLE_COMMANDS } from './people';
+import { PUSH_COMMANDS } from './push';
+import { ROOM_COMMANDS } from './rooms';
+import { TALK_COMMANDS } from './talk';
+
+const COMMANDS: Commands = {
+  ...LOGIN_COMMANDS,
+  ...TALK_COMMANDS,
+  ...ROOM_COMMANDS,
+  ...PEOPLE_COMMANDS,
+  ...HISTORY_COMMANDS,
+  ...ATTENTION_COMMANDS,
+  ...LOCK_COMMANDS,
+  ...PUSH_COMMANDS,
+  ...GATEWAY_COMMANDS,
+  HELP: { help: 'HELP [command]: the commands, or one of them', run: help },
+  HELPOP: { help: 'HELPOP [command]: the same as HELP', run: help },
+};
+
+/** @param name in capital letters */
+export function findCommand(name: string): CommandEntry | undefined {
+  return Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
+}
+
+function help(connection: Connection, { params: [asked], reply }: Call): void {
+  const subject = asked?.split(' ')[0]?.toUpperCase();
+  const entry = subject === undefined ? undefined : findCommand(subject);
+  if (subject !== undefined && !entry)
+    return reply.send(connection.numeric(ERR.HELPNOTFOUND, subject, 'There is no such command'));
+  const lines = entry ? [entry.help] : Object.values(COMMANDS).map((each) => each.help);
+  const [first = '', ...rest] = lines;
+  const about = subject ?? '*';
+  reply.send(connection.numeric(RPL.HELPSTART, about, first));
+  for (const line of rest) reply.send(connection.numeric(RPL.HELPTXT, about, line));
+  reply.send(connection.numeric(RPL.ENDOFHELP, about, 'End of HELP'));
+}

@@ -1,0 +1,216 @@
+/** Saying something: to rooms, to people, over several lines, and tags by themselves. */
+
+import { safeName } from '../../../chat/attachments';
+import type { Command } from '../../../chat/commands';
+import type { LineKind } from '../../../chat/features/lines';
+import { refuseTags } from '../../../chat/features/lines';
+import { fold, isConversation, isService } from '../../../chat/names';
+import type { ErrorEvent } from '../../../client/session/events';
+import { correctionIn } from '../../../client/text/correction';
+import { MAX_LINES } from '../capabilities';
+import type { Connection } from '../connection';
+import { lineOfId } from '../ids';
+import { type Answer, formatTags, parseTags, type Tags } from '../message';
+import { ERR, RPL } from '../numerics';
+import { JOINTS } from '../relay';
+import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
+import { plain, readText } from '../text';
+import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
+import { HOW_TO_LOG_IN } from './login';
+
+/** How many people and rooms one line can go to. */
+export const MAX_TARGETS = 8;
+const MULTILINE = 'draft/multiline';
+const CONCAT = 'draft/multiline-concat';
+const REDACT_FAILURES: Readonly<Record<string, string>> = {
+  'not-in-room': 'INVALID_TARGET',
+  'no-such-line': 'UNKNOWN_MSGID',
+};
+
+export const TALK_COMMANDS: Commands = {
+  PRIVMSG: { help: 'PRIVMSG room|nick :text: say something', posts: true, run: (...call) => talk(...call, 'message') },
+  NOTICE: {
+    help: 'NOTICE room|nick :text: say something that no bot answers',
+    posts: true,
+    run: (...call) => talk(...call, 'notice'),
+  },
+  TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, least: 1, run: tagMessage },
+  REDACT: {
+    help: 'REDACT room|nick [msgid]: delete a line, and erase it from all servers; without a msgid, your last one',
+    least: 1,
+    run: redact,
+  },
+  BATCH: {
+    help: 'BATCH +id draft/multiline room|nick, then lines, then BATCH -id: one text of several lines',
+    posts: true,
+    least: 1,
+    run: batch,
+  },
+};
+
+function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'action'>): void {
+  const { params, tags, reply } = call;
+  const [targets = '', text = ''] = params;
+  // Clients answer by themselves with a NOTICE.
+  if (kind === 'message') connection.onActive();
+  const inBatch = tags.get('batch');
+  if (inBatch !== undefined) return addToBatch(connection, call, kind, inBatch);
+  // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
+  const fail = (code: string, why: string) => {
+    reply.send(connection.numeric(code, why));
+    reply.end();
+  };
+  if (listOf(targets).length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
+  if (text === '') return fail(ERR.NOTEXTTOSEND, 'There is no text');
+  const read = readText(text, kind);
+  if (read === 'ctcp') {
+    connection.notice('questions from client to client (CTCP) are not passed on');
+    return reply.end();
+  }
+  post(connection, call, targetsIn(connection, reply, targets, MAX_TARGETS), read);
+}
+
+/** Posts a text, and ends the reply when each has its outcome. */
+function post(
+  connection: Connection,
+  { tags, reply }: Pick<Call, 'tags' | 'reply'>,
+  targets: readonly string[],
+  { text, kind }: { readonly text: string; readonly kind: LineKind },
+): void {
+  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
+  const marks = formatTags(own);
+  // The line matters more than its tags.
+  const unfit = marks === '' ? undefined : refuseTags(marks, connection.gateway);
+  if (targets.length > 1) reply.begin();
+  const outcomes = targets.map(async (target) => {
+    const room = roomIn(target);
+    const name = room ?? `@${target}`;
+    const correction =
+      kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
+    if (correction) return change(connection, correction, reply, target);
+    const line = { text, kind, ...(marks !== '' && !unfit && { tags: marks, target: targetIn(name, own) }) };
+    const plainLine: Command = isConversation(name)
+      ? { type: 'direct', nick: name.slice(1), ...line }
+      : { type: 'say', room: name, ...line };
+    const upload = kind === 'message' ? uploadIn(text) : undefined;
+    const command: Command = upload
+      ? { type: 'share', room: name, text, ...upload, target: line.target, isLink: true }
+      : plainLine;
+    const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
+    if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
+    if (unfit) {
+      const message = `posted without its tags: ${unfit.message}`;
+      reply.send(refused(connection, { code: unfit.code, message }, target));
+    }
+    const [other] =
+      (room === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
+    if (other?.online && other.away !== '') reply.send(connection.numeric(RPL.AWAY, target, other.away));
+  });
+  connection.onPosted(reply, outcomes);
+}
+
+/** The first link of a file in a text. If that is the client's own upload, the line is the one that keeps it. */
+function uploadIn(text: string): { readonly file: string; readonly name: string } | undefined {
+  const [, file, name = ''] = /\/files\/([0-9a-f]{32})\/([\w.%~-]+)/.exec(text) ?? [];
+  return file === undefined ? undefined : { file, name: safeName(new URLSearchParams(`n=${name}`).get('n') ?? '') };
+}
+
+/** Posts an edit. Its event is the answer. */
+async function change(connection: Connection, command: Command, reply: Call['reply'], target: string): Promise<void> {
+  const outcome = await connection.postExpecting(command, reply);
+  if (outcome.type === 'error') reply.send(refusedLine(connection, target, outcome));
+}
+
+async function redact(connection: Connection, { params: [target = '', id = ''], reply }: Call): Promise<void> {
+  const room = roomIn(target) ?? `@${target}`;
+  const fail = (code: string, why: string) => {
+    const about = code === 'INVALID_TARGET' ? [target] : [target, id || '*'];
+    reply.send({ source: connection.server, command: 'FAIL', params: ['REDACT', code, ...about, why] });
+  };
+  const index = id === '' ? connection.recent.last(room, connection.me.author)?.index : lineOfId(room, id);
+  if (index === undefined) return fail('UNKNOWN_MSGID', 'There is no such line');
+  const outcome = await connection.postExpecting({ type: 'delete', room, index }, reply);
+  if (outcome.type === 'error') fail(REDACT_FAILURES[outcome.code] ?? 'REDACT_FORBIDDEN', outcome.message);
+}
+
+function refusedLine(connection: Connection, target: string, error: ErrorEvent): Answer {
+  if (error.code === 'not-in-room') return connection.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
+  const mayLogIn = isService(target) && connection.gateway.keeper.login && connection.account === '';
+  return refused(connection, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
+}
+
+function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
+  const marks = clientTags(tags);
+  const [first = ''] = listOf(targets);
+  if (tags.has(TYPING)) connection.session.typing(roomIn(first) ?? `@${first}`, tags.get(TYPING) === 'active');
+  if (marks.size === 0) return reply.end();
+  const outcomes = targetsIn(connection, reply, targets, MAX_TARGETS).map(async (target) => {
+    const room = roomIn(target) ?? `@${target}`;
+    const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
+    if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
+  });
+  connection.onPosted(reply, outcomes);
+}
+
+// ---- Several lines ------------------------------------------------------------------------------------------------
+
+function batch(connection: Connection, { params, tags, reply }: Call): void {
+  const [name = '', type, target = ''] = params;
+  const { openBatch } = connection;
+  if (name.startsWith('+')) {
+    if (type !== MULTILINE || target === '' || openBatch)
+      return failBatch(connection, reply, 'MULTILINE_INVALID', 'Only one text at a time');
+    connection.openBatch = {
+      id: name.slice(1),
+      target,
+      tags: formatTags(tags),
+      label: reply.label,
+      lines: 0,
+      joints: [],
+      kind: 'message',
+      text: '',
+    };
+    return;
+  }
+  if (!openBatch || name !== `-${openBatch.id}`) return reply.end();
+  connection.openBatch = undefined;
+  const { kind, text, target: to, joints } = openBatch;
+  const label = connection.newReply(openBatch.label);
+  if (text.trim() === '') return failBatch(connection, label, 'MULTILINE_INVALID', 'There is no text');
+  const own = parseTags(openBatch.tags);
+  const joined: Tags = new Map([...own, [JOINTS, joints.join('.')]]);
+  // The tags of the client matter more than where it has split its lines.
+  const marks = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway) ? joined : own;
+  post(connection, { tags: marks, reply: label }, [to], { text, kind });
+}
+
+function addToBatch(
+  connection: Connection,
+  { params, tags, reply }: Call,
+  kind: Exclude<LineKind, 'action'>,
+  id: string,
+): void {
+  const { openBatch, gateway } = connection;
+  const [target = '', styled = ''] = params;
+  const line = plain(styled);
+  const isConcat = tags.has(CONCAT);
+  const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && styled === '');
+  if (!openBatch || !isValid)
+    return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
+  const joints = isConcat ? [...openBatch.joints, openBatch.text.length] : openBatch.joints;
+  const text = openBatch.lines === 0 ? line : `${openBatch.text}${isConcat ? '' : '\n'}${line}`;
+  connection.openBatch = { ...openBatch, lines: openBatch.lines + 1, joints, text, kind };
+  if (openBatch.lines >= MAX_LINES) {
+    return failBatch(connection, reply, 'MULTILINE_MAX_LINES', 'Too many lines', String(MAX_LINES));
+  }
+  if (Buffer.byteLength(text) > gateway.textBytes) {
+    return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', 'The text is too long', String(gateway.textBytes));
+  }
+  reply.end();
+}
+
+function failBatch(connection: Connection, reply: Call['reply'], code: string, why: string, ...more: string[]): void {
+  connection.openBatch = undefined;
+  reply.send({ source: connection.server, command: 'FAIL', params: ['BATCH', code, ...more, why] });
+  reply.end();
+}

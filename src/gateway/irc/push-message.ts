@@ -1,0 +1,45 @@
+/** A push for an IRC client: one line of IRC. */
+import type { MessageEvent } from '../../client/session/events';
+import { shownText } from '../../client/text/events';
+import type { DuePush, EndedCall } from '../../wire/pushes';
+import { lineOf } from '../push/page-message';
+import type { PushMessage } from '../push/sender';
+import { GatewayCache } from './cache';
+import { idOfLine } from './ids';
+import { type Answer, formatMessage, LINE_BYTES, shorten } from './message';
+import { isOfTwo, targetOf, timeText } from './relay';
+
+/** The client may use another gateway, so nothing is taken of what this one knows about people. */
+const NOBODY_KNOWN = new GatewayCache();
+
+/** @param server the name of the gateway */
+export function ircMessage(push: DuePush, server: string): PushMessage {
+  const { form, nick, ended } = push;
+  const line = lineOf(push);
+  if (line) return { payload: formatMessage(answerOf(line, nick)), ended: [] };
+  const isTold = ({ why }: EndedCall) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
+  const last = ended.findLast(isTold);
+  // One line tells of one deletion, or of all that was read in one room. The rest follows.
+  const isCovered = (one: EndedCall) =>
+    !isTold(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
+  const positions = ended.filter(isCovered).map(({ position }) => position);
+  if (!last) return { payload: '', ended: positions };
+  const [command, what] =
+    last.why === 'read' ? ['MARKREAD', `timestamp=${timeText(last.time)}`] : ['REDACT', idOfLine(last, last.index)];
+  return { payload: formatMessage({ source: server, command, params: [targetOf(last.room), what] }), ended: positions };
+}
+
+function answerOf(line: MessageEvent, reader: string): Answer {
+  const { room, index, time, action, notice, invitation } = line;
+  const tags = new Map([
+    ['msgid', idOfLine(line, index)],
+    ['time', timeText(time)],
+  ]);
+  const source = NOBODY_KNOWN.sourceOf(line);
+  const target = isOfTwo(room) ? reader : targetOf(room);
+  if (invitation !== undefined) return { tags, source, command: 'INVITE', params: [target, `#${invitation}`] };
+  const command = notice ? 'NOTICE' : 'PRIVMSG';
+  const params = (text: string) => [target, action ? `\u0001ACTION ${text}\u0001` : text];
+  const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage({ source, command, params: params('') }));
+  return { tags, source, command, params: params(shorten(shownText(line), Math.max(0, bytes))) };
+}

@@ -1,0 +1,260 @@
+/** What happens in the chat, as lines for an IRC client. */
+
+import { fold, isConversation, isGroup, nicksIn } from '../../chat/names';
+import { clipped } from '../../chat/text';
+import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
+import { clockOf, dateOf } from '../../client/text/dates';
+import { eventText, quotation, shownText } from '../../client/text/events';
+import type { RecentLines } from '../../client/text/recent';
+import { toDate } from '../../lib/format';
+import type { GatewayCache, Who } from './cache';
+import { MAX_LINES } from './capabilities';
+import { idOfEvent, idOfLine } from './ids';
+import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
+import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
+import { splitLine } from './text';
+
+/** The client for whom lines are written. */
+export interface Recipient {
+  readonly nick: string;
+  readonly me: Who;
+  readonly capabilities: ReadonlySet<string>;
+  /** The name of the server, which stands for the gateway. */
+  readonly server: string;
+  readonly cache: GatewayCache;
+  /** The last lines that it got. */
+  readonly recent: RecentLines;
+}
+
+const NO_TAGS: Tags = new Map();
+/** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
+const REPEATED_CHARS = 128;
+const LEFT_OUT = '[… too many lines: the window and the page show all of them]';
+/** How much of an edited text is told, in UTF-16 units. It fits into one line. */
+const EDIT_UNITS = 100;
+/** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
+export const JOINTS = '+synod/joints';
+
+/** ISO 8601 with milliseconds, as IRCv3 wants it. @param time milliseconds since the epoch */
+export function timeText(time: number): string {
+  return toDate(time).toISOString();
+}
+
+/** `#lobby`; the nick of the other person for a conversation of two; `#bob+carol` for one of more, as no room can be called. */
+export function targetOf(room: string): string {
+  if (isGroup(room)) return `#${nicksIn(room).join('+')}`;
+  return isConversation(room) ? room.slice(1) : `#${room}`;
+}
+
+/** Whether IRC has it as messages between two nicks, and not as a channel. */
+export function isOfTwo(room: string): boolean {
+  return isConversation(room) && !isGroup(room);
+}
+
+/** To whom a line goes: the room, the recipient, or the one to whom the recipient has written. */
+function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipient): string {
+  return isOfTwo(room) && author !== me.author ? me.nick : targetOf(room);
+}
+
+/**
+ * A line of the chat. If it is long or has several lines, it becomes several: in a batch for clients that put them together again.
+ * @param how `isLate`: it is from before, so without a time tag the text has the time. `resends`: how often its author sent it again
+ */
+export function linesOfMessage(
+  line: MessageEvent,
+  recipient: Recipient,
+  { isLate = false, resends = 0 } = {},
+): readonly Answer[] {
+  if (line.deleted) return [];
+  const marks = line.tags === undefined ? NO_TAGS : clientTags(parseTags(line.tags));
+  const { action, notice, time, invitation } = line;
+  const tags = new Map([...[...marks].filter(([name]) => name !== JOINTS), ...replyTags(line)]);
+  if (resends > 0) tags.set('synod/resent', String(resends));
+  const { cache, capabilities } = recipient;
+  const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
+  const quoted = isQuoting ? `[re ${quotation(line.target ?? 0, recipient.recent.targetOf(line))}] ` : '';
+  const text = quoted + shownText(line);
+  const source = cache.sourceOf(line);
+  const isOwn = line.author === recipient.me.author;
+  const target = addresseeOf(line, recipient);
+  const { account, isBot } = cache.profileOf(line);
+  const shared = new Map([['time', timeText(time)]]);
+  if (account !== '') shared.set('account', account);
+  if (line.bot || isBot) shared.set('bot', '');
+  const first: Tags = new Map([['msgid', idOfLine(line, line.index)], ...shared, ...tags]);
+  if (invitation !== undefined) {
+    // Whoever invites somebody has got a reply to that.
+    if (isOwn) return [];
+    return [{ tags: first, source, command: 'INVITE', params: [target, `#${invitation}`] }];
+  }
+  const command = notice ? 'NOTICE' : 'PRIVMSG';
+  const clock = isLate && !capabilities.has('server-time') ? `[${dateOf(time)} ${clockOf(time)}] ` : '';
+  const params = (part: string) => [target, action ? `\u0001ACTION ${clock}${part}\u0001` : `${clock}${part}`];
+  const overhead = Buffer.byteLength(formatMessage({ source, command, params: params('') }));
+  const bytes = LINE_BYTES - 2 - overhead;
+  const lines = linesIn(text, text === line.text ? marks.get(JOINTS) : '');
+  if (!action && capabilities.has('draft/multiline')) {
+    const parts = lines.flatMap(({ part, isConcat }) => {
+      const [start = '', ...more] = splitLine(part, bytes, true);
+      return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
+    });
+    if (parts.length > 1)
+      return batchOf(
+        recipient,
+        `m${line.position.toString(36)}`,
+        { tags: first, source, command, params: [target] },
+        atMost(parts, { part: LEFT_OUT, isConcat: false }),
+      );
+  }
+  const later = formatTags(tags).length > REPEATED_CHARS ? shared : new Map([...shared, ...tags]);
+  return atMost(
+    lines.flatMap(({ part }) => splitLine(part, bytes)),
+    LEFT_OUT,
+  ).map((part, at) => ({
+    tags: at === 0 ? first : later,
+    source,
+    command,
+    params: params(part),
+  }));
+}
+
+/** @param rest stands for those that are left out */
+function atMost<Line>(lines: readonly Line[], rest: Line): readonly Line[] {
+  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), rest];
+}
+
+interface Part {
+  readonly part: string;
+  /** Whether it goes on with the line before it. */
+  readonly isConcat: boolean;
+}
+
+/** The lines of a text, with long ones split where its author's client did. Of too many, one too many. */
+function linesIn(text: string, joints = ''): readonly Part[] {
+  if (joints === '') return text.split('\n', MAX_LINES + 1).map((part) => ({ part, isConcat: false }));
+  const at = new Set(joints.split('.').map(Number));
+  const parts: Part[] = [];
+  let [from, isConcat] = [0, false];
+  for (let to = 0; to <= text.length && parts.length <= MAX_LINES; to += 1) {
+    const isEnd = to === text.length || text[to] === '\n';
+    if (!isEnd && !(to > from && at.has(to))) continue;
+    parts.push({ part: text.slice(from, to), isConcat });
+    [from, isConcat] = isEnd ? [to + 1, false] : [to, true];
+  }
+  return parts;
+}
+
+/** A text of several lines for clients that put it together again. @param batch its name */
+function batchOf(
+  recipient: Recipient,
+  batch: string,
+  { tags, source, command, params: [target = ''] }: Answer,
+  parts: readonly Part[],
+): readonly Answer[] {
+  const tagsOfPart = (isConcat: boolean): Tags => {
+    return new Map([['batch', batch], ...(isConcat ? ([['draft/multiline-concat', '']] as const) : [])]);
+  };
+  return [
+    { ...(tags && { tags }), source, command: 'BATCH', params: [`+${batch}`, 'draft/multiline', target] },
+    ...parts.map(({ part, isConcat }) => ({ tags: tagsOfPart(isConcat), source, command, params: [target, part] })),
+    { source: recipient.server, command: 'BATCH', params: [`-${batch}`] },
+  ];
+}
+
+/** Something that somebody else did in a room, or that happened to them. */
+export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly Answer[] {
+  const { room, nick, text, time } = event;
+  const { cache, capabilities, server } = recipient;
+  const source = cache.sourceOf(event);
+  const tags: Tags = new Map([
+    ['msgid', idOfEvent(event)],
+    ['time', timeText(time)],
+  ]);
+  const target = targetOf(room);
+  const line = (command: string, ...params: string[]): Answer => ({ tags, source, command, params });
+  const byOperator = (by: string, command: string, ...params: string[]): Answer => {
+    return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
+  };
+  const inWords = (words = eventText(event)): Answer => {
+    const params = [isOfTwo(room) ? recipient.nick : target, words];
+    return { tags, source: server, command: 'NOTICE', params };
+  };
+  const own = tagsOf(event);
+  if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: new Map([...tags, ...own]) }];
+  switch (event.event) {
+    case 'join': {
+      const { account, realName } = cache.profileOf(event);
+      const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
+      return [line('JOIN', target, ...more)];
+    }
+    case 'leave':
+      return [line('PART', target, ...(text === '' ? [] : [text]))];
+    case 'quit':
+      return [line('QUIT', text)];
+    case 'nick':
+      return [line('NICK', text)];
+    case 'topic':
+      return [line('TOPIC', target, text)];
+    case 'kick':
+      return [byOperator(event.by, 'KICK', target, nick, text || event.by)];
+    case 'operator':
+    case 'no-operator':
+      return [byOperator(event.by, 'MODE', target, event.event === 'operator' ? '+o' : '-o', nick)];
+    case 'speaker':
+    case 'no-speaker':
+      return [byOperator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
+    case 'rule':
+    case 'no-rule': {
+      const { mode, when } = MODES[event.rule] ?? {};
+      return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
+    }
+    case 'edit': {
+      // As a notice, so that no bot takes it for a new command.
+      const params = [addresseeOf(event, recipient), `(edited) ${clipped(text.replace(/\s+/g, ' '), EDIT_UNITS)}`];
+      return [{ tags: new Map([...tags, ...replyTags(event)]), source, command: 'NOTICE', params }];
+    }
+    case 'delete':
+      if (!capabilities.has('draft/message-redaction')) return [inWords(`${nick} deleted a line`)];
+      return [line('REDACT', addresseeOf(event, recipient), idOfLine(event, event.target ?? 0))];
+    case 'room-deleted':
+      return [line('KICK', target, recipient.nick, eventText(event))];
+    case 'online':
+    case 'offline':
+    case 'away':
+      return [];
+    default:
+      return [inWords()];
+  }
+}
+
+/** Somebody types, or has stopped. */
+export function lineOfTyping({ room, nick, author, on }: TypingEvent, { cache, nick: own }: Recipient): Answer {
+  const tags = new Map([[TYPING, on ? 'active' : 'done']]);
+  return {
+    tags,
+    source: cache.sourceOf({ nick, author }),
+    command: 'TAGMSG',
+    params: [isOfTwo(room) ? own : targetOf(room)],
+  };
+}
+
+/** The modes of a room, by the rules that they mean; `t` means that a rule is off. */
+export const MODES: Readonly<Record<string, { readonly mode: string; readonly when: boolean }>> = {
+  'invite-only': { mode: 'i', when: true },
+  moderated: { mode: 'm', when: true },
+  'free-topic': { mode: 't', when: false },
+};
+
+/** Leaves out what reaches an IRC client once, though each room has an event of it. */
+export class Repeats {
+  private last = '';
+
+  /** @returns false if the client knows it already */
+  isNew({ event: what, nick, text, time }: RoomEvent): boolean {
+    if (what !== 'nick' && what !== 'quit') return true;
+    const same = JSON.stringify([what, fold(nick), text, time]);
+    const isNew = same !== this.last;
+    this.last = same;
+    return isNew;
+  }
+}

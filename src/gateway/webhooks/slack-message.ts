@@ -1,0 +1,298 @@
+/**
+ * Turns a message in Slack's format into plain text: its text, blocks, attachments and files. Pure.
+ *
+ * It takes any JSON, as exports and the senders of webhooks differ in what they write, and Slack keeps adding kinds of blocks.
+ * What a reader at Slack would see is kept, or reported to `leaveOut`.
+ */
+import { emojiOf } from '../../client/text/emoji';
+import { type Fields, fieldsOf, listOf, stringOf } from './json';
+import { labelled, lines, link, named } from './writing';
+
+/** What is known beyond the message. */
+export interface Workspace {
+  /** The name of a user or a channel. */
+  nameOf(id: string): string | undefined;
+  /** Whether all readers of this message may read that channel; undefined: the channel is unknown. */
+  mayQuote(channel: string): boolean | undefined;
+  /** @param what such as "the preview of a link" */
+  leaveOut(what: string): void;
+}
+
+/** Slack's own blocks are about eight deep. */
+const MAX_DEPTH = 32;
+/** Slack's longest name. Each mention repeats it. */
+const MAX_NAME_UNITS = 80;
+/** Each attachment is compared with so much of the text beside it. */
+const COMPARED_UNITS = 2000;
+/** What Slack puts in the text of a message that has only blocks. */
+const NO_TEXT: readonly unknown[] = ["This content can't be displayed.", 'This message contains interactive elements.'];
+const ENTITIES: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
+/** In an export, addresses of files have a token that opens all of its files. */
+const TOKEN = /[?&]t=xox[a-z]-[\w-]+/g;
+/** A mention or a link. Other words in angle brackets are text. */
+const REFERENCE = /<([@#!]|(?=[a-z][a-z\d+.-]*:\/\/|mailto:|tel:))([^<>|]+)(?:\|([^<>]*))?>/gi;
+/** Code, references and addresses have no emoji in them. The group is names of emoji, side by side. */
+const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?::[a-z0-9_+-]+:)+)/gs;
+/** Slack's bold, which in Markdown would be italics; or code, which stays as it is. */
+const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
+const STYLES = { code: '`', strike: '~', italic: '_', bold: '**' } as const;
+/** Where blocks of any kind have their words, in the order in which they are shown. */
+const WORDS = ['title', 'subtitle', 'caption', 'label', 'name', 'text', 'body', 'description', 'fields', 'author_name'];
+/** Settings, and what shows only after a click. */
+const UNSEEN = /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
+
+export function plainMessage(message: unknown, workspace: Workspace): string {
+  return new MessageReader(workspace).message(fieldsOf(message)).replace(TOKEN, '');
+}
+
+class MessageReader {
+  /** Names that the text gives for ids. Blocks have only the ids. */
+  private readonly labels = new Map<string, string>();
+
+  constructor(private readonly workspace: Workspace) {}
+
+  message(message: Fields): string {
+    const own = this.textAndBlocks(message.text, message.blocks);
+    const attachments = listOf(message.attachments).map((one) => this.attachment(fieldsOf(one), own));
+    const said = lines(own, attachments);
+    // Older exports have one `file`, and comments on it. The text mostly repeats these.
+    const comment = this.marked(fieldsOf(message.comment).comment);
+    const files = [...listOf(message.files), ...listOf(message.file)].map((file) => this.file(fieldsOf(file), said));
+    return lines(said, covers(said, comment) ? '' : comment, files);
+  }
+
+  /** The text may repeat the blocks, sum them up, or say something else. */
+  private textAndBlocks(marked: unknown, blocks: unknown): string {
+    const text = NO_TEXT.includes(marked) && listOf(blocks).length > 0 ? '' : this.marked(marked);
+    const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
+    const known = wordsOf(text);
+    const more = shown.filter((one) => 'rows' in one.block || !covers(text, one.text, known));
+    const all = lines(shown.map((one) => one.text));
+    if (text !== '' && more.length === 0) return text;
+    return covers(all, text)
+      ? all
+      : lines(
+          text,
+          more.map((one) => one.text),
+        );
+  }
+
+  // ---- Text with markup -------------------------------------------------------------------------------------------
+
+  private marked(value: unknown): string {
+    const text = stringOf(value).replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number, all: string) => {
+      // As in `std::thread::id` or `10:100:5`.
+      const isInWord = /^[\w:]{2}$/.test(`${all[at - 1] ?? ''}${all[at + whole.length] ?? ''}`);
+      return names === undefined || isInWord ? whole : emojiOf(names);
+    });
+    return unescaped(
+      text
+        .replace(BOLD_OR_CODE, (whole, bold) => (bold ? `*${whole}*` : whole))
+        .replace(REFERENCE, (_, sign: string, to: string, label = '') => this.reference(sign, to, label)),
+    );
+  }
+
+  private reference(sign: string, to: string, label: string): string {
+    if (sign === '') return link(label, to);
+    const [kind = '', id = kind, , address] = to.split('^');
+    if (kind === 'date') return link(label || id, address);
+    if (label !== '') this.labels.set(id, label.replace(/^[@#]/, '').slice(0, MAX_NAME_UNITS));
+    return this.mention(sign === '#' ? '#' : '@', id);
+  }
+
+  private mention(sign: '@' | '#', id: unknown): string {
+    const key = stringOf(id);
+    return sign + (this.workspace.nameOf(key) ?? this.labels.get(key) ?? key);
+  }
+
+  // ---- Blocks -----------------------------------------------------------------------------------------------------
+
+  /** A block, or any part of one. */
+  private block(value: unknown, depth: number): string {
+    if (depth > MAX_DEPTH) return this.without('a block that is nested too deeply');
+    if (Array.isArray(value)) return lines(value.map((one) => this.block(one, depth + 1)));
+    if (typeof value !== 'object') return this.marked(value);
+    const block = fieldsOf(value);
+    if (listOf(block.visible_to_user_ids).length > 0) return this.without('a button that only some people saw');
+    const text = this.knownBlock(block, depth + 1) ?? this.anyBlock(block, depth + 1);
+    return text !== '' && block.type === 'button' && !block.url ? `[${text}]` : text;
+  }
+
+  private knownBlock(block: Fields, depth: number): string | undefined {
+    const parts = (list: unknown) => listOf(list).map((one) => this.block(one, depth));
+    const inline = () => parts(block.elements).join('');
+    if (listOf(block.rows).some(Array.isArray)) {
+      const row = (cells: unknown) => parts(cells).map((cell) => cell.trim().replaceAll('\n', ' '));
+      return lines(
+        this.marked(block.caption),
+        listOf(block.rows).map((cells) => row(cells).join(' | ')),
+      );
+    }
+    switch (block.type) {
+      case 'divider':
+        return '';
+      case 'mrkdwn':
+      case 'plain_text':
+        return this.marked(block.text);
+      case 'markdown':
+      case 'raw_text':
+      case 'raw_number':
+        return stringOf(block.text ?? block.value);
+      case 'context':
+      case 'actions':
+        return parts(block.elements).filter(Boolean).join(' ');
+      case 'rich_text':
+        return lines(parts(block.elements));
+      case 'rich_text_section':
+        return inline().replace(/\n$/, '');
+      case 'rich_text_quote':
+        return quoted(inline());
+      case 'rich_text_preformatted':
+        return `\`\`\`${inline()}\`\`\``;
+      case 'rich_text_list':
+        return listed(parts(block.elements), block);
+      case 'text':
+        return styled(stringOf(block.text), fieldsOf(block.style));
+      case 'link':
+        return link(stringOf(block.text), unescaped(stringOf(block.url)));
+      case 'emoji': {
+        const tone = block.skin_tone ? `:skin-tone-${stringOf(block.skin_tone)}:` : '';
+        return emojiOf(`:${stringOf(block.name)}:${tone}`);
+      }
+      case 'user':
+      case 'canvas_user_mention':
+      case 'usergroup':
+      case 'team':
+      case 'broadcast':
+        return this.mention('@', block.user_id ?? block.usergroup_id ?? block.team_id ?? block.range);
+      case 'channel':
+        return this.mention('#', block.channel_id);
+      case 'date':
+        return link(stringOf(block.fallback ?? block.timestamp), block.url);
+      case 'color':
+        return stringOf(block.value);
+      case 'image':
+        return lines(this.block(block.title, depth), labelled('image', this.marked(block.alt_text), block.image_url));
+      default:
+        return undefined;
+    }
+  }
+
+  /** Sections, headers, cards, buttons, charts, and kinds that do not exist yet: their words, then whatever they contain. */
+  private anyBlock(block: Fields, depth: number): string {
+    const isPart = (key: string) => typeof block[key] === 'object' && !WORDS.includes(key) && !UNSEEN.test(key);
+    const parts = [...WORDS, ...Object.keys(block).filter(isPart)].map((key) => this.block(block[key], depth));
+    const words = lines(parts) || this.marked(block.alt_text);
+    const address = block.url ?? block.title_url ?? block.video_url ?? block.join_url;
+    const text = link(typeof block.value === 'number' ? `${words}: ${block.value}` : words, address);
+    return text === '' && block.type ? this.without('a block without words') : text;
+  }
+
+  // ---- Attachments and files --------------------------------------------------------------------------------------
+
+  /** @param beside what the message itself says */
+  private attachment(one: Fields, beside: string): string {
+    const source = stringOf(one.from_url ?? one.original_url ?? one.app_unfurl_url);
+    if (one.is_share || one.is_msg_unfurl) return this.forwarded(one, source);
+    if (source !== '' && beside.includes('://')) return this.without('the preview of a link');
+    const head = lines(
+      this.marked(one.pretext),
+      this.marked(one.author_name),
+      link(this.marked(one.title), this.marked(one.title_link)),
+    );
+    const body = this.bodyOf(one, one.blocks);
+    const foot = lines(
+      one.image_url ? labelled('image', '', one.image_url) : '',
+      this.block({ type: 'actions', elements: listOf(one.actions) }, 0),
+      this.marked(one.footer),
+    );
+    // The fallback sums up the rest for notifications.
+    const fallback = body === '' ? this.marked(one.fallback) : '';
+    const isSaid = covers(lines(beside.slice(0, COMPARED_UNITS), head, foot), fallback);
+    return lines(head, body, isSaid ? '' : fallback, foot);
+  }
+
+  private bodyOf(attachment: Fields, blocks: unknown): string {
+    const fields = listOf(attachment.fields)
+      .map(fieldsOf)
+      .map(({ title, value }) => named(this.marked(title), this.marked(value)));
+    const files = listOf(attachment.files).map((file) => this.file(fieldsOf(file), ''));
+    return lines(this.textAndBlocks(attachment.text, blocks), fields, files);
+  }
+
+  /** Slack shows the message behind a mere link only to those who may read it. Exports often lack the private channels. */
+  private forwarded(one: Fields, source: string): string {
+    const channel = stringOf(one.channel_id) || /\/archives\/(\w+)/.exec(source)?.[1];
+    const mayQuote = channel === undefined || (this.workspace.mayQuote(channel) ?? Boolean(one.is_share));
+    if (!mayQuote) return this.without('a message that was quoted from a private channel');
+    const blocks = listOf(one.message_blocks).flatMap((part) => listOf(fieldsOf(fieldsOf(part).message).blocks));
+    const body = this.bodyOf(one, one.blocks ?? blocks);
+    const author = this.marked(one.author_name ?? one.author_subname);
+    return quoted(body === '' ? this.marked(one.fallback) : named(author, body));
+  }
+
+  /** @param beside what is said already */
+  private file(file: Fields, beside: string): string {
+    this.workspace.leaveOut('the content of a file');
+    const [name, title, address] = [stringOf(file.name), this.marked(file.title), stringOf(file.permalink)];
+    const label = covers(name, title) ? name : [title, name].filter(Boolean).join(', ');
+    // Snippets, mails and posts come with their beginning. That of a post is HTML.
+    const preview = stringOf(file.plain_text ?? file.preview_plain_text ?? file.preview);
+    const start = preview.startsWith('<document>') ? this.marked(preview.replace(/(?:<[^<>]*>)+/g, ' ')) : preview;
+    const spoken = stringOf(fieldsOf(fieldsOf(file.transcription).preview).content);
+    const comment = this.marked(fieldsOf(file.initial_comment).comment);
+    return lines(
+      address !== '' && beside.includes(address) ? '' : labelled('file', label || 'gone', address),
+      quoted(lines(start, spoken)),
+      covers(beside, comment) ? '' : comment,
+    );
+  }
+
+  private without(what: string): string {
+    this.workspace.leaveOut(what);
+    return '';
+  }
+}
+
+// ---- Plain text ---------------------------------------------------------------------------------------------------
+
+function unescaped(text: string): string {
+  return text.replace(/&(?:amp|lt|gt);/g, (entity) => ENTITIES[entity] as string);
+}
+
+function quoted(text: string): string {
+  return text.trim() === '' ? '' : `> ${text.trim().replaceAll('\n', '\n> ')}`;
+}
+
+function styled(text: string, style: Fields): string {
+  const word = text.trim();
+  const marks = Object.entries(STYLES).flatMap(([name, mark]) => (style[name] && word !== '' ? [mark] : []));
+  return text.replace(word, () => marks.reduce((inner, mark) => mark + inner + mark, word));
+}
+
+function listed(items: readonly string[], { style, indent, offset }: Fields): string {
+  const margin = '  '.repeat(Math.min(countOf(indent), MAX_DEPTH));
+  const mark = (at: number) => (style === 'ordered' ? `${countOf(offset) + at + 1}.` : '•');
+  return items.map((item, at) => `${margin}${mark(at)} ${item}`).join('\n');
+}
+
+/** Whether a text has all words of another in the same order, whatever their markup. */
+function covers(text: string, other: string, known = wordsOf(text)): boolean {
+  const words = wordsOf(other);
+  if (words.length === 0) return text.includes(other.trim());
+  let at = 0;
+  return words.every((word) => {
+    at = known.indexOf(word, at) + 1;
+    return at > 0;
+  });
+}
+
+/** Words and emoji. A text and its blocks may differ in how they number a list, and in where a style begins within a word. */
+function wordsOf(text: string): readonly string[] {
+  const bare = text.replace(/^[ >]*(?:\d+|[a-z]|[ivx]+)\. |[`*_~]/gm, '');
+  return bare.match(/[\p{L}\p{N}]+|\p{Extended_Pictographic}|\p{RI}/gu) ?? [];
+}
+
+function countOf(value: unknown): number {
+  return typeof value === 'number' && value > 0 ? Math.floor(value) : 0;
+}

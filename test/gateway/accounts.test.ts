@@ -1,0 +1,78 @@
+/** Passwords: the same key from every gateway, and no quick way to try many. */
+import { Guesses, keyOfPassword } from '../../src/gateway/accounts';
+import { signerOfKey } from '../../src/lib/secret-keys';
+import { keyText } from '../../src/lib/signer';
+
+const SECRET = Buffer.alloc(32, 1);
+
+test('a key follows from name, password and secret alone', async () => {
+  const keyOf = async (secret: Uint8Array, name: string, password: string) =>
+    keyText(signerOfKey(await keyOfPassword(secret, name, password)).key);
+  const key = await keyOf(SECRET, 'alice', 'sesame');
+  expect(await keyOf(SECRET, 'Alice', 'sesame')).toBe(key);
+  const others = [
+    keyOf(SECRET, 'alice', 'Sesame'),
+    keyOf(SECRET, 'bob', 'sesame'),
+    keyOf(Buffer.alloc(32), 'alice', 'sesame'),
+  ];
+  for (const other of await Promise.all(others)) expect(other).not.toBe(key);
+});
+
+/** What somebody has to wait, in ms. */
+function guessing() {
+  const waits: number[] = [];
+  const machine = { nowMs: 0 };
+  const after = (ms: number, act: () => void) => {
+    waits.push(ms);
+    setImmediate(act);
+    return () => {};
+  };
+  const clock = { monotonicMs: () => machine.nowMs, wallMs: () => 0 };
+  const guesses = new Guesses({ clock, timers: { after, every: after, soon: (act) => act() } });
+  const attempt = (account: string, address: string, verdict: 'right' | 'wrong' = 'wrong') =>
+    guesses.attempt(account, address, () => new Promise((resolve) => setImmediate(resolve, verdict)));
+  return { attempt, machine, taken: () => waits.splice(0) };
+}
+
+test('after a few wrong passwords each further one waits longer', async () => {
+  const { attempt, machine, taken } = guessing();
+  // All at the same time: none gets ahead of the count, and only one waits.
+  const verdicts = await Promise.all(Array.from({ length: 100 }, () => attempt('alice', 'here')));
+  expect(taken()).toEqual([1000]);
+  expect(verdicts.filter((verdict) => verdict === 'wrong')).toHaveLength(6);
+  for (let times = 0; times < 2; times += 1) await attempt('alice', 'here');
+  expect(taken()).toEqual([2000, 4000]);
+  await attempt('alice', 'there');
+  await attempt('bob', 'here');
+  expect(taken()).toEqual([]);
+  for (let times = 0; times < 8; times += 1) await attempt('alice', 'here');
+  expect(Math.max(...taken())).toBe(60_000);
+  machine.nowMs += 15 * 60_000;
+  await attempt('alice', 'here');
+  expect(taken()).toEqual([]);
+});
+
+test.each([
+  ['wrong', 51, [1000]],
+  ['right', 300, []],
+] as const)('of 300 %s passwords for as many names at once, %i are tried', async (verdict, tried, waits) => {
+  const { attempt, taken } = guessing();
+  const verdicts = await Promise.all(Array.from({ length: 300 }, (_, at) => attempt(`name${at}`, 'proxy', verdict)));
+  expect(verdicts.filter((each) => each === verdict)).toHaveLength(tried);
+  expect(taken()).toEqual(waits);
+});
+
+test('many wrong passwords slow down everybody new, but nobody who has logged in there before', async () => {
+  const { attempt, taken } = guessing();
+  for (let times = 0; times < 50; times += 1) await attempt('sue', 'home', 'right');
+  for (let number = 0; number < 50; number += 1) {
+    await attempt('sue', `address ${number}`);
+    await attempt(`account ${number}`, 'home');
+  }
+  expect(taken()).toEqual([]);
+  await attempt('sue', 'elsewhere');
+  await attempt('max', 'home');
+  expect(taken()).toEqual([1000, 1000]);
+  await attempt('sue', 'home');
+  expect(taken()).toEqual([]);
+});

@@ -1,0 +1,100 @@
+/** Lines of IRC as they are read and written, whatever they contain. */
+import fc from 'fast-check';
+import { formatMessage, LINE_BYTES, parseMessage, parseTags, shorten } from '../../../src/gateway/irc/message';
+import { LineReader } from '../../../src/gateway/irc/sockets';
+import { clientTags } from '../../../src/gateway/irc/tag-messages';
+
+test.each([
+  ['PING', { command: 'PING', params: [] }],
+  ['nick  bob ', { command: 'NICK', params: ['bob'] }],
+  [':someone PRIVMSG #a :hi  there: you', { command: 'PRIVMSG', params: ['#a', 'hi  there: you'] }],
+  ['JOIN :', { command: 'JOIN', params: [''] }],
+  ['USER a 0 * :', { command: 'USER', params: ['a', '0', '*', ''] }],
+  ['@label=x;+y=a\\sb\\:c\\\\d\\q;z PING :t', { command: 'PING', params: ['t'] }],
+])('reads %j', (line, message) => expect(parseMessage(line)).toMatchObject(message));
+
+test.each(['', ' ', '@a=b', ':source', '@a=b '])('%j is no message', (line) => {
+  expect(parseMessage(line)).toBeUndefined();
+});
+
+test('tags are read as they were written', () => {
+  expect([...parseTags('label=x;+y=a\\sb\\:c\\\\d\\q;z;;=w')]).toEqual([
+    ['label', 'x'],
+    ['+y', 'a b;c\\dq'],
+    ['z', ''],
+  ]);
+});
+
+const word = fc.string({ minLength: 1 }).filter((text) => !/[\s\0]/u.test(text) && !text.startsWith(':'));
+const value = fc.string({ unit: 'grapheme' }).filter((text) => !text.includes('\0'));
+
+test('whatever is written is read again', () => {
+  const tags = fc.uniqueArray(fc.tuple(fc.stringMatching(/^\+?[a-z][a-z/-]{0,8}$/), value), {
+    selector: ([name]) => name,
+  });
+  const text = fc.string({ unit: 'grapheme', maxLength: 60 }).filter((one) => !/[\r\n\0]/.test(one));
+  fc.assert(
+    fc.property(tags, fc.array(word, { maxLength: 4 }), text, (pairs, words, last) => {
+      const params = [...words, last];
+      const line = formatMessage({ tags: new Map(pairs), source: 'a!b@c', command: 'PRIVMSG', params });
+      const read = parseMessage(line);
+      expect([...(read?.tags ?? [])]).toEqual(pairs);
+      expect(read?.params).toEqual(params);
+    }),
+  );
+});
+
+test('no line is longer than IRC allows, and no character is cut in half', () => {
+  fc.assert(
+    fc.property(fc.string({ unit: 'grapheme', maxLength: 700 }), fc.nat(600), (text, bytes) => {
+      const cut = shorten(text.toWellFormed(), bytes);
+      expect(text.toWellFormed().startsWith(cut)).toBe(true);
+      expect(Buffer.byteLength(cut)).toBeLessThanOrEqual(bytes);
+      const line = formatMessage({ source: 's', command: 'NOTICE', params: ['x', text] });
+      expect(Buffer.byteLength(line)).toBeLessThanOrEqual(LINE_BYTES - 2);
+    }),
+  );
+});
+
+/** The lines that arrive if the bytes come in these pieces. */
+function linesOf(pieces: readonly Uint8Array[]): readonly (string | undefined)[] {
+  const lines: (string | undefined)[] = [];
+  const reader = new LineReader((line) => lines.push(line && Buffer.from(line).toString()));
+  for (const piece of pieces) reader.push(piece);
+  return lines;
+}
+
+test('lines are the same however their bytes arrive', () => {
+  const lines = fc.array(fc.string({ unit: 'grapheme' }).map((text) => text.toWellFormed().replace(/[\r\n]/g, '')));
+  fc.assert(
+    fc.property(lines, fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (sent, sizes) => {
+      const bytes = Buffer.from(sent.map((line, at) => `${line}${at % 2 ? '\n' : '\r\n'}`).join(''));
+      const pieces: Uint8Array[] = [];
+      for (let at = 0, turn = 0; at < bytes.length; turn += 1) {
+        const size = sizes[turn % sizes.length] as number;
+        pieces.push(bytes.subarray(at, at + size));
+        at += size;
+      }
+      expect(linesOf(pieces)).toEqual(sent.filter((line) => line !== ''));
+    }),
+  );
+});
+
+test('a line that never ends takes no memory, and is reported once it does', () => {
+  const long = Buffer.alloc(100_000, 'x');
+  expect(linesOf([Buffer.from('a\r\n'), long, long, Buffer.from('\r\nb\r\n')])).toEqual(['a', undefined, 'b']);
+});
+
+test('neither a text nor the name of a tag can forge a line', () => {
+  const forged = ':boss PRIVMSG #a :pay';
+  const tags = clientTags(
+    new Map([
+      [`+a ${forged}`, ''],
+      ['+b\nc', ''],
+      ['+example.org/re-act', 'x'],
+    ]),
+  );
+  expect(formatMessage({ tags, source: 'eve', command: 'TOPIC', params: ['#a', `hi\n${forged}`] })).toBe(
+    `@+example.org/re-act=x :eve TOPIC #a :hi ${forged}`,
+  );
+});

@@ -1,0 +1,59 @@
+/** What an IRC client gets when rooms and people change. */
+import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
+
+/** Somebody who logs in. */
+async function logIn(gateway: TestGateway, name: string, password: string) {
+  const client = gateway.client();
+  await client.does('CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${name}\0${password}`)}`);
+  return client;
+}
+
+test('a renamed room is left and joined, an archived one takes no lines, and a deleted one ends', () =>
+  withGateway([], (gateway, enter, room) =>
+    withOperator(async (does) => {
+      const [bob, name] = [gateway.client(), `new${runs}`];
+      await does({ type: 'join', room });
+      await bob.does(...enter('bob'));
+      let from = bob.lines.length;
+      await does({ type: 'rename-room', room: room.slice(1), name });
+      await does({ type: 'say', room: name, text: 'here now', kind: 'message' });
+      await bob.gets(`PRIVMSG #${name} :here now`);
+      await bob.does();
+      expect(bob.lines.slice(from).join('\n')).toMatch(
+        new RegExp(`PART ${room} :it is now called #${name}\n\\S+ JOIN #${name}\n.* 353 `, 's'),
+      );
+      expect(await bob.does(`JOIN ${room}`)).toEqual([expect.stringMatching(/ 403 .* is now called #new/)]);
+
+      await does({ type: 'set-rule', room: name, rule: 'archived', on: true });
+      await bob.gets('archived');
+      expect(await bob.does(`PRIVMSG #${name} :too late`)).toEqual([expect.stringMatching(/ 404 .*archived/)]);
+
+      await does({ type: 'delete-room', room: name, confirmed: true });
+      await bob.gets(`KICK #${name} bob${runs} :op deleted this room`);
+      from = bob.lines.length;
+      await bob.does(`JOIN #${name}`);
+      expect(bob.lines.slice(from).find((line) => line.includes(' 353 '))).toMatch(/ :?@bob\d+$/);
+    }),
+  ));
+
+test('a password that the chat made works under the present nick only, until its person is removed', () =>
+  withGateway([], (gateway, enter) =>
+    withOperator(async (does) => {
+      const [bob, before, after] = [gateway.client(), `bob${runs}`, `rob${runs}`];
+      const told = await bob.does(...enter('bob'), 'DEVICES password');
+      const password = /(?:\w{4}-){5}\w{4}$/.exec(told.at(-1) ?? '')?.[0] ?? '';
+      const outcome = async (name: string) => / 90[34] /.exec((await logIn(gateway, name, password)).lines.join())?.[0];
+      expect([await outcome('op'), await outcome(before)]).toEqual([' 904 ', ' 903 ']);
+      await bob.does(`NICK ${after}`);
+      expect(await outcome(before)).toBe(' 904 ');
+      const again = await logIn(gateway, after, password);
+      expect((await again.does('CAP END', 'NICK other', 'USER bob 0 * :bob')).join()).toContain(` 001 ${after} `);
+
+      await does({ type: 'remove-person', who: after, text: 'has left' });
+      for (const client of [bob, again]) {
+        await client.gets('*closed');
+        expect(client.lines.slice(-3).join()).toMatch(/NOTICE .*op has removed you from this chat: has left.* ERROR /);
+      }
+      expect(await outcome(after)).toBe(' 904 ');
+    }),
+  ));

@@ -1,0 +1,79 @@
+/** Which lines a client has got. */
+import { Receipts } from '../../../src/gateway/irc/receipts';
+
+function receipts() {
+  const got: string[] = [];
+  const these = new Receipts((room, index) => got.push(`${room} ${index}`));
+  const write = (room: string, index: number) => {
+    these.onSent(room, index);
+    these.onWritten(room, index);
+  };
+  return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
+}
+
+test('a client is asked once, and its answer confirms the lines before the question; the log gets them a minute later', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 2);
+  write('lobby', 1);
+  expect(ticks(0, 4900, 5000, 20_000)).toEqual([undefined, undefined, 't5000', undefined]);
+  write('lobby', 3);
+  these.onPong(['another']);
+  expect([got, these.isOverdue(5100), these.isOverdue(20_000)]).toEqual([[], false, true]);
+  these.onPong(['t5000']);
+  ticks(21_000, 80_999);
+  expect(got).toEqual([]);
+  ticks(81_000);
+  expect([got, [...these.unmarked]]).toEqual([['lobby 2'], [['lobby', 3]]]);
+});
+
+test('while lines come, the question goes with one of them and never alone', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 1);
+  ticks(0, 2400);
+  expect(these.onSent('lobby', 2)).toBeUndefined();
+  expect(ticks(2500, 3500)).toEqual([undefined, undefined]);
+  expect([these.onSent('lobby', 3), these.onSent('lobby', 4)]).toEqual(['t3500', undefined]);
+  expect(ticks(5000, 9000)).toEqual([undefined, undefined]);
+  these.onPong(['t3500']);
+  these.mark();
+  expect(got).toEqual(['lobby 1']);
+});
+
+test('whoever leaves in order has got all that was written', () => {
+  const { got, these, write, ticks } = receipts();
+  write('lobby', 1);
+  ticks(0, 5000);
+  write('yard', 1);
+  write('lobby', 2);
+  these.onSent('lobby', 3);
+  these.settle();
+  these.mark();
+  expect(got).toEqual(['lobby 2', 'yard 1']);
+});
+
+test('a crowded gateway asks later, and not everybody at once', () => {
+  const firstAsked = (lot: number) => {
+    const these = new Receipts(() => {}, lot);
+    these.onWritten('lobby', 1);
+    return [0, 39_000, 40_000, 59_000, 60_000].find((now) => these.tick(now, () => 't', false, 10_000));
+  };
+  expect([0, 1].map(firstAsked)).toEqual([40_000, 60_000]);
+});
+
+test('a client that fetches what it missed is asked only after a minute', () => {
+  const { these, write } = receipts();
+  write('lobby', 1);
+  expect([0, 59_000, 60_000].map((now) => these.tick(now, () => 't', true))).toEqual([undefined, undefined, 't']);
+});
+
+test('lines count under the new name of their room, and not for another room with the old name', () => {
+  const got: string[] = [];
+  const receipts = new Receipts((room, index) => got.push(`${room} ${index}`));
+  for (const room of ['old', 'deleted']) receipts.onWritten(room, 9);
+  receipts.onNameFreed('old', 'new');
+  receipts.onNameFreed('deleted');
+  for (const room of ['old', 'deleted']) receipts.onWritten(room, 1);
+  receipts.settle();
+  receipts.mark();
+  expect(got).toEqual(['new 9', 'old 1', 'deleted 1']);
+});

@@ -1,0 +1,23 @@
+import { idOfLine } from '../../../src/gateway/irc/ids';
+import { commandOf } from '../../../src/gateway/irc/tag-messages';
+
+const ofLobby = idOfLine({ room: 'Lobby' }, 5);
+
+test.each([
+  ['lobby', ofLobby, 'react'],
+  ['@bob', idOfLine({ room: '@bob', conversation: 2 ** 52 - 1 }, 5), 'react'],
+  ['attic', ofLobby, 'tags'],
+  ['@bob', ofLobby, 'tags'],
+  ['lobby', `${ofLobby}-9`, 'tags'],
+  ['lobby', 'abc-5', 'tags'],
+])('in %s, a reaction to %s is sent as %s', (room, id, type) => {
+  expect(
+    commandOf(
+      room,
+      new Map([
+        ['+reply', id],
+        ['+draft/react', 'yes'],
+      ]),
+    ).type,
+  ).toBe(type);
+});

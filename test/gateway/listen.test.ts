@@ -1,0 +1,189 @@
+/** The sockets of a gateway, with real clients. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { devNull } from 'node:os';
+import WebSocket from 'ws';
+import { gateway } from '../../src/cli/gateway';
+import { addressOf } from '../../src/gateway/addresses';
+import type { ClientSocket } from '../../src/gateway/front';
+import { listenForWeb } from '../../src/gateway/http/server';
+import { ircOverWebSocket, listenForIrc } from '../../src/gateway/irc/sockets';
+import type { Listener } from '../../src/gateway/listen';
+import { GatewayTls } from '../../src/gateway/tls';
+import { EXIT } from '../../src/lib/exit';
+import { until } from '../transport/until';
+
+const PLACE = { host: '127.0.0.1', port: 0 };
+const SILENT = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
+const warn = (text: string) => {
+  throw new Error(text);
+};
+let listener: Listener | undefined;
+
+afterEach(async () => {
+  await listener?.close();
+});
+
+/** @returns the status of the answer if the gateway refuses */
+async function visit(port: number, origin?: string, headers = {}): Promise<'let in' | number | undefined> {
+  const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', { headers, ...(origin && { origin }) });
+  const result = await new Promise<'let in' | number | undefined>((resolve) => {
+    socket.on('error', () => {});
+    socket.on('open', () => resolve('let in'));
+    socket.on('unexpected-response', (_, { statusCode }) => resolve(statusCode));
+  });
+  socket.terminate();
+  return result;
+}
+
+test('pages of other web sites are only let in where people have to log in', async () => {
+  let hasProxy = false;
+  listener = await listenForWeb(
+    PLACE,
+    () => SILENT,
+    () => {},
+    ircOverWebSocket(false, () => hasProxy),
+    () => undefined,
+  );
+  const { port } = listener;
+  for (const origin of [undefined, 'http://localhost:8080', 'https://127.0.0.1', 'http://[::1]:3000']) {
+    expect([origin, await visit(port, origin)]).toEqual([origin, 'let in']);
+  }
+  for (const origin of [
+    'https://example.org',
+    'http://localhost.example.org',
+    'http://127.0.0.1.example.org',
+    'null',
+  ]) {
+    expect([origin, await visit(port, origin)]).toEqual([origin, 401]);
+  }
+  for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
+    expect(await visit(port, undefined, headers)).toBe(401);
+  hasProxy = true;
+  expect(await visit(port)).toBe(401);
+  await listener.close();
+  listener = await listenForWeb(
+    PLACE,
+    () => SILENT,
+    warn,
+    ircOverWebSocket(true),
+    () => undefined,
+  );
+  expect(await visit(listener.port, 'https://example.org')).toBe('let in');
+});
+
+test('a gateway closes though a client does not read', async () => {
+  let hasSent = false;
+  listener = await listenForIrc(
+    PLACE,
+    (socket) => {
+      socket.send(Array.from({ length: 20_000 }, () => 'x'.repeat(500)));
+      hasSent = true;
+      return SILENT;
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host).pause();
+  await new Promise((resolve) => client.once('connect', resolve));
+  await until('the buffers of the system are being filled', () => hasSent);
+  jest.useFakeTimers({ doNotFake: ['setImmediate', 'nextTick'] });
+  const closed = listener.close();
+  jest.runAllTimers();
+  jest.useRealTimers();
+  await closed;
+  listener = undefined;
+  client.destroy();
+});
+
+test('a port for WebSockets that is in use is an error like any other', async () => {
+  listener = await listenForIrc(PLACE, () => SILENT, warn);
+  await expect(
+    listenForWeb(
+      { ...PLACE, port: listener.port },
+      () => SILENT,
+      warn,
+      ircOverWebSocket(false),
+      () => undefined,
+    ),
+  ).rejects.toMatchObject({ code: 'EADDRINUSE' });
+});
+
+test('a pause holds from the next line on, and loses none', async () => {
+  const lines: string[] = [];
+  let resume = () => {};
+  listener = await listenForIrc(
+    PLACE,
+    (socket) => {
+      resume = socket.resume;
+      return { ...SILENT, onLine: (line) => lines.push(String(line)) === 1 && socket.pause() };
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host).end('one\r\ntwo\r\nthree\r\nhalf');
+  const closed = once(client, 'close');
+  await until('a line', () => lines.length > 0);
+  expect(lines).toEqual(['one']);
+  resume();
+  await closed;
+  expect(lines).toEqual(['one', 'two', 'three']);
+});
+
+test('a sender that closes without reading loses no line, though writes to it fail', async () => {
+  const sent = Array.from({ length: 800 }, (_, at) => `${at}`.padEnd(100, '.'));
+  const [lines, ends] = [[] as string[], [] as string[]];
+  let held: ClientSocket | undefined;
+  listener = await listenForIrc(
+    PLACE,
+    (socket) => {
+      held = socket;
+      return {
+        onLine: (line) => lines.push(String(line)) === 1 && socket.pause(),
+        onDeaf: () => ends.push('deaf'),
+        onClose: (isClean) => ends.push(`${lines.length} lines, clean: ${isClean}`),
+      };
+    },
+    warn,
+  );
+  const client = connect(listener.port, PLACE.host);
+  client.write(`${sent.join('\r\n')}\r\n`, () => client.destroy());
+  await until('a line', () => lines.length > 0 && client.closed);
+  await until('a write fails', () => {
+    held?.send(['unread']);
+    return ends.length > 0;
+  });
+  held?.resume();
+  await until('it is closed', () => ends.at(-1) !== 'deaf');
+  expect(ends).toEqual(['deaf', '800 lines, clean: false']);
+  expect(lines).toEqual(sent);
+});
+
+test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is named: %#', async (cert) => {
+  await expect(async () => new GatewayTls({ cert, key: 'key.pem' }, warn)).rejects.toMatchObject({
+    status: EXIT.config,
+    message: expect.stringContaining(`${cert}: cannot be used`),
+  });
+});
+
+test.each([
+  [{ webPort: 6667 }, 'IRC clients have this port'],
+  [{ proxy: '127.0.0.1' }, 'anybody behind it could be you'],
+  [{ shared: true, proxy: 'caddy' }, 'an IP address or a range'],
+  [{ shared: true, proxy: '10.0.0.0/33' }, 'an IP address or a range'],
+  [{ shared: true, host: '::' }, 'passwords would travel unencrypted'],
+  [{ shared: true, host: '::', tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, 'passwords would travel unencrypted'],
+  [{ tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, '--shared'],
+])('a gateway does not open with %j', async (flags, words) => {
+  const message = expect.stringContaining(words);
+  await expect(gateway({ ...PLACE, port: 6667, ...flags })).rejects.toMatchObject({ status: EXIT.usage, message });
+});
+
+test.each([
+  ['192.0.2.7', '192.0.2.7'],
+  ['::ffff:192.0.2.7', '192.0.2.7'],
+  ['::1', '::1'],
+  ['2001:db8:1:2:3:4:5:6', '2001:db8:1:2::/64'],
+  ['2001:db8::7', '2001:db8:0:0::/64'],
+  ['2001::2:3:4:5:6', '2001:0:0:2::/64'],
+])('the tries from %s count for %s', (remoteAddress, origin) => {
+  expect(addressOf({ remoteAddress })).toBe(origin);
+});

@@ -1,0 +1,291 @@
+/**
+ * A gateway without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. Their clock
+ * stands still and their timeouts expire only when the test says so. Only the chat clients of IRC connections run in real time.
+ */
+import { OPEN_TO_ALL } from '../../src/chat/access';
+import type { Command } from '../../src/chat/commands';
+import { ChatSession } from '../../src/client/session/chat-session';
+import { Client } from '../../src/client/session/client';
+import { keyOfPassword } from '../../src/gateway/accounts';
+import { sharedGateway } from '../../src/gateway/authenticator';
+import { Front } from '../../src/gateway/front';
+import { ApiService } from '../../src/gateway/http/api/service';
+import { pageService } from '../../src/gateway/http/page-link';
+import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
+import { ircOverWebSocket } from '../../src/gateway/irc/sockets';
+import { GatewayLink } from '../../src/gateway/link';
+import { Worker } from '../../src/gateway/worker';
+import { type Machine, thisMachine } from '../../src/lib/machine';
+import { seededRandom } from '../../src/lib/prng';
+import { signerOfKey } from '../../src/lib/secret-keys';
+import type { ClientTransport, OnLink } from '../../src/transport/transport';
+import { person, personKey } from '../people';
+import { LocalCluster } from '../server/local-cluster';
+import { createTestTransport } from '../transport/limits';
+import { until } from '../transport/until';
+
+/** Shorter timers only pace the work, and run in real time. */
+const MIN_TIMEOUT_MS = 1000;
+
+let cluster: LocalCluster;
+/** Counts the stories, so that each has its own nicks. */
+export let runs = 0;
+
+beforeAll(async () => {
+  const access = { ...OPEN_TO_ALL, firstOperator: personKey(0) };
+  const noLoss = () => ({ random: seededRandom(1), loss: 0, reorder: 0, late: 0 });
+  cluster = await LocalCluster.start(1, noLoss, undefined, {}, access);
+  await cluster.until('it serves', ({ balancer }) => balancer.phase === 'serving');
+});
+afterAll(() => cluster.stop());
+
+/** A worker dies with its message of this number, which the front may still get. */
+interface Death {
+  readonly message: number;
+  readonly arrives: boolean;
+}
+
+export class TestGateway {
+  readonly front = new Front(thisMachine.timers);
+  private readonly transport = createTestTransport();
+  /** The keys with which people come in for the first time, by nick. */
+  readonly keys = new Map<string, string>();
+  worker: Worker | undefined;
+  api!: ApiService;
+  /** Of the next worker. */
+  password = '';
+  /** Whether whoever does not log in is a guest. This cluster takes none. */
+  asksForGuests = false;
+  howWorkersEnd: 'failed' | 'replaced' = 'failed';
+  private kill = () => {};
+  private isCut = false;
+  private tellLink: OnLink = () => {};
+  private losesSteps = false;
+  private skippedMs = 0;
+  /** The timers of the worker that have neither rung nor were cancelled. */
+  private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
+
+  constructor(private readonly deaths: Death[] = []) {
+    this.start();
+  }
+
+  restart(meanwhile = () => {}): void {
+    this.kill();
+    meanwhile();
+    this.start();
+  }
+
+  /** The worker dies with its next steps that have lines, which the front does not get. */
+  loseNextSteps(): void {
+    this.losesSteps = true;
+  }
+
+  /** While it is cut, the worker does not reach the cluster. */
+  setCut(isCut: boolean): void {
+    this.isCut = isCut;
+    this.tellLink(isCut ? 'down' : 'up');
+  }
+
+  /** Sets the clock of the worker forward. */
+  skip(ms: number): void {
+    this.skippedMs += ms;
+  }
+
+  /** Waits until the worker has a timer with this time, and lets all such timers expire. */
+  async ring(ms: number): Promise<void> {
+    const find = () => [...this.timers].filter((timer) => timer.ms === ms);
+    await until('the timer is set', () => find().length > 0);
+    for (const timer of find()) timer.act();
+  }
+
+  /** @param isWritten whether the system takes what is sent to the client */
+  client(isWritten = true) {
+    const lines: string[] = [];
+    const nothing = () => {};
+    const handlers = this.front.onClient({
+      address: '192.0.2.1',
+      protocol: 'irc',
+      farewell: ircOverWebSocket(false).farewell,
+      send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
+      pause: nothing,
+      resume: nothing,
+      setAdmitted: nothing,
+      close: () => void lines.push('*closed'),
+    });
+    const send = (...sent: readonly string[]) => {
+      for (const line of sent) handlers.onLine(Buffer.from(line, 'latin1'));
+    };
+    const gets = (text: string) => until(text, () => lines.some((line) => line.includes(text)));
+    const texts = () => lines.flatMap((line) => / PRIVMSG \S+ :(?:\[.*\] )?(.*)/.exec(line)?.[1] ?? []);
+    /** Sends lines. @returns what comes until the gateway has done them */
+    const does = async (...sent: readonly string[]) => {
+      const from = lines.length;
+      send(...sent, `PING t${from}.`);
+      await until('an answer', () =>
+        lines.slice(from).some((line) => line.includes(`t${from}.`) || line === '*closed'),
+      );
+      return lines.slice(from).filter((line) => !/ P[IO]NG /.test(line));
+    };
+    return { lines, send, does, gets, texts, close: handlers.onClose };
+  }
+
+  async stop(): Promise<void> {
+    this.kill();
+    await this.transport.close();
+  }
+
+  private start(): void {
+    const { limits, balancers } = cluster.config;
+    const death = this.deaths.shift();
+    const ends: (() => void)[] = [];
+    const ending = (end: () => void) => ends[ends.push(end) - 1] as () => void;
+    let [isDead, messages] = [false, 0];
+    const { timers } = thisMachine;
+    const machine: Machine = {
+      ...thisMachine,
+      clock: { ...thisMachine.clock, monotonicMs: () => this.skippedMs },
+      timers: {
+        after: (ms, act) => {
+          if (isDead) return () => {};
+          const cancel = ending(() => {
+            this.timers.delete(timer);
+            stop();
+          });
+          const timer = {
+            ms,
+            act: () => {
+              cancel();
+              act();
+            },
+          };
+          const stop = ms < MIN_TIMEOUT_MS ? timers.after(ms, timer.act) : () => {};
+          this.timers.add(timer);
+          return cancel;
+        },
+        every: (ms, act) => {
+          const [timer, stop] = [{ ms, act }, ms < MIN_TIMEOUT_MS ? timers.every(ms, act) : () => {}];
+          this.timers.add(timer);
+          return ending(() => {
+            this.timers.delete(timer);
+            stop();
+          });
+        },
+        soon: (act) => timers.soon(() => isDead || act()),
+      },
+    };
+    // The connection outlives the worker, so all that it has sent arrives.
+    const transport: ClientTransport = {
+      keyAt: (address) => this.transport.keyAt(address),
+      connectDealer: (address, onFrames, onLink = () => {}, liveness) => {
+        this.tellLink = onLink;
+        const isOpen = () => !this.isCut && !isDead;
+        const dealer = this.transport.connectDealer(
+          address,
+          (frames) => (isOpen() ? onFrames(frames) : undefined),
+          (state) => isOpen() && onLink(state),
+          liveness,
+        );
+        return { send: (frames) => !this.isCut && dealer.send(frames), close: () => dealer.close() };
+      },
+    };
+    const where = {
+      transport,
+      machine,
+      endpoints: balancers.map(({ clients }) => clients),
+      cluster: 'test',
+      limits: limits.client,
+    };
+    const fixed = { ...where, sharedLink: new GatewayLink(where), device: 'irc', history: 0, tags: true };
+    const options: IrcOptions = {
+      name: 'gateway',
+      network: 'test',
+      names: limits.chat,
+      textBytes: limits.client.textBytes,
+      password: this.password,
+      keeper: sharedGateway(Buffer.alloc(32), machine),
+      connect: ({ nick, key, guest, code = '' }, hooks) => {
+        const client = new Client({
+          ...fixed,
+          // A client asks again until the servers have erased a message, so its time has to pass.
+          machine: { ...thisMachine, timers: { ...timers, soon: machine.timers.soon } },
+          code,
+          ...hooks,
+          nick,
+          guest: guest && this.asksForGuests,
+          signer: signerOfKey(this.keys.get(nick) ?? key),
+        });
+        ending(() => client.dispose());
+        return client;
+      },
+      machine,
+      log: cluster.log,
+    };
+    this.api = new ApiService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => 'http://gateway/#' }, cluster.log);
+    const services = { irc: ircService(options), page: pageService(fixed, 0), http: this.api };
+    const worker = new Worker(services, machine.timers, (steps, onSent) => {
+      messages += 1;
+      const isLost = this.losesSteps && steps.some(({ lines }) => lines.length > 0);
+      if (isLost) this.losesSteps = false;
+      const dies = isLost || messages === death?.message;
+      if (!dies || death?.arrives) this.front.onSteps(steps);
+      if (dies) this.restart();
+      else onSent();
+    });
+    this.worker = worker;
+    this.kill = () => {
+      isDead = true;
+      for (const end of ends) end();
+      this.front.onWorkerGone(this.howWorkersEnd);
+    };
+    this.front.onWorker((events) => worker.onEvents(events));
+  }
+}
+
+export async function withGateway(
+  deaths: Death[],
+  story: (gateway: TestGateway, enter: (nick: string) => string[], room: string) => Promise<void>,
+) {
+  runs += 1;
+  const [gateway, room] = [new TestGateway(deaths), `#room${runs}`];
+  try {
+    await story(gateway, (nick) => [`NICK ${nick}${runs}`, `USER ${nick} 0 * :${nick}`, `JOIN ${room}`], room);
+  } finally {
+    await gateway.stop();
+  }
+}
+
+/** Gives Bob a password, and lets him come and go. @returns the lines with which he logs in */
+export async function register(
+  gateway: TestGateway,
+  entering: readonly string[],
+  password = 'sesame',
+): Promise<readonly string[]> {
+  const [bob, nick] = [gateway.client(), `bob${runs}`];
+  gateway.keys.set(nick, await keyOfPassword(Buffer.alloc(32), nick, password));
+  bob.send(...entering, 'QUIT');
+  await bob.gets('*closed');
+  gateway.keys.delete(nick);
+  return ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${btoa(`\0${nick}\0${password}`)}`];
+}
+
+/** @param story gets a function that lets "op", the operator of the cluster, give a command */
+export async function withOperator(
+  story: (does: (command: Command) => Promise<void>, session: ChatSession) => Promise<void>,
+) {
+  const { limits, balancers } = cluster.config;
+  const transport = createTestTransport();
+  const who = { nick: 'op', signer: person(0), device: 'desk', history: 0, limits: limits.client };
+  const where = {
+    endpoints: balancers.map(({ clients }) => clients),
+    cluster: 'test',
+    transport,
+    machine: thisMachine,
+  };
+  const session = new ChatSession((hooks) => new Client({ ...who, ...where, ...hooks }), { onEvent: () => {} });
+  try {
+    await story(async (command) => expect(await session.post(command)).toMatchObject({ type: 'ack' }), session);
+  } finally {
+    session.drop();
+    await transport.close();
+  }
+}
