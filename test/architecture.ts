@@ -223,7 +223,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],
-  ws: ['gateway/httpsockets.ts'],
+  ws: ['gateway/websockets.ts'],
   hono: ['gateway/http/'],
   '@hono/node-server': ['gateway/http/'],
   commander: ['cli/', 'main.ts'],

@@ -1,28 +1,25 @@
-/**
- * `synod gateway`: a gateway for IRC clients and browsers. This process is its front (gateway/front.ts), and keeps a worker running (gateway-worker.ts). It loads
- * neither the configuration nor ZeroMQ, so that it stays small and need not be updated with them.
- */
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { constants } from 'node:os';
+/** `synod gateway`: lets in IRC clients, browsers and programs. It is one process, and keeps nothing that a restart could lose. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLocalRequest, isLoopback } from '../gateway/addresses';
-import { Front, type Step } from '../gateway/front';
+import { Connections } from '../gateway/connections';
 import { ircOverWebSocket, listenForIrc } from '../gateway/irc/sockets';
 import type { Listener, OnClient, Place } from '../gateway/listen';
 import { GatewayTls } from '../gateway/tls';
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
-import { thisMachine } from '../lib/machine';
+import { settledWithin, thisMachine } from '../lib/machine';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { ownName } from '../lib/processes';
 import { Certificates } from '../monitor/certificates';
-import { type GatewayFigures, gatewayHealth, gatewayMetrics, type Pulse, STUCK_MS } from '../monitor/metrics';
+import { gatewayHealth, gatewayMetrics } from '../monitor/metrics';
+import { configOf } from './context';
+import { connectGateway, register } from './gateway-cluster';
 import type { IdentityFlags } from './identity';
-import { nextSignal } from './lifetime';
+import { keygen } from './keygen';
+import { untilSignal } from './lifetime';
 import { isBelowRun, type MonitorFlags, monitor } from './monitor';
-import { exitWithParent, RestartPause, spawnBound, synod } from './supervise';
-import type { TargetFlags } from './target';
+import { exitWithParent } from './supervise';
+import { type TargetFlags, targetOf } from './target';
 
 export interface GatewayFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly host: string;
@@ -41,63 +38,51 @@ export interface GatewayFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly secret?: string;
   /** The name of an account that gets a password, instead of opening the gateway. */
   readonly register?: string;
-  /** Whether a front has started this process. */
-  readonly worker?: boolean;
   readonly keygen?: boolean;
   /** The code with which the password joins somebody who has another device. */
   readonly join?: string;
 }
 
-/** The first message of a worker. */
-export interface Ready {
-  readonly filePort: number | undefined;
-  /** The address of the page. */
-  readonly url: string;
-}
-
 const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
 /** How often a port in use is tried again. */
 const RETRY_MS = 3000;
+/** How long accepted work may take at a shutdown. Closing the sockets takes up to 2 s more, and a supervisor kills the process after 10 s. */
+const SHUTDOWN_MS = 7000;
 
-/** @returns the exit status */
+/** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
 export async function gateway(flags: GatewayFlags): Promise<number> {
-  if (flags.register !== undefined) return (await import('./gateway-worker')).register(flags, flags.register);
-  if (flags.worker) return (await import('./gateway-worker')).work(flags);
+  if (flags.register !== undefined) return register(flags, flags.register);
   if (flags.join !== undefined) throw new ExitError(EXIT.usage, '--join: say with --register NAME who gets a password');
   checkPlace(flags);
   exitWithParent();
+  if (flags.keygen) await keygen({ config: configOf(flags).file });
   const log = logOf('gateway');
   const certificates = new Certificates(thisMachine, log);
   const tls = tlsOf(flags, certificates, log);
-  const front = new Front(thisMachine.timers);
-  let isOpen = false;
-  const watchProxy = (ready: Ready | undefined) =>
-    isOpen && ready && flags.proxy !== undefined && certificates.watchProxy(ready.url);
-  const workers = new Workers(front, log, watchProxy);
-  const reload = () => {
-    tls?.reread();
-    workers.replace();
+  const target = targetOf(flags);
+  const start = async () => {
+    const watch = await monitor('gateway', flags, log);
+    const { url, protocols, hasBalancer, filePort, close } = await connectGateway(target, flags, log);
+    const connections = new Connections(protocols, thisMachine.timers);
+    const listeners = await listen(flags, tls, (socket) => connections.accept(socket), { url, filePort }, log);
+    if (flags.proxy !== undefined) certificates.watchProxy(url);
+    if (flags.webPort && !isBelowRun())
+      log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
+    watch({
+      health: () => gatewayHealth(hasBalancer()),
+      metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),
+    });
+    return {
+      failed: new Promise<Error>(() => {}),
+      clients: () => connections.size,
+      close: async () => {
+        for (const listener of listeners) listener.stopAccepting();
+        await settledWithin(SHUTDOWN_MS, Promise.all([connections.close(), close()]));
+        await Promise.all(listeners.map((listener) => listener.close()));
+      },
+    };
   };
-  const signalled = nextSignal(reload).then((signal) => 128 + constants.signals[signal]);
-  // The signal that did this before SIGHUP. It would otherwise end the gateway.
-  process.on('SIGUSR2', reload);
-  const watch = await monitor('gateway', flags, log);
-  const open = () => listen(flags, tls, (socket) => front.onClient(socket), workers, log);
-  const listeners = await Promise.race([
-    workers.start().then<number | readonly Listener[]>((failure) => failure ?? open()),
-    signalled,
-  ]);
-  if (typeof listeners === 'number') return listeners;
-  isOpen = true;
-  watchProxy(workers.ready);
-  if (flags.webPort && workers.ready && !isBelowRun())
-    log.info(`the page is at ${workers.ready.url} (${ownName()} invite NICK lets a browser in)`);
-  const figures = () => ({ ...workers.figures(), certificates: certificates.figures() });
-  watch({ health: () => gatewayHealth(figures()), metrics: async () => gatewayMetrics(figures()) });
-  const status = await signalled;
-  front.close();
-  await Promise.all([workers.close(), ...listeners.map((listener) => listener.close())]);
-  return status;
+  return untilSignal(start(), target.limits.process, () => tls?.reread());
 }
 
 /** @throws ExitError */
@@ -116,128 +101,20 @@ function tlsOf(
   return tls;
 }
 
-/** Keeps one worker at work. */
-class Workers {
-  /** What the present worker has said. */
-  ready: Ready | undefined;
-  private readonly pause = new RestartPause();
-  private current: ChildProcess | undefined;
-  private isStarting = false;
-  /** Whether the program may have changed since the last worker began to start. */
-  private isOutdated = false;
-  private isClosed = false;
-  private starts = 0;
-  private pulse: Pulse | undefined;
-  private heardAtMs = 0;
-  private stuck: NodeJS.Timeout | undefined;
-
-  constructor(
-    private readonly front: Front,
-    private readonly log: Logger,
-    private readonly onReady: (ready: Ready) => void,
-  ) {}
-
-  /**
-   * Starts a worker from the program as it is on disk now. The present one works until the new one is ready.
-   * @returns its exit status if it could not start; it has said why
-   */
-  async start(): Promise<number | undefined> {
-    if (this.isStarting || this.isClosed) return undefined;
-    this.isStarting = true;
-    this.starts += 1;
-    this.isOutdated = false;
-    const startedMs = performance.now();
-    const child = spawnBound(synod([...process.argv.slice(2), '--worker']), 'inherit');
-    child.on('error', (error) => this.log.error(`cannot start a worker: ${error.message}`));
-    // Unlike `exit`, `close` comes after the last message.
-    const ended = new Promise((resolve) => child.once('close', resolve)).then(() => this.onEnded(child, startedMs));
-    const ready = await Promise.race([new Promise<Ready>((resolve) => child.once('message', resolve)), ended]);
-    if (child.connected && this.current) {
-      this.current.kill('SIGKILL');
-      await once(this.current, 'close');
-    }
-    this.isStarting = false;
-    if (this.isOutdated) setImmediate(() => this.start());
-    if (!child.connected || !ready) return child.exitCode || EXIT.failure;
-    this.current = child;
-    this.ready = ready;
-    this.onPulse(undefined);
-    child.on('message', (said: Step[] | Pulse) =>
-      Array.isArray(said) ? this.front.onSteps(said) : this.onPulse(said),
-    );
-    // If sending fails, the next worker gets all of it.
-    this.front.onWorker((events) => child.send(events, () => {}));
-    const reloader = isBelowRun() ? process.ppid : process.pid;
-    this.log.info(`worker ${child.pid} is ready; after an update, kill -HUP ${reloader} replaces it`);
-    this.onReady(ready);
-    return undefined;
-  }
-
-  /** Starts a new worker: now, or after the one that is starting. */
-  replace(): void {
-    this.isOutdated = true;
-    void this.start();
-  }
-
-  async close(): Promise<void> {
-    this.isClosed = true;
-    const { current } = this;
-    if (!current?.connected || current.exitCode !== null || current.signalCode !== null) return;
-    current.disconnect();
-    await once(current, 'exit');
-  }
-
-  figures(): Omit<GatewayFigures, 'certificates'> {
-    const silentMs = performance.now() - this.heardAtMs;
-    return {
-      connections: this.front.connections,
-      workerStarts: this.starts,
-      pulse: this.current && this.pulse,
-      silentMs,
-    };
-  }
-
-  private onPulse(pulse: Pulse | undefined): void {
-    this.pulse = pulse;
-    this.heardAtMs = performance.now();
-    clearTimeout(this.stuck);
-    // Only the worker of a gateway that is watched sends pulses.
-    if (pulse) this.stuck = setTimeout(() => this.onStuck(), STUCK_MS);
-  }
-
-  private onStuck(): void {
-    if (!this.current || this.isClosed) return;
-    this.log.warn(`worker ${this.current.pid} is stuck; replaces it while clients stay connected`);
-    void this.start();
-  }
-
-  private onEnded(child: ChildProcess, startedMs: number): undefined {
-    if (child === this.current) {
-      this.current = undefined;
-      this.ready = undefined;
-      this.front.onWorkerGone(child.killed ? 'replaced' : 'failed');
-      if (child.killed || this.isClosed) return;
-      this.log.warn(`worker ${child.pid} ended with ${child.signalCode ?? child.exitCode}; clients stay connected`);
-    }
-    setTimeout(() => this.current ?? this.start(), this.pause.after(performance.now() - startedMs));
-  }
-}
-
 async function listen(
   { host, port, shared, tlsPort, webPort, passwordFile, proxy }: GatewayFlags,
   tls: GatewayTls | undefined,
   onClient: OnClient,
-  workers: Pick<Workers, 'ready'>,
+  { url, filePort }: { readonly url: string; readonly filePort: number | undefined },
   log: Logger,
 ): Promise<readonly Listener[]> {
   const place = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
   const warn = (text: string) => log.warn(text);
   const forIrc = (where: Place) => listenForIrc(where, onClient, warn);
-  const filePort = () => workers.ready?.filePort;
-  const hasProxy = () => !workers.ready || !isLocalRequest({ host: new URL(workers.ready.url).host });
+  const hasProxy = !isLocalRequest({ host: new URL(url).host });
   const overWebSocket = ircOverWebSocket(shared === true || passwordFile !== undefined, hasProxy);
   const forWeb = async (where: Place) =>
-    (await import('../gateway/http/server')).listenForWeb(where, onClient, warn, overWebSocket, filePort);
+    (await import('../gateway/http/server')).listenForWeb(where, onClient, warn, overWebSocket, () => filePort);
   const irc = await whenFree(place, log, forIrc);
   const secure = tlsPort !== undefined && (await whenFree({ ...place, host: '::', port: tlsPort, tls }, log, forIrc));
   const web = webPort !== undefined && (await whenFree({ ...place, port: webPort }, log, forWeb));
@@ -246,7 +123,7 @@ async function listen(
     web && `, and for browsers at port ${web.port}`,
     secure && `; for IRC with TLS everywhere at port ${secure.port}`,
   ];
-  log.info(`open for IRC clients at ${host} port ${irc.port}${more.filter(Boolean).join('')}`);
+  log.info(`gateway is ready: for IRC clients at ${host} port ${irc.port}${more.filter(Boolean).join('')}`);
   return [irc, secure, web].filter((listener) => listener !== false);
 }
 

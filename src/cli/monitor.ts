@@ -25,11 +25,6 @@ export function isBelowRun(): boolean {
   return process.env[REPORTS] !== undefined;
 }
 
-/** Whether anybody asks if this process is stuck. */
-export function isWatched({ metrics }: MonitorFlags): boolean {
-  return metrics !== undefined || Boolean(process.env.NOTIFY_SOCKET) || isBelowRun();
-}
-
 /**
  * Call this first, so that probes get an answer during a long start.
  * @returns what to call once the process has started, and whenever it starts over

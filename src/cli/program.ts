@@ -226,7 +226,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .action(async (flags) => onEnd(await (await import('./balancer')).balancer(flags)));
   program
     .command('gateway')
-    .description('let IRC clients and browsers take part in the chat')
+    .description('let browsers, IRC clients and programs take part in the chat')
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
@@ -253,7 +253,6 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--register <name>', 'give somebody a password for a shared gateway, read from standard input, and exit')
     .option('--join <code>', 'with --register: for the person whose device gave this code with /devices add')
-    .addOption(new Option('--worker').hideHelp())
     .action(async (flags) => onEnd(await (await import('./gateway')).gateway(flags)));
   program
     .command('supervise')

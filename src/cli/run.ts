@@ -131,7 +131,7 @@ class Host {
     );
   }
 
-  /** The gateway holds the connections, so people notice only a pause. */
+  /** The gateway restarts only with the cluster, and after it, so that its clients reconnect once. */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
     const commands = commandsOf(config, this.flags);
@@ -144,7 +144,8 @@ class Host {
     const gateway = this.parts.get(GATEWAY);
     if (gateway?.command.join() !== commands.get(GATEWAY)?.join())
       log.warn('changes of "door" count only after a restart');
-    gateway?.process.signal('SIGHUP');
+    if (hasChanged) gateway?.replace();
+    else gateway?.process.signal('SIGHUP');
     log.info('reloaded');
   }
 

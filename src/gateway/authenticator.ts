@@ -4,22 +4,20 @@ import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import { keyOfToken, parseToken } from '../keys/token';
 import type { Machine } from '../lib/machine';
-import { flag, type Of, optional, record, text } from '../lib/schema';
 import { newKey } from '../lib/secret-keys';
 import { keyOfPassword } from './accounts';
 import { isLoopback } from './addresses';
 
 /** What opens a session of the chat. */
-export const Credentials = record({
+export interface Credentials {
   /** '': only somebody whom the chat knows gets in. */
-  nick: text,
+  readonly nick: string;
   /** The secret key (lib/secret-keys.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
-  key: text,
-  guest: flag,
+  readonly key: string;
+  readonly guest: boolean;
   /** A password that the chat made is a code as well, and so is a token. */
-  code: optional(text),
-});
-export type Credentials = Of<typeof Credentials>;
+  readonly code?: string | undefined;
+}
 
 export interface Authenticator {
   /** For a client that has not logged in. @param address where it connects from */

@@ -27,7 +27,7 @@ export function connectOver(link: ClusterLink, ownKeys: (nick: string) => Pick<I
   };
 }
 
-/** A session at a gateway. It keeps what opened it, for the next worker. */
+/** A session at a gateway. It keeps the credentials that opened it. */
 export class GatewaySession extends ChatSession {
   constructor(
     connect: Connect,

@@ -49,11 +49,10 @@ export class GatewayLink implements SharedLink {
   private silentBeats = 0;
   private waitingBytes = 0;
 
-  /** It connects when the first channel opens. */
   constructor(private readonly balancers: Balancers & { readonly limits: ClientLimits }) {}
 
   open(onFrames: OnFrames, onLink: OnLink): Dealer {
-    this.dealer ??= this.connect();
+    this.connect();
     this.lastChannel = nextNumber(this.lastChannel);
     const [number, { state }] = [this.lastChannel, this];
     const channel: Channel = { onFrames, onLink, waiting: undefined, bytes: 0, hasSpoken: false };
@@ -78,14 +77,17 @@ export class GatewayLink implements SharedLink {
     this.dealer?.close();
   }
 
-  private get isUp(): boolean {
+  /** Whether a balancer answers. */
+  get isUp(): boolean {
     return this.state[0] === 'up';
   }
 
-  private connect(): Dealer {
+  /** Connects to a balancer, unless it has done so. Opening a channel does that too. */
+  connect(): void {
+    if (this.dealer) return;
     const { machine, limits } = this.balancers;
     this.stopBeating = machine.timers.every(limits.pingMs, () => this.beat());
-    return connectBalancers(
+    this.dealer = connectBalancers(
       this.balancers,
       (frames) => void this.onFrames(frames),
       (state, refused) => this.onSocket(state === 'up', refused),

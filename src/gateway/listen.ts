@@ -1,7 +1,7 @@
 /** Opens and closes the ports of a gateway, and bounds their connections. */
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { type AddressInfo, Server, type Socket } from 'node:net';
 import type { Server as TlsServer } from 'node:tls';
-import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './front';
+import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './connections';
 import { peerOf, type Senders } from './senders';
 import type { GatewayTls } from './tls';
 
@@ -16,6 +16,9 @@ export interface Place {
 
 export interface Listener {
   readonly port: number;
+  /** Frees the port for the next gateway. Present connections stay open. */
+  stopAccepting(): void;
+  /** Also closes all connections, after what was written to them is sent. */
   close(): Promise<void>;
 }
 
@@ -90,13 +93,17 @@ export async function listen(
   // A failed handshake is the client's problem.
   server.on('tlsClientError', () => {});
   tls?.onRenewed((pems) => (server as TlsServer).setSecureContext(pems));
+  const closed = new Promise<void>((resolve) => server.once('close', resolve));
+  // Not `server.close`, which for HTTP also destroys connections that seem idle but may have a request on its way.
+  const stopAccepting = () => void (server.listening && Server.prototype.close.call(server));
   return {
     port: (server.address() as AddressInfo).port,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        for (const socket of sockets) closeSoon(socket);
-      }),
+    stopAccepting,
+    close: () => {
+      stopAccepting();
+      for (const socket of sockets) closeSoon(socket);
+      return closed;
+    },
   };
 }
 

@@ -22,7 +22,7 @@ export class LoginThrottle {
   }
 
   onOutcome(key: string, address: string, isIn: boolean): void {
-    // A whole team may have one address, and a new worker knows nobody.
+    // A whole team may have one address, and a gateway that has just started knows nobody.
     if (isIn && !this.isKnown.has(key)) this.tries.get(address)?.giveBack(1);
     if (isIn) remember(this.isKnown, key, true);
     else this.isKnown.delete(key);

@@ -1,22 +1,22 @@
-/** What goes into the next step of a connection (front.ts), and what waits until the front has a step or has written its lines. */
+/** The output buffer of a connection. Lines are gathered, and written together at the end of a turn of the event loop. */
 
 /** A client with so many characters that it has not read gets nothing more for now. */
 const FULL_CHARS = 256 * 1024;
 
 export class Output {
-  /** Made when it is needed. One that waited for the next line would grow old, and cost a full garbage collection. */
-  private next: NextStep | undefined;
-  /** Steps whose lines the front has not written yet, the oldest first. */
-  private readonly unwritten: Pick<NextStep, 'chars' | 'afterWritten'>[] = [];
+  /** Allocated on demand: an empty one that waited for the next line would grow old, and cost a full garbage collection. */
+  private next: Batch | undefined;
+  /** The batches that the system has not taken yet, the oldest first. */
+  private readonly unwritten: Pick<Batch, 'chars' | 'afterWritten'>[] = [];
   private chars = 0;
   private isClosed = false;
   private readonly draining: (() => void)[] = [];
 
-  /** @param onChange there is a step to take, now or by the next `flush` */
+  /** @param onChange there is a batch to `take`; with `canWait` only at the next `flush` */
   constructor(private readonly onChange: (canWait?: boolean) => void) {}
 
-  private get step(): NextStep {
-    this.next ??= emptyStep();
+  private get batch(): Batch {
+    this.next ??= emptyBatch();
     return this.next;
   }
 
@@ -25,16 +25,16 @@ export class Output {
     return this.chars > FULL_CHARS;
   }
 
-  /** @param line without its end @param canWait until there is another step, or `flush` is called */
+  /** @param line without its end @param canWait it may stay buffered until the next line or `flush` */
   send(line: string, canWait = false): void {
     if (this.isClosed) return;
-    this.step.lines.push(line);
-    this.step.chars += line.length;
+    this.batch.lines.push(line);
+    this.batch.chars += line.length;
     this.chars += line.length;
     this.onChange(canWait && !this.isFull);
   }
 
-  /** Asks for a step, though there may be no line in it. */
+  /** Asks for a flush without a line, because the state of the handler has changed. */
   touch(): void {
     this.onChange();
   }
@@ -43,15 +43,9 @@ export class Output {
     if (this.next) this.onChange();
   }
 
-  /** The oldest line of the client is done: the next worker must not carry it out again. @param canWait as for `send` */
-  onLineDone(canWait = false): void {
-    this.step.done += 1;
-    this.onChange(canWait && this.step.done === 1);
-  }
-
-  /** Acts once the next worker would get the present state. */
-  afterSaved(act: () => void): void {
-    this.step.afterSaved.push(act);
+  /** One more line of the client is done, so that another one may be read. */
+  onLineDone(): void {
+    this.batch.done += 1;
     this.onChange();
   }
 
@@ -68,18 +62,18 @@ export class Output {
     if (this.chars > 0) await new Promise<void>((resolve) => this.draining.push(resolve));
   }
 
-  take(): NextStep {
-    const { step } = this;
+  take(): Batch {
+    const { batch } = this;
     this.next = undefined;
-    if (step.lines.length > 0) this.unwritten.push({ chars: step.chars, afterWritten: step.afterWritten });
-    return step;
+    if (batch.lines.length > 0) this.unwritten.push({ chars: batch.chars, afterWritten: batch.afterWritten });
+    return batch;
   }
 
   onWritten(): void {
-    const step = this.unwritten.shift();
-    if (!step || this.isClosed) return;
-    for (const act of step.afterWritten) act();
-    this.setChars(this.chars - step.chars);
+    const batch = this.unwritten.shift();
+    if (!batch || this.isClosed) return;
+    for (const act of batch.afterWritten) act();
+    this.setChars(this.chars - batch.chars);
   }
 
   /** Later lines go nowhere. */
@@ -95,9 +89,8 @@ export class Output {
   }
 }
 
-type NextStep = ReturnType<typeof emptyStep>;
+type Batch = ReturnType<typeof emptyBatch>;
 
-function emptyStep() {
-  type Acts = (() => void)[];
-  return { lines: [] as string[], chars: 0, done: 0, afterSaved: [] as Acts, afterWritten: [] as Acts };
+function emptyBatch() {
+  return { lines: [] as string[], chars: 0, done: 0, afterWritten: [] as (() => void)[] };
 }

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { ClientSocket } from './front';
+import type { ClientSocket } from './connections';
 import { closeSoon, type Newcomers, type OnClient } from './listen';
 import type { Senders } from './senders';
 

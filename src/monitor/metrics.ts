@@ -109,42 +109,20 @@ export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
 
 // ---- A gateway -------------------------------------------------------------------------------------------------------
 
-/** What the worker of a gateway that is watched tells the front, again and again. */
-export interface Pulse {
-  /** Whether it is connected to one. */
-  readonly hasBalancer: boolean;
-  readonly peakBytes: number;
-  readonly cpuSeconds: number;
-}
-
 export interface GatewayFigures {
   readonly connections: number;
-  readonly workerStarts: number;
-  /** The last one of the present worker. */
-  readonly pulse: Pulse | undefined;
-  /** For how long no worker has sent one. */
-  readonly silentMs: number;
   readonly certificates: readonly { readonly of: string; readonly untilMs: number; readonly runsOut: boolean }[];
 }
 
-export const PULSE_MS = 1000;
-/** After this silence the front replaces the worker. After twice as much, that has not helped. */
-export const STUCK_MS = 15 * PULSE_MS;
-
-export function gatewayHealth({ pulse, silentMs }: Pick<GatewayFigures, 'pulse' | 'silentMs'>): Health {
-  if (silentMs > 2 * STUCK_MS) return { isAlive: false, isReady: false, state: 'no worker answers' };
-  if (!pulse) return STARTING.health();
-  return { isAlive: true, isReady: pulse.hasBalancer, state: pulse.hasBalancer ? 'serving' : 'no balancer' };
+export function gatewayHealth(hasBalancer: boolean): Health {
+  return { isAlive: true, isReady: hasBalancer, state: hasBalancer ? 'serving' : 'no balancer' };
 }
 
-export function gatewayMetrics({ connections, workerStarts, pulse, certificates }: GatewayFigures): readonly Metric[] {
+export function gatewayMetrics({ connections, certificates }: GatewayFigures): readonly Metric[] {
   const ends = certificates.map(({ of, untilMs }) => ({ labels: { of }, value: untilMs / 1000 }));
   const late = certificates.filter(({ runsOut }) => runsOut);
   return [
     gauge('gateway_connections', 'IRC clients and browsers that are connected', connections),
-    counter('gateway_worker_starts', 'Workers that were started', workerStarts),
-    gauge('gateway_worker_peak_memory_bytes', 'The most memory that the worker has had', pulse?.peakBytes ?? []),
-    counter('gateway_worker_cpu_seconds', 'The processor time of the worker', pulse?.cpuSeconds ?? []),
     gauge(
       'gateway_certificate_expiry_timestamp_seconds',
       'When the certificate of the gateway or its proxy runs out',

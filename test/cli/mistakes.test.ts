@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { makeDemoFolder } from '../../src/cli/demo';
 import { toExitError } from '../../src/cli/errors';
-import { register } from '../../src/cli/gateway-worker';
+import { register } from '../../src/cli/gateway-cluster';
 import { signerFor } from '../../src/cli/identity';
 import { init } from '../../src/cli/init';
 import { keygen } from '../../src/cli/keygen';

@@ -81,6 +81,7 @@ export interface ClusterSettings {
 }
 
 export class Cluster extends RealCluster {
+  private gatewayCommand: readonly string[] = [];
   readonly config = this.file;
   private readonly clients: JsonClient[] = [];
   private readonly disks = new Map<string, FaultyDisk>();
@@ -133,20 +134,22 @@ export class Cluster extends RealCluster {
   /** Opens a gateway for IRC clients. @returns its port */
   async startGateway(...flags: readonly string[]): Promise<number> {
     const port = await freePorts(1);
-    this.logs.delete('gateway');
-    this.start('gateway', ['gateway', '--port', String(port), ...flags]);
-    await this.untilLogged('gateway', /open for IRC clients/);
+    this.gatewayCommand = ['gateway', '--port', String(port), ...flags];
+    await this.openGateway();
     return port;
   }
 
-  /** Kills the worker of the gateway, or has the gateway replace it. Waits until the next one is ready. */
-  async replaceWorker(how: 'killed' | 'updated', meanwhile?: (front: number) => Promise<void>): Promise<void> {
-    const [, worker, front] = /.*worker (\d+) is ready.*?HUP (\d+)/s.exec(this.logs.get('gateway') ?? '') ?? [];
+  /** Ends the gateway, and starts it again with the same ports and flags. @param meanwhile runs while there is none */
+  async restartGateway(signal: 'SIGKILL' | 'SIGTERM', meanwhile?: () => Promise<unknown>): Promise<void> {
+    await this.signal('gateway', signal);
+    await meanwhile?.();
+    await this.openGateway();
+  }
+
+  private async openGateway(): Promise<void> {
     this.logs.delete('gateway');
-    if (how === 'killed') process.kill(Number(worker), 'SIGKILL');
-    else process.kill(Number(front), 'SIGHUP');
-    await meanwhile?.(Number(front));
-    await this.untilLogged('gateway', /is ready/);
+    this.start('gateway', this.gatewayCommand);
+    await this.untilLogged('gateway', /gateway is ready/);
   }
 
   /** All lines of #lobby. */

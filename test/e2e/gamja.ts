@@ -47,7 +47,7 @@ testWithCluster(
     ]);
     const { leader } = await cluster.untilServing();
     await conversation.talk(12, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
-    await conversation.talk(12, () => cluster.replaceWorker('killed'));
+    await conversation.talk(12, () => cluster.restartGateway('SIGKILL'));
     await conversation.expectComplete(() => cluster.history());
   },
 );

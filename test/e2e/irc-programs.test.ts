@@ -16,8 +16,8 @@ testWithCluster(
     await conversation.talk(20, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
     await conversation.talk(30, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
     await conversation.expectComplete(() => cluster.history());
-    await conversation.talk(30, () => cluster.replaceWorker('killed'));
-    await conversation.talk(30, () => cluster.replaceWorker('updated'));
+    await conversation.talk(30, () => cluster.restartGateway('SIGKILL'));
+    await conversation.talk(30, () => cluster.restartGateway('SIGTERM'));
     await conversation.expectComplete(() => cluster.history());
     for (const { shown } of people) {
       expect(shown().slice(shown().indexOf('line-fra-1.'))).not.toMatch(

@@ -215,7 +215,7 @@ test('at a shared gateway people log in with a password, and guests leave nothin
   await watcher.joined('yard');
   await cluster.signal('gateway', 'SIGTERM');
   await dora.enter(await cluster.startGateway('--shared'));
-  await cluster.replaceWorker('killed');
+  await cluster.restartGateway('SIGKILL');
   await dora.does('PRIVMSG #yard :moved');
   await watcher.sees(['moved'], 'yard');
   expect(watcher.events.filter(({ nick, room }) => nick === 'dora' && room === 'yard').map(({ text }) => text)).toEqual(
@@ -242,7 +242,7 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
   socket.write('NICK ida\r\nUSER ida 0 * :Ida\r\n');
   await until('she is in', () => got.includes(' 376 '));
   certify('second');
-  await cluster.replaceWorker('updated');
+  await cluster.restartGateway('SIGTERM');
   await until('the new certificate is used', async () => {
     const next = dial();
     await once(next, 'secureConnect');
@@ -253,15 +253,4 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
   socket.write('WHOIS ida\r\n');
   await until('she is still there', () => / 311 ida ida ida \w+\.synod \* Ida/.test(got));
   socket.destroy();
-});
-
-test('an update while a worker starts is not forgotten', async () => {
-  const ida = await client('ida2').enter(await cluster.startGateway());
-  await cluster.replaceWorker('updated', async (front) => {
-    // With an answer in between, the front has taken the first signal.
-    await ida.does();
-    process.kill(front, 'SIGHUP');
-  });
-  await cluster.untilLogged('gateway', /is ready.*is ready/s);
-  await ida.does();
 });

@@ -64,7 +64,7 @@ const run = () => new Program(process.execPath, BIN, 'run', '--config', config, 
 /** On a busy machine, a warning about that may come at any time. */
 const LAST_LINK = /\n(https:\S+#join=\S+)\n(?:$|.* warn: )/;
 
-function configure(change: (content: { gateway: object; limits?: object }) => void): void {
+function configure(change: (content: { door: object; limits?: object }) => void): void {
   const content = JSON.parse(readFileSync(config, 'utf8'));
   change(content);
   writeFileSync(config, JSON.stringify(content));

@@ -139,7 +139,7 @@ testPage(
     const { leader } = await cluster.untilServing();
     await conversation.talk(5, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
     await conversation.talk(4, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
-    await conversation.talk(4, () => cluster.replaceWorker('killed'));
+    await conversation.talk(4, () => cluster.restartGateway('SIGKILL'));
     await conversation.expectComplete(() => cluster.history());
     expect(await shown(pages.bob, '.toast, .outage, .failed')).toBe('');
     const spoken = await pages.bob.locator('[role=log] p').allTextContents();
@@ -322,7 +322,7 @@ testPage(
     expect(await shown(page, '.banner')).toBe('');
     change('main.js', ';window.isNext = true');
     change('service-worker.js', '');
-    await cluster.replaceWorker('updated');
+    await cluster.restartGateway('SIGTERM');
     await sees(page, 'There is a new version', STATUS);
     await inspect(page, 'new-version');
     await Promise.all([page.waitForEvent('load'), press(page, 'Reload')]);

@@ -45,7 +45,7 @@ testWith(
     const startGateway = async (name: string, ...flags: readonly string[]) => {
       cluster.environments.set(name, env);
       cluster.start(name, ['gateway', ...flags]);
-      await cluster.untilLogged(name, /open for IRC clients/);
+      await cluster.untilLogged(name, /gateway is ready/);
     };
     const { leader } = await cluster.untilServing();
 

@@ -89,7 +89,7 @@ testWith(
     await ping('to both');
     await untilAnswered(3);
 
-    await cluster.replaceWorker('killed', () => ping('while the gateway has no worker'));
+    await cluster.restartGateway('SIGKILL', () => ping('while the gateway has no worker'));
     await untilAnswered(4);
     await ping('last');
     await untilAnswered(5);

@@ -5,7 +5,7 @@ import { devNull } from 'node:os';
 import WebSocket from 'ws';
 import { gateway } from '../../src/cli/gateway';
 import { addressOf } from '../../src/gateway/addresses';
-import type { ClientSocket } from '../../src/gateway/front';
+import type { ClientSocket } from '../../src/gateway/connections';
 import { listenForWeb } from '../../src/gateway/http/server';
 import { ircOverWebSocket, listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener } from '../../src/gateway/listen';
@@ -37,12 +37,11 @@ async function visit(port: number, origin?: string, headers = {}): Promise<'let 
 }
 
 test('pages of other web sites are only let in where people have to log in', async () => {
-  let hasProxy = false;
   listener = await listenForWeb(
     PLACE,
     () => SILENT,
     () => {},
-    ircOverWebSocket(false, () => hasProxy),
+    ircOverWebSocket(false),
     () => undefined,
   );
   const { port } = listener;
@@ -59,8 +58,7 @@ test('pages of other web sites are only let in where people have to log in', asy
   }
   for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
     expect(await visit(port, undefined, headers)).toBe(401);
-  hasProxy = true;
-  expect(await visit(port)).toBe(401);
+  expect(ircOverWebSocket(false, true).mayConnect({ host: 'localhost' })).toBe(false);
   await listener.close();
   listener = await listenForWeb(
     PLACE,

@@ -1,20 +1,20 @@
 /**
- * A gateway without sockets on a real cluster, which the importing file gets for itself. Its workers can die at any message. Their clock
- * stands still and their timeouts expire only when the test says so. Only the chat clients of IRC connections run in real time.
+ * A gateway without sockets on a real cluster, which the importing file gets for itself. Its clock stands still, and its timeouts
+ * expire only when the test says so. Only the chat clients of IRC connections run in real time.
  */
+
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client } from '../../src/client/session/client';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { sharedGateway } from '../../src/gateway/authenticator';
-import { Front } from '../../src/gateway/front';
+import { Connections } from '../../src/gateway/connections';
 import { ApiService } from '../../src/gateway/http/api/service';
 import { pageService } from '../../src/gateway/http/page-link';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
 import { ircOverWebSocket } from '../../src/gateway/irc/sockets';
 import { GatewayLink } from '../../src/gateway/link';
-import { Worker } from '../../src/gateway/worker';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { signerOfKey } from '../../src/lib/secret-keys';
@@ -39,59 +39,45 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-/** A worker dies with its message of this number, which the front may still get. */
-interface Death {
-  readonly message: number;
-  readonly arrives: boolean;
-}
-
 export class TestGateway {
-  readonly front = new Front(thisMachine.timers);
+  connections!: Connections;
   private readonly transport = createTestTransport();
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
-  worker: Worker | undefined;
   api!: ApiService;
-  /** Of the next worker. */
+  /** Takes effect at the next `restart`. */
   password = '';
   /** Whether whoever does not log in is a guest. This cluster takes none. */
   asksForGuests = false;
-  howWorkersEnd: 'failed' | 'replaced' = 'failed';
   private kill = () => {};
   private isCut = false;
   private tellLink: OnLink = () => {};
-  private losesSteps = false;
   private skippedMs = 0;
-  /** The timers of the worker that have neither rung nor were cancelled. */
+  /** The timers of the gateway that have neither rung nor were cancelled. */
   private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
 
-  constructor(private readonly deaths: Death[] = []) {
+  constructor() {
     this.start();
   }
 
-  restart(meanwhile = () => {}): void {
+  /** As after a crash: its clients hear nothing more. */
+  restart(): void {
     this.kill();
-    meanwhile();
     this.start();
   }
 
-  /** The worker dies with its next steps that have lines, which the front does not get. */
-  loseNextSteps(): void {
-    this.losesSteps = true;
-  }
-
-  /** While it is cut, the worker does not reach the cluster. */
+  /** While it is cut, the gateway does not reach the cluster. */
   setCut(isCut: boolean): void {
     this.isCut = isCut;
     this.tellLink(isCut ? 'down' : 'up');
   }
 
-  /** Sets the clock of the worker forward. */
+  /** Sets the clock of the gateway forward. */
   skip(ms: number): void {
     this.skippedMs += ms;
   }
 
-  /** Waits until the worker has a timer with this time, and lets all such timers expire. */
+  /** Waits until the gateway has a timer with this time, and lets all such timers expire. */
   async ring(ms: number): Promise<void> {
     const find = () => [...this.timers].filter((timer) => timer.ms === ms);
     await until('the timer is set', () => find().length > 0);
@@ -102,7 +88,7 @@ export class TestGateway {
   client(isWritten = true) {
     const lines: string[] = [];
     const nothing = () => {};
-    const handlers = this.front.onClient({
+    const handlers = this.connections.accept({
       address: '192.0.2.1',
       protocol: 'irc',
       farewell: ircOverWebSocket(false).farewell,
@@ -136,10 +122,9 @@ export class TestGateway {
 
   private start(): void {
     const { limits, balancers } = cluster.config;
-    const death = this.deaths.shift();
     const ends: (() => void)[] = [];
     const ending = (end: () => void) => ends[ends.push(end) - 1] as () => void;
-    let [isDead, messages] = [false, 0];
+    let isDead = false;
     const { timers } = thisMachine;
     const machine: Machine = {
       ...thisMachine,
@@ -173,7 +158,7 @@ export class TestGateway {
         soon: (act) => timers.soon(() => isDead || act()),
       },
     };
-    // The connection outlives the worker, so all that it has sent arrives.
+    // The connection outlives the gateway, so all that it has sent arrives.
     const transport: ClientTransport = {
       keyAt: (address) => this.transport.keyAt(address),
       connectDealer: (address, onFrames, onLink = () => {}, liveness) => {
@@ -221,32 +206,24 @@ export class TestGateway {
       log: cluster.log,
     };
     this.api = new ApiService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => 'http://gateway/#' }, cluster.log);
-    const services = { irc: ircService(options), page: pageService(fixed, 0), http: this.api };
-    const worker = new Worker(services, machine.timers, (steps, onSent) => {
-      messages += 1;
-      const isLost = this.losesSteps && steps.some(({ lines }) => lines.length > 0);
-      if (isLost) this.losesSteps = false;
-      const dies = isLost || messages === death?.message;
-      if (!dies || death?.arrives) this.front.onSteps(steps);
-      if (dies) this.restart();
-      else onSent();
-    });
-    this.worker = worker;
+    const protocols = {
+      irc: ircService(options).open,
+      page: pageService(fixed, 0),
+      http: this.api.open.bind(this.api),
+    };
+    this.connections = new Connections(protocols, machine.timers);
     this.kill = () => {
       isDead = true;
       for (const end of ends) end();
-      this.front.onWorkerGone(this.howWorkersEnd);
     };
-    this.front.onWorker((events) => worker.onEvents(events));
   }
 }
 
 export async function withGateway(
-  deaths: Death[],
   story: (gateway: TestGateway, enter: (nick: string) => string[], room: string) => Promise<void>,
 ) {
   runs += 1;
-  const [gateway, room] = [new TestGateway(deaths), `#room${runs}`];
+  const [gateway, room] = [new TestGateway(), `#room${runs}`];
   try {
     await story(gateway, (nick) => [`NICK ${nick}${runs}`, `USER ${nick} 0 * :${nick}`, `JOIN ${room}`], room);
   } finally {

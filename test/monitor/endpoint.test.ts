@@ -9,8 +9,7 @@ import { gatewayMetrics, STARTING, type Watched } from '../../src/monitor/metric
 const TOKEN = '0123456789abcdef';
 const GATEWAY: Watched = {
   ...STARTING,
-  metrics: async () =>
-    gatewayMetrics({ connections: 3, workerStarts: 2, pulse: undefined, silentMs: 0, certificates: [] }),
+  metrics: async () => gatewayMetrics({ connections: 3, certificates: [] }),
 };
 let server: Server | undefined;
 let port = 0;
@@ -32,7 +31,7 @@ test('a port alone serves OpenMetrics to this host', async () => {
   expect(server?.address()).toMatchObject({ address: '127.0.0.1' });
   for (const { type, body } of [await ask('/metrics'), await ask('/metrics?again')]) {
     expect(type).toMatch(/^application\/openmetrics-text/);
-    expect(body).toContain('# TYPE synod_gateway_worker_starts counter\nsynod_gateway_worker_starts_total 2\n');
+    expect(body).toContain('# TYPE synod_gateway_connections gauge\nsynod_gateway_connections 3\n');
     expect(body).toMatch(/\nprocess_cpu_seconds_total \d.*# EOF\n$/s);
     expect(body).not.toContain('_total gauge');
   }

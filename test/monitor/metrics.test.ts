@@ -69,14 +69,13 @@ test('a server that cannot serve, or does not vote, is alive but not ready', () 
   expect(serverHealth({ ...figures, status: recovering })).toMatchObject({ isAlive: true, isReady: false });
 });
 
-test('the watchdog is fed while a gateway waits for a balancer, but not while its worker is stuck', () => {
-  const pulse = { hasBalancer: false, peakBytes: 0, cpuSeconds: 0 };
-  const gateway = { connections: 0, workerStarts: 1, pulse, silentMs: 0 };
+test('the watchdog is fed while a gateway waits for a balancer, but not while a process is stuck', () => {
+  let health = gatewayHealth(false);
   const [notify, every] = [jest.fn(), jest.fn()];
-  keepNotifying(notify, () => gatewayHealth(gateway), { every } as unknown as Timers, '20000000');
+  keepNotifying(notify, () => health, { every } as unknown as Timers, '20000000');
   const [everyMs, tick] = every.mock.calls[0];
   tick();
-  gateway.silentMs = 60_000;
+  health = { ...health, isAlive: false };
   tick();
   expect(everyMs).toBe(5000);
   expect(notify.mock.calls.map((call) => call.join(' '))).toEqual(['READY=1 no balancer', 'WATCHDOG=1 no balancer']);

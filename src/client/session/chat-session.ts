@@ -16,10 +16,9 @@ import type {
 import type { Invitation } from './invitations';
 import type { Question } from './questions';
 import { type AnswerTo, Requests } from './requests';
-import type { SavedSession } from './saved-session';
 import type { FileToSend } from './transfers';
 
-export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'afterSaved' | 'resumed' | 'code' | 'after'>;
+export type SessionHooks = Pick<ConnectOptions, 'onEvent' | 'ready' | 'code' | 'after'>;
 
 type OnOwnLine = (line: MessageEvent, ack: AckEvent) => void;
 
@@ -28,15 +27,10 @@ const ENDED: ErrorEvent = { type: 'error', code: 'ended', message: 'the session 
 export class ChatSession {
   /** The session is open, or why it cannot be. */
   readonly opened: Promise<WelcomeEvent | ErrorEvent>;
-  /** It has read all that it missed, and the posts of an earlier worker have their outcome; or it has ended. */
-  readonly caughtUp: Promise<void>;
   /** The session has ended, and why. */
   readonly ended: Promise<ErrorEvent>;
   /** The last `markRead` has its outcome. */
   marked: Promise<void> = Promise.resolve();
-  private onCaughtUp: () => void = () => {};
-  private wasOnline = false;
-  private hasEnded = false;
   private readonly client: Client;
   private readonly requests = new Requests(() => this.client);
   /** Who wants to know own lines when they are read from the log: first by the id of the post, then by position. */
@@ -55,9 +49,6 @@ export class ChatSession {
     connect: (hooks: SessionHooks) => Client,
     private readonly hooks: SessionHooks,
   ) {
-    this.caughtUp = new Promise((resolve) => {
-      this.onCaughtUp = resolve;
-    });
     this.opened = new Promise((resolve) => {
       this.onOpened = resolve;
     });
@@ -96,12 +87,14 @@ export class ChatSession {
     return this.client.refusal;
   }
 
-  get snapshot(): SavedSession {
-    return this.client.snapshot();
+  /** The names of the rooms that the person is in, as far as the session has read the log. */
+  get rooms(): readonly string[] {
+    return this.client.rooms;
   }
 
-  get seen(): Client['seen'] {
-    return this.client.seen;
+  /** How far the session has read the log. */
+  get position(): number {
+    return this.client.position;
   }
 
   /** @see ClientSession.watch */
@@ -174,7 +167,7 @@ export class ChatSession {
   /** Ends the session. @param text what a guest says to their rooms */
   async close(text = ''): Promise<void> {
     // Without a server, it would wait for ever to open a session that nobody wants.
-    if (this.sessionId === '' && !this.hooks.resumed) this.drop();
+    if (this.sessionId === '') this.drop();
     else this.client.close(text);
     await this.ended;
   }
@@ -216,18 +209,13 @@ export class ChatSession {
         this.awaited.delete(event.position);
         return onLine(event);
       }
-      case 'status':
-        this.wasOnline ||= event.state === 'online';
-        break;
       case 'ended':
-        this.hasEnded = true;
         this.onOpened(this.problem);
         this.requests.end(this.problem);
         this.client.dispose();
         this.onEnded(this.problem);
         break;
     }
-    if (this.hasEnded || (this.wasOnline && this.client.unconfirmedLines === 0)) this.onCaughtUp();
     this.hooks.onEvent(event);
   }
 }

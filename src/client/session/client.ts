@@ -36,8 +36,6 @@ export interface ConnectOptions
   readonly wayIn?: () => string;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;
-  /** For an owner that saves each `snapshot` itself: whatever changes the log is only sent when it has. */
-  readonly afterSaved?: (send: () => void) => void;
   /** If it returns a promise, nothing more is read from the cluster until the promise resolves. */
   readonly ready?: (() => Promise<void> | undefined) | undefined;
 }
@@ -138,14 +136,14 @@ export class Client {
     return this.session.unanswered;
   }
 
-  /** How far the log was read. It is part of the snapshot. */
-  get seen(): ClientSession['seen'] {
-    return this.session.seen;
+  /** How far the log was read. */
+  get position(): number {
+    return this.session.position;
   }
 
-  /** What another process needs to go on with the session, right after the last event. */
-  snapshot(): SavedSession {
-    return this.session.snapshot();
+  /** The names of the person's rooms at that position. */
+  get rooms(): readonly string[] {
+    return this.session.roomNames;
   }
 
   /** Sends commands that are posted in one turn of the event loop together. @param line the line of the input, for errors */
@@ -274,11 +272,7 @@ export class Client {
   }
 
   private send(frame: ClientFrame, request: ClientRequest | undefined): void {
-    const { afterSaved } = this.options;
-    const frames = [encodeClient(frame), request ? this.codec.encodeRequest(request) : NO_PAYLOAD];
-    if (afterSaved && (request?.type === 'submit' || request?.type === 'open'))
-      afterSaved(() => this.dealer.send(frames));
-    else this.dealer.send(frames);
+    this.dealer.send([encodeClient(frame), request ? this.codec.encodeRequest(request) : NO_PAYLOAD]);
   }
 
   /** The session knows only the hash of a code. */

@@ -129,7 +129,7 @@ export class SessionSaver {
     this.isDone = true;
   }
 
-  snapshot(): SavedSession {
+  private snapshot(): SavedSession {
     const { identity, posts, reader, rooms } = this.parts;
     const { device, nick, salt, birth } = identity;
     const { position, epoch } = reader;

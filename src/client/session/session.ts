@@ -36,7 +36,7 @@ import { ReadMarkers } from './read-markers';
 import { LogReader } from './reader';
 import { Retry } from './retry';
 import { Rooms, type RoomsOptions } from './rooms';
-import { type Outbox, type SavedSession, SessionSaver } from './saved-session';
+import { type Outbox, SessionSaver } from './saved-session';
 import { search } from './searches';
 
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
@@ -57,8 +57,6 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly withoutSession?: boolean;
   /** It gets the events after this position, and not only those from now on. */
   readonly after?: number | undefined;
-  /** A `snapshot` to go on from, for an owner that saves the session itself. */
-  readonly resumed?: SavedSession | undefined;
   /** For a gateway that sends pushes: it should ask for them again. */
   readonly onPushesDue?: () => void;
 }
@@ -106,7 +104,8 @@ export class ClientSession {
   private readonly saver: SessionSaver;
 
   constructor(private readonly options: SessionOptions) {
-    const { cluster, endpoint = '', nick, spareNicks = [], limits, random, outbox, resumed = outbox?.saved } = options;
+    const { cluster, endpoint = '', nick, spareNicks = [], limits, random, outbox } = options;
+    const resumed = outbox?.saved;
     const { out } = this;
     const isSaved = outbox !== undefined;
     const request = (asked: ClientRequest) => this.link.request(asked, this.nowMs);
@@ -226,12 +225,12 @@ export class ClientSession {
   }
 
   /** How far the log was read. */
-  get seen(): Pick<SavedSession, 'position' | 'epoch'> {
-    return this.reader;
+  get position(): number {
+    return this.reader.position;
   }
 
-  snapshot(): SavedSession {
-    return this.saver.snapshot();
+  get roomNames(): readonly string[] {
+    return this.rooms.names;
   }
 
   // ---- Calls of the owner -----------------------------------------------------------------------------------------

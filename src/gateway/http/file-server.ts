@@ -22,7 +22,7 @@ export async function serveFiles(routes: Hono, warn: (text: string) => void): Pr
   const server = createServer({ requestTimeout: 0 }, listener).on('checkContinue', listener).setTimeout(IDLE_MS);
   await once(server.listen(0, HOST), 'listening');
   const close = async () => void server.close().closeAllConnections();
-  return { port: (server.address() as AddressInfo).port, close };
+  return { port: (server.address() as AddressInfo).port, close, stopAccepting: () => {} };
 }
 
 export function isForWorker({ url = '' }: IncomingMessage): boolean {

@@ -12,9 +12,9 @@ import type { Dealer, Frames } from '../../transport/transport';
 import { createClientCodec } from '../../wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../wire/frames';
 import type { ClusterLink } from '../cluster-link';
+import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
 import type { Output } from '../output';
-import type { Handler, Service } from '../worker';
 
 /** What a page needs to know to be a client. */
 export interface Greeting {
@@ -44,9 +44,9 @@ const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Pages get the same payload, one after the other. */
 const payloadText = rememberingLast(toBase64);
 
-export function pageService(link: ClusterLink, frameBytes: number): Service {
+export function pageService(link: ClusterLink, frameBytes: number): OpenHandler {
   const gateway = { ...link, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
-  return { open: (address, output) => new PageLink(gateway, address, output) };
+  return (address, output) => new PageLink(gateway, address, output);
 }
 
 export class PageLink implements Handler {
@@ -182,12 +182,8 @@ export class PageLink implements Handler {
     else if (this.silentTicks > 1) this.output.send('');
   }
 
-  /** A page resumes its session itself. So the next worker only has to close the connection. */
-  save() {
-    return { state: 'page' };
-  }
-
-  resume(): void {
+  /** The web app reconnects, and resumes its session by itself. */
+  async shutdown(): Promise<void> {
     this.onClose();
   }
 

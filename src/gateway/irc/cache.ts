@@ -7,24 +7,22 @@ import { sha256 } from '#crypto';
 import type { PersonRow } from '../../chat/features/membership';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
-import { flag, type Of, record, text } from '../../lib/schema';
 import { remember } from '../remember';
 
 /** What a client says about its person. */
-export const Profile = record({
+export interface Profile {
   /** The user name, as IRC has it between `!` and `@`. */
-  user: text,
-  realName: text,
+  readonly user: string;
+  readonly realName: string;
   /** The name with which the person has logged in; '' for a guest. */
-  account: text,
+  readonly account: string;
   /** Whether WHOIS hides rooms from people who are not in them (user mode `i`). */
-  isInvisible: flag,
+  readonly isInvisible: boolean;
   /** Whether their client has the powers of an operator (OPER). */
-  isOperator: flag,
+  readonly isOperator: boolean;
   /** Whether their client says that it is a bot (user mode `B`). The chat's own bots need not. */
-  isBot: flag,
-});
-export type Profile = Of<typeof Profile>;
+  readonly isBot: boolean;
+}
 
 /** Who set the topic of a room, and when. */
 export interface TopicChange {

@@ -17,7 +17,6 @@ import type {
   RoomEvent,
   WelcomeEvent,
 } from '../../client/session/events';
-import type { SavedSession } from '../../client/session/saved-session';
 import { answerLines, erasedText, outageText } from '../../client/text/events';
 import { RecentLines } from '../../client/text/recent';
 import type { Logger } from '../../lib/log';
@@ -27,17 +26,17 @@ import type { Random } from '../../lib/prng';
 import type { Guesses } from '../accounts';
 import type { Authenticator, Credentials } from '../authenticator';
 import { type Connect, GatewaySession } from '../cluster-link';
-import type { Progress } from '../front';
+import { type Handler, RESTARTING } from '../connections';
 import type { Output } from '../output';
 import type { PushSender } from '../push/sender';
 import type { Turnstile } from '../turnstile';
-import type { Handler } from '../worker';
 import { type GatewayCache, userName, type Who } from './cache';
 import { showWelcome } from './commands/gateway';
 import { missedAnswers } from './commands/history';
 import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
-import { learnMembers, showRoom } from './commands/rooms';
+import { showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
+import type { OpenBatch } from './commands/talk';
 import { isAboutLine, readMissed } from './history';
 import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
 import { ERR, RPL } from './numerics';
@@ -53,7 +52,6 @@ import {
   timeText,
 } from './relay';
 import { Reply } from './reply';
-import { type OpenBatch, readState, writeProgress, writeState } from './saved-connection';
 import { isAlikeForAll, type SharedLines } from './shared-lines';
 import { tagsOf } from './tag-messages';
 import { joinWithin } from './text';
@@ -111,6 +109,8 @@ const STUCK_MS = 120_000;
 /** The lines with which a login begins. */
 const LOGIN_LINE = /^(?:@\S* +)?(?:PASS|CAP +(?:LS|REQ))\b/i;
 
+/** The token of the PING that a client gets when the gateway shuts down. */
+const LAST_PING = 'restart';
 const PONG_LINE = /^PONG :?(\w+)$/;
 
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -178,15 +178,13 @@ export class Connection implements Handler, Recipient {
   private loginsAhead = 0;
   /** The number of the person with whom the client is in. */
   private person = 0;
-  /** The reply to the line that is carried out, until that line counts as done. */
-  private current: Reply | undefined;
   /** When the client has closed, or its last line since then was done. */
   private closedMs: number | undefined;
   /** With what it has last tried to get in without logging in. */
   private tried: Credentials | undefined;
   private isLeaving = false;
-  /** False while the client changes from one person to another. */
-  private canResume = true;
+  /** Called with the answer to the PING that `shutdown` sends. */
+  private onLastPong = () => {};
   /** Posts without an outcome. */
   private readonly posts = new Map<Reply, Promise<void>>();
   private readonly repeats = new Repeats();
@@ -198,8 +196,6 @@ export class Connection implements Handler, Recipient {
   private pingedMs: number | undefined;
   private fullSinceMs: number | undefined;
   private hasMajority = true;
-  /** Whether more than its progress may have changed since the state was saved. */
-  private isChanged = true;
   /** The last away text that the client was told, with the nick. */
   private toldAway = '';
   readonly receipts: Receipts;
@@ -259,7 +255,6 @@ export class Connection implements Handler, Recipient {
 
   /** Sends a line, with the tags that the client understands. */
   write(answer: Answer): void {
-    this.isChanged = true;
     if (this.stage !== 'gone') for (const line of this.format([answer])) this.output.send(line);
   }
 
@@ -271,7 +266,7 @@ export class Connection implements Handler, Recipient {
     });
   }
 
-  /** Passes on what all in a room get alike. That changes nothing but the progress. @returns the copy of the event that all share */
+  /** Passes on what all in a room get alike. @returns the copy of the event that all share */
   private passOn<Event extends MessageEvent | RoomEvent>(event: Event, answers: () => readonly Answer[]): Event {
     const shared = this.gateway.sharedLines.of(event, this.capabilities, () => this.format(answers()));
     // While a crowd comes, a client is told of many at once.
@@ -297,13 +292,12 @@ export class Connection implements Handler, Recipient {
   }
 
   /** @param label '' for none */
-  newReply(label: string, batch = ''): Reply {
+  newReply(label: string): Reply {
     return new Reply(
       label,
       this.server,
       (answer) => this.write(answer),
       () => this.newBatch(),
-      batch,
     );
   }
 
@@ -318,9 +312,9 @@ export class Connection implements Handler, Recipient {
     this.heardMs = this.gateway.machine.clock.monotonicMs();
     const [, token] = (this.isIn && this.jobs === 0 && PONG_LINE.exec(line)) || [];
     if (token !== undefined) {
-      // Most lines of a crowd are these, and they change nothing but the progress.
-      this.receipts.onPong([token]);
-      return this.output.onLineDone(true);
+      // Most lines of a crowd are these, so they bypass the parser and the queue.
+      this.onPong([token]);
+      return this.output.onLineDone();
     }
     const logins = !this.isIn && LOGIN_LINE.test(line) ? 1 : 0;
     this.loginsAhead += logins;
@@ -328,8 +322,14 @@ export class Connection implements Handler, Recipient {
       this.loginsAhead -= logins;
       // Whoever does not read gets no more answers.
       if (this.output.isFull) await this.output.drained();
-      await this.handle(Buffer.from(line, 'latin1'));
+      await this.handle(Buffer.from(line, 'latin1')).finally(() => this.output.onLineDone());
     });
+  }
+
+  /** @param tokens the parameters of a PONG */
+  onPong(tokens: readonly string[]): void {
+    this.receipts.onPong(tokens);
+    if (tokens.includes(LAST_PING)) this.onLastPong();
   }
 
   private enqueue(job: () => Promise<void>): void {
@@ -341,17 +341,9 @@ export class Connection implements Handler, Recipient {
         this.gateway.log.error(`a command failed: ${error instanceof Error ? (error.stack ?? error.message) : error}`);
         this.write(this.numeric(ERR.UNKNOWNERROR, '*', 'This server has a fault: the command was not carried out'));
       }
-      this.onLineDone();
+      if (this.closedMs !== undefined) this.closedMs = this.gateway.machine.clock.monotonicMs();
       this.jobs -= 1;
     });
-  }
-
-  /** From now on, the next worker would not carry out the present line again. */
-  private onLineDone(): void {
-    this.isChanged = true;
-    if (this.current) this.output.onLineDone();
-    if (this.closedMs !== undefined) this.closedMs = this.gateway.machine.clock.monotonicMs();
-    this.current = undefined;
   }
 
   private async handle(line: Uint8Array): Promise<void> {
@@ -360,7 +352,6 @@ export class Connection implements Handler, Recipient {
     // Other clients would take these bytes for the end of a line.
     const isBroken = line.includes(0) || line.includes(0x0d);
     const reply = this.newReply((this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
-    this.current = reply;
     if (line.length === 0 || isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
     else if (isBroken)
       reply.send(this.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored'));
@@ -385,9 +376,7 @@ export class Connection implements Handler, Recipient {
         // Only posts may follow each other before the first has an outcome.
         if (!entry.posts || this.posts.size >= MAX_POSTS) await this.settled();
         if (this.isGone) return;
-        const running = entry.run(this, { params, tags, reply });
-        if (entry.onceWith !== undefined && params.length >= entry.onceWith) this.onLineDone();
-        await running;
+        await entry.run(this, { params, tags, reply });
         if (entry.posts) return;
       }
     }
@@ -468,7 +457,6 @@ export class Connection implements Handler, Recipient {
     if (this.isGone) return;
     if (opened.type === 'error') return this.onRefused(opened);
     this.stage = 'in';
-    this.onLineDone();
     this.setProfile();
     showWelcome(this);
     await this.showOwnRooms(opened);
@@ -476,7 +464,7 @@ export class Connection implements Handler, Recipient {
 
   /** Puts the client into the rooms and conversations of its person. */
   private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
-    for (const room of [...this.session.snapshot.rooms, ...opened.rooms.filter(isConversation)]) {
+    for (const room of [...this.session.rooms, ...opened.rooms.filter(isConversation)]) {
       if (this.rooms.has(fold(room))) continue;
       this.held.set(room, []);
       if (!isOfTwo(room)) this.enterRoom(room, this.session.time, false);
@@ -494,7 +482,7 @@ export class Connection implements Handler, Recipient {
       const { lines, more } = await readMissed(this.session, room, this.cache.tagsGot(this.me, room));
       if (more) this.notice(`you missed more in ${targetOf(room)}: synod history shows all of it`);
       // Later lines are among the events, or will come as events.
-      const end = events[0]?.position ?? this.session.snapshot.position + 1;
+      const end = events[0]?.position ?? this.session.position + 1;
       const missed = lines.filter(({ position }) => position < end);
       for (const answer of missedAnswers(this, room, missed)) this.write(answer);
       for (const line of missed) if (line.type === 'message') this.onSent(line);
@@ -515,17 +503,12 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Opens a session, whose events count while it is that of this client. */
-  openSession(credentials: Credentials, resumed?: SavedSession): GatewaySession {
+  openSession(credentials: Credentials): GatewaySession {
     const { output } = this;
     const session: GatewaySession = new GatewaySession(this.gateway.connect, credentials, {
-      resumed,
       onEvent: (event) => session === this.chat && this.onEvent(event),
       // While the client does not read, nothing more is read for it from the cluster.
       ready: () => (output.isFull ? output.drained() : undefined),
-      afterSaved: (send) => {
-        this.isChanged = true;
-        output.afterSaved(send);
-      },
     });
     return session;
   }
@@ -556,7 +539,6 @@ export class Connection implements Handler, Recipient {
       return confirm();
     }
     this.stage = 'entering';
-    this.canResume = false;
     await settledWithin(GOODBYE_MS, before.close(`is now ${account}`), this.gateway.machine);
     const opened = await session.opened;
     if (this.isGone) return;
@@ -572,7 +554,6 @@ export class Connection implements Handler, Recipient {
       this.write({ source: this.source, command: 'PART', params: [`#${room}`, outcome.message] });
     }
     await shown;
-    this.canResume = true;
   }
 
   /** Tells the servers whom the client monitors. */
@@ -658,7 +639,6 @@ export class Connection implements Handler, Recipient {
 
   private onEvent(event: ClientEvent): void {
     if (this.passesOn(event)) return;
-    this.isChanged = true;
     if (event.type === 'ended') return this.onSessionEnded();
     // A conversation may begin after the session was opened and before the client is in.
     if (!this.isIn && event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
@@ -673,7 +653,7 @@ export class Connection implements Handler, Recipient {
     }
     switch (event.type) {
       case 'message':
-        // An own line comes this way if an earlier worker posted it.
+        // An own message comes this way if it was not posted by PRIVMSG, as that of an invitation.
         return event.session === this.session.id ? this.echo(event, this.newReply('')) : this.tell(event);
       case 'presence':
         return this.onPresence(event);
@@ -734,7 +714,6 @@ export class Connection implements Handler, Recipient {
 
   /** An own line that this client has posted, as it comes back from the log. @param resends how often it had to be sent again */
   echo(line: MessageEvent, reply: Reply, resends = 0): void {
-    this.isChanged = true;
     if (isGroup(line.room)) void this.enterGroup(line.room);
     const answers = linesOfMessage(line, this, { resends });
     if (this.capabilities.has('echo-message')) reply.only(answers);
@@ -751,8 +730,9 @@ export class Connection implements Handler, Recipient {
   }
 
   private awaitReceipt({ room, index }: Pick<MessageEvent, 'room' | 'index'>): void {
-    if (this.marksItself) return;
-    const token = this.receipts.onSent(room, index);
+    // A client that is leaving no longer gets the messages of others, so its own must not move its read marker past them.
+    if (this.marksItself || this.isLeaving) return;
+    const token = this.receipts.onSent();
     this.output.afterWritten(() => this.receipts.onWritten(room, index));
     if (token !== undefined) this.ping(token);
   }
@@ -823,7 +803,6 @@ export class Connection implements Handler, Recipient {
   /** The client joins a room, or another device of the person does. */
   private onOwnJoin({ room, time, session }: RoomEvent): void {
     const isAwaited = this.joining.has(fold(room));
-    // The last worker may have posted it.
     this.enterRoom(room, time, isAwaited || session === this.session.id);
     if (!isAwaited) void showRoom(this, room, (answer) => this.write(answer));
   }
@@ -874,85 +853,6 @@ export class Connection implements Handler, Recipient {
     this.notice(hasMajority ? 'the servers agree again; nothing is lost' : reason);
   }
 
-  // ---- From one worker to the next --------------------------------------------------------------------------------
-
-  save(): ReturnType<Handler['save']> {
-    const { chat, jobs, posts, held } = this;
-    if (chat && !this.isChanged && jobs + posts.size + held.size === 0)
-      return { progress: writeProgress(chat.seen, this.receipts.unmarked) };
-    this.isChanged = false;
-    return { state: this.wholeState() };
-  }
-
-  private wholeState(): string {
-    if (this.isLeaving || !this.canResume) return writeState(undefined);
-    const { chat, current, wantedNick, user, realName, hasPassword, isNegotiating, account } = this;
-    const { invalidNick, password, saslParts, openBatch, batches, hasMajority } = this;
-    const replies = [...this.posts.keys(), ...(current?.batch ? [current] : [])];
-    return writeState({
-      plain: {
-        wantedNick,
-        invalidNick,
-        isIrssi: this.isIrssi,
-        password,
-        person: this.me.author ?? 0,
-        user,
-        realName,
-        hasPassword,
-        uploadToken: this.uploadToken,
-        isNegotiating,
-        account,
-        saslParts,
-        openBatch,
-        batches,
-        hasMajority,
-      },
-      chat: chat && { credentials: chat.credentials, session: chat.snapshot },
-      powers: this.powers?.credentials,
-      profile: this.isIn ? this.cache.profileOf(this.me) : undefined,
-      capabilities: [...this.capabilities],
-      rooms: [...this.rooms.values()],
-      unshown: [...this.unshown],
-      unasked: [...this.unasked],
-      held: [...this.held.keys()],
-      monitored: [...this.monitored.values()],
-      online: [...this.online],
-      unmarked: Array.from(this.receipts.unmarked, ([room, index]) => ({ room, index })),
-      replies: replies.filter(({ label, isOver }) => label !== '' && !isOver),
-    });
-  }
-
-  /** Goes on where another worker stopped. Its session goes on too, so no line is posted or shown twice. */
-  resume(state: string, progress?: Progress): void {
-    const saved = readState(state, progress);
-    if (!saved) return this.end('this gateway has restarted; connect again');
-    const { plain, chat, powers, profile } = saved;
-    Object.assign(this, plain);
-    for (const name of saved.capabilities) this.capabilities.add(name);
-    for (const room of saved.rooms) this.rooms.set(fold(room), room);
-    for (const room of saved.unshown) this.unshown.add(room);
-    for (const room of saved.unasked) this.unasked.add(room);
-    for (const room of saved.held) this.held.set(room, []);
-    for (const nick of saved.monitored) this.monitored.set(fold(nick), nick);
-    for (const nick of saved.online) this.online.add(nick);
-    this.chat = chat && this.openSession(chat.credentials, chat.session);
-    this.powers = powers && this.openSession(powers);
-    if (!profile) return;
-    this.stage = 'in';
-    this.cache.setProfile(this.me, profile);
-    this.enrol();
-    if (this.monitored.size > 0) this.watchMonitored();
-    // When this is written, the lines of the last worker are too.
-    if (saved.unmarked.length > 0) this.ping(this.server);
-    for (const line of saved.unmarked) this.awaitReceipt(line);
-    for (const { label, batch } of saved.replies) this.onPosted(this.newReply(label, batch), [this.session.caughtUp]);
-    this.enqueue(async () => {
-      await this.session.caughtUp;
-      await this.showRooms(saved.unshown);
-      for (const room of saved.rooms) if (!this.cache.knowsMembers(room)) await learnMembers(this, room);
-    });
-  }
-
   // ---- Going ------------------------------------------------------------------------------------------------------
 
   /** To be called every second or so. */
@@ -971,7 +871,6 @@ export class Connection implements Handler, Recipient {
       this.pingedMs = now;
       this.ping(this.server);
     } else if (now - this.pingedMs > PONG_MS) return this.lose('ping timeout');
-    // The next worker has other tokens.
     const newToken = () => this.gateway.machine.clock.wallMs().toString(36);
     const token = this.receipts.tick(
       now,
@@ -1011,14 +910,29 @@ export class Connection implements Handler, Recipient {
     });
   }
 
-  /** Resolves when the session has ended. The system still sends what it has taken, unless the link was dead before. */
-  async onFrontGone(): Promise<void> {
-    this.output.close();
-    if (!this.receipts.isOverdue(this.gateway.machine.clock.monotonicMs())) this.receipts.settle();
-    await this.work;
-    this.receipts.mark();
-    this.end('the gateway has closed');
-    await this.chat?.close();
+  /**
+   * The answer to a last PING shows that the client has got all messages before it, and comes after all that it had sent by then.
+   * A client that does not answer gets its unconfirmed messages again when it returns.
+   */
+  async shutdown(): Promise<void> {
+    const { machine } = this.gateway;
+    if (this.isIn && !this.isLeaving && this.closedMs === undefined) {
+      this.isLeaving = true;
+      const answered = new Promise<void>((resolve) => {
+        this.onLastPong = resolve;
+      }).then(() => this.receipts.settle());
+      this.ping(LAST_PING);
+      await settledWithin(GOODBYE_MS, answered, machine);
+    }
+    await settledWithin(
+      GOODBYE_MS,
+      this.work.then(() => this.settled()),
+      machine,
+    );
+    if (this.posts.size + this.jobs > 0)
+      this.notice('your last messages were not confirmed; check whether they have arrived');
+    this.end(RESTARTING);
+    await this.chat?.ended;
   }
 
   /** The link is gone. A guest keeps their place if they can return. */

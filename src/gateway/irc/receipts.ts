@@ -15,24 +15,20 @@ const ASK_FETCHER_MS = 60_000;
 const MARK_MS = 60_000;
 /** The same at a crowded gateway, for each of its clients. That is about 40 of them a second. */
 const MARK_MS_FOR_EACH = 30;
-/** A client that takes longer to answer may be gone. */
-const ANSWER_MS = 2000;
 
 /** The index of the last line in each room. */
 type Lines = Map<string, number>;
 
 export class Receipts {
-  /** Lines that were sent, and that the log does not have as read. */
-  readonly unmarked: Lines = new Map();
-  /** Those of them that the client has confirmed. */
+  /** Lines that the client has confirmed, and that the log does not have as read. */
   private readonly got: Lines = new Map();
   private gotSinceMs: number | undefined;
   /** Those that the system has taken, and that it has not confirmed. */
   private readonly written: Lines = new Map();
   private sinceMs: number | undefined;
   /** The PING that waits for a line to go with, as of the last tick. */
-  private due: { readonly token: string; readonly atMs: number } | undefined;
-  private asked: { readonly token: string; readonly lines: Lines; readonly atMs: number } | undefined;
+  private due: string | undefined;
+  private asked: { readonly token: string; readonly lines: Lines } | undefined;
 
   /**
    * @param onGot the client has got the lines of a room up to this index
@@ -48,10 +44,9 @@ export class Receipts {
     return this.got.size + this.written.size === 0;
   }
 
-  /** @returns the token of a PING to send behind this line */
-  onSent(room: string, index: number): string | undefined {
-    raise(this.unmarked, room, index);
-    return this.due && this.ask(this.due.token, this.due.atMs);
+  /** To be called for each message that is sent. @returns the token of a PING to send behind it */
+  onSent(): string | undefined {
+    return this.due && this.ask(this.due);
   }
 
   onWritten(room: string, index: number): void {
@@ -60,7 +55,7 @@ export class Receipts {
 
   /** Another room may get this name. @param next what the room is called now; undefined: it was deleted */
   onNameFreed(room: string, next?: string): void {
-    for (const lines of [this.unmarked, this.got, this.written, this.asked?.lines]) {
+    for (const lines of [this.got, this.written, this.asked?.lines]) {
       const index = lines?.get(room);
       lines?.delete(room);
       if (lines && next !== undefined && index !== undefined) raise(lines, next, index);
@@ -76,25 +71,20 @@ export class Receipts {
     this.sinceMs ??= nowMs;
     const askMs = fetchesItself ? ASK_FETCHER_MS : Math.max(ASK_MS, ASK_MS_FOR_EACH * clients);
     const waited = (nowMs - this.sinceMs) / (askMs * (1 + this.lot / 2));
-    if (waited >= 1) return this.ask(newToken(), nowMs);
-    if (waited >= 1 / 2) this.due = { token: newToken(), atMs: nowMs };
+    if (waited >= 1) return this.ask(newToken());
+    if (waited >= 1 / 2) this.due = newToken();
     return undefined;
   }
 
-  private ask(token: string, nowMs: number): string {
+  private ask(token: string): string {
     this.sinceMs = undefined;
     this.due = undefined;
-    this.asked = { token, lines: new Map(this.written), atMs: nowMs };
+    this.asked = { token, lines: new Map(this.written) };
     return token;
   }
 
   onPong(tokens: readonly string[]): void {
     if (this.asked && tokens.includes(this.asked.token)) this.confirm(this.asked.lines);
-  }
-
-  /** Whether the client owes an answer, so that its link may have been dead for a while. */
-  isOverdue(nowMs: number): boolean {
-    return this.asked !== undefined && nowMs - this.asked.atMs > ANSWER_MS;
   }
 
   /** The client has got all that the system has taken. */
@@ -105,10 +95,7 @@ export class Receipts {
   /** Tells the log what the client has confirmed. */
   mark(): void {
     this.gotSinceMs = undefined;
-    for (const [room, index] of this.got) {
-      if (this.unmarked.get(room) === index) this.unmarked.delete(room);
-      this.onGot(room, index);
-    }
+    for (const [room, index] of this.got) this.onGot(room, index);
     this.got.clear();
   }
 

@@ -6,7 +6,9 @@ import type { Answer, Tags } from './message';
 
 export class Reply {
   private first: Answer | undefined;
-  isOver = false;
+  /** The batch that has the answers; '' until there are several. */
+  private batch = '';
+  private isOver = false;
 
   /** @param label '' for none @param write sends an answer now @param newBatch makes the name of a batch */
   constructor(
@@ -14,8 +16,6 @@ export class Reply {
     private readonly server: string,
     private readonly write: (answer: Answer) => void,
     private readonly newBatch: () => string,
-    /** The batch that has the answers; '' until there are several. */
-    public batch = '',
   ) {}
 
   send(answer: Answer): void {

@@ -1,10 +1,10 @@
-/** IRC in the worker of a gateway: a `Connection` for each client. */
+/** IRC at a gateway: a `Connection` for each client, and what all of them share. */
 
 import { freshRandom } from '../../lib/machine';
 import { Guesses } from '../accounts';
 import type { GatewaySession } from '../cluster-link';
+import type { OpenHandler } from '../connections';
 import { Turnstile } from '../turnstile';
-import type { Service } from '../worker';
 import { GatewayCache } from './cache';
 import { Connection, type Gateway } from './connection';
 import { SharedLines } from './shared-lines';
@@ -14,7 +14,8 @@ export type IrcOptions = Omit<
   'since' | 'random' | 'cache' | 'guesses' | 'turnstile' | 'connections' | 'byPerson' | 'sharedLines'
 >;
 
-export interface IrcService extends Service {
+export interface IrcService {
+  readonly open: OpenHandler;
   /** The session of the client that has this token for its uploads. */
   sessionOf(token: string): GatewaySession | undefined;
 }
@@ -34,6 +35,5 @@ export function ircService(options: IrcOptions): IrcService {
   return {
     open: (address, output) => new Connection(gateway, address, output),
     sessionOf: (token) => [...gateway.connections].find(({ isIn, uploadToken }) => isIn && uploadToken === token)?.chat,
-    onFrontGone: () => Promise.all([...gateway.connections].map((connection) => connection.onFrontGone())),
   };
 }

@@ -28,13 +28,13 @@ export async function listenForIrc(place: Place, onClient: OnClient, warn: (text
  * @param isGuarded whether clients have to log in. If not, only this machine may connect: browsers let any page try
  * @param hasProxy whether the page is reached from elsewhere. A proxy may leave no trace in a request
  */
-export function ircOverWebSocket(isGuarded: boolean, hasProxy = () => false): WebSocketProtocol {
+export function ircOverWebSocket(isGuarded: boolean, hasProxy = false): WebSocketProtocol {
   return {
     protocol: 'irc',
     subprotocols: [BINARY, TEXT],
     binary: BINARY,
     lineBytes: MAX_BYTES,
-    mayConnect: (headers) => isGuarded || (isLocalRequest(headers) && !hasProxy()),
+    mayConnect: (headers) => isGuarded || (isLocalRequest(headers) && !hasProxy),
     farewell,
   };
 }

@@ -23,7 +23,7 @@ async function listening(gateway: TestGateway) {
   const place = { host: '127.0.0.1', port: 0 };
   const web = await listenForWeb(
     place,
-    (socket) => gateway.front.onClient(socket),
+    (socket) => gateway.connections.accept(socket),
     nothing,
     ircOverWebSocket(false),
     () => files.port,
@@ -36,7 +36,7 @@ async function listening(gateway: TestGateway) {
 function withPrograms(
   story: (scene: Awaited<ReturnType<typeof sceneOf>> & { does(command: Command): Promise<void> }) => Promise<void>,
 ) {
-  return withGateway([], (gateway, _, room) =>
+  return withGateway((gateway, _, room) =>
     withOperator(async (does, session) => {
       await does({ type: 'join', room });
       const make = async (invitation: Invitation) => {
@@ -136,47 +136,12 @@ describe('a hook', () => {
     withPrograms(async ({ gateway, hook, texts }) => {
       gateway.setCut(true);
       const answer = hook('disk full');
-      await until('the worker has it', () => gateway.worker?.clients === 1);
+      await until('the worker has it', () => gateway.connections.size === 1);
       gateway.skip(10_000);
       gateway.setCut(false);
       await answer;
       for (const body of ['resolved', 'disk full']) await hook(body);
       expect(await texts()).toEqual(['disk full', 'resolved', 'disk full']);
-    }));
-
-  test('that was told 503 is the same line at the next worker', () =>
-    withPrograms(async ({ gateway, hook, texts }) => {
-      gateway.setCut(true);
-      const answer = hook('alert');
-      await gateway.ring(HOLD_MS);
-      await answer;
-      gateway.restart();
-      gateway.setCut(false);
-      await until('it is posted', () => gateway.front.connections === 0);
-      await hook('alert');
-      expect(await texts()).toEqual(['alert']);
-    }));
-
-  test('goes on after its sender has hung up and its worker has died', () =>
-    withPrograms(async ({ gateway, hook, texts }) => {
-      gateway.setCut(true);
-      const stop = new AbortController();
-      const answer = hook('alert', { signal: stop.signal }).catch(() => {});
-      await until('the worker has it', () => gateway.worker?.clients === 1);
-      stop.abort();
-      await answer;
-      gateway.restart();
-      gateway.setCut(false);
-      await until('it is posted', () => gateway.front.connections === 0);
-      expect(await texts()).toEqual(['alert']);
-    }));
-
-  test('posts once although its worker dies between the line and the answer', () =>
-    withPrograms(async ({ gateway, hook, texts }) => {
-      await hook('before');
-      gateway.loseNextSteps();
-      expect((await hook('alert')).status).toBe(200);
-      expect(await texts()).toEqual(['before', 'alert']);
     }));
 });
 
@@ -184,8 +149,6 @@ describe('the API', () => {
   test('a key makes a post count once, also at the next worker, and not for another body', () =>
     withPrograms(async ({ gateway, call, room, texts }) => {
       const post = (text: string) => call('post', { room, text }, { 'idempotency-key': 'one' });
-      await call('me');
-      gateway.loseNextSteps();
       const first = await post('hello');
       expect(first).toMatchObject({ status: 200, index: 1 });
       await call('post', { room, text: 'between' });
@@ -194,26 +157,6 @@ describe('the API', () => {
       expect(await post('other')).toMatchObject({ status: 422, code: 'key-reused' });
       expect(await texts()).toEqual(['hello', 'between']);
     }));
-
-  test('without a key the next worker does not post again, and says that it does not know', () =>
-    withPrograms(async ({ gateway, call, room, texts }) => {
-      await call('me');
-      gateway.loseNextSteps();
-      expect(await call('post', { room, text: 'hello' })).toMatchObject({ status: 503, code: 'unconfirmed' });
-      expect(await texts()).toEqual(['hello']);
-    }));
-
-  test.each(['restart', 'close'])('a post that may have been done is not told otherwise after a %s', (how) =>
-    withPrograms(async ({ gateway, call, room }) => {
-      gateway.setCut(true);
-      const answer = call('post', { room, text: 'hello' });
-      await until('the worker has it', () => gateway.worker?.clients === 1);
-      if (how === 'restart') gateway.restart();
-      else gateway.front.close();
-      expect(await answer).toMatchObject({ status: 503, code: 'unconfirmed' });
-      gateway.setCut(false);
-    }),
-  );
 
   test('a post that was told that nothing was done is not done later', () =>
     withPrograms(async ({ gateway, call, room, texts }) => {
@@ -365,9 +308,9 @@ describe('bad input', () => {
       const ask = (times: number) =>
         socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`.repeat(times));
       ask(3);
-      await until('all have begun', () => gateway.worker?.clients === 3);
+      await until('all have begun', () => gateway.connections.size === 3);
       ask(2);
-      await until('all have ended', () => gateway.front.connections === 0 && socket.resume().destroyed);
+      await until('all have ended', () => gateway.connections.size === 0 && socket.resume().destroyed);
     }));
 
   test('a stream whose reader takes nothing holds little, and ends', () =>
@@ -380,7 +323,7 @@ describe('bad input', () => {
         await Promise.all([1, 2, 3].map(() => does({ type: 'say', room, text: '"'.repeat(60_000), kind: 'message' })));
         await gateway.ring(COMMENT_MS);
         await call('me');
-        return gateway.front.connections === 0;
+        return gateway.connections.size === 0;
       });
       socket.destroy();
     }));
@@ -399,7 +342,7 @@ describe('bad input', () => {
             ({ status }) => statuses.push(status),
             () => {},
           );
-          await until('it waits or is refused', () => statuses.length + (gateway.worker?.clients ?? 0) >= sent);
+          await until('it waits or is refused', () => statuses.length + (gateway.connections.size ?? 0) >= sent);
         }
       await until('all but 16 MB are refused', () => statuses.length >= 24);
       expect(statuses).toEqual(Array(24).fill(429));
@@ -415,7 +358,7 @@ describe('bad input', () => {
       await hook('before');
       gateway.setCut(true);
       const waiting = Array.from({ length: 4 }, (_, at) => hook(String(at).padEnd(1_000_000)));
-      await until('all wait', () => gateway.worker?.clients === 4);
+      await until('all wait', () => gateway.connections.size === 4);
       const refused = await hook('x'.repeat(1_000_000));
       expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '1']);
       gateway.setCut(false);

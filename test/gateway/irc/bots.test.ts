@@ -19,24 +19,23 @@ async function returning(gateway: TestGateway, wanted: string) {
 }
 
 describe('a program that returns', () => {
-  test('gets an answer to its first JOIN, also from the next worker', () =>
-    withGateway([], async (gateway, enter, room) => {
+  test('gets an answer to its first JOIN', () =>
+    withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const bob = await returning(gateway, 'server-time');
-      gateway.restart();
       expect(commandsIn(await bob.does(`JOIN ${room}`))).toEqual(['JOIN', '353', '366']);
       expect(await bob.does(`JOIN ${room}`)).toEqual([]);
     }));
 
   test('gets no second JOIN if it is irssi, which would close the window with the missed lines', () =>
-    withGateway([], async (gateway, enter, room) => {
+    withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const got = await gateway.client().does('JOIN :', `PASS bob${runs}:sesame`, ...enter('bob'));
       expect(got.filter((line) => line.includes(` JOIN ${room}`))).toHaveLength(1);
     }));
 
   test('can tell old lines from new ones, and gets replies and reactions once', () =>
-    withGateway([], async (gateway, enter, room) => {
+    withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
       const ann = gateway.client();
       await ann.does(...caps('message-tags'), ...enter('ann'));
@@ -64,7 +63,7 @@ describe('a program that returns', () => {
 });
 
 test('a reaction names its line by the id that each client has of it, live and in the past', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const wanted = caps('batch echo-message message-tags draft/chathistory draft/event-playback');
     await ann.does(...wanted, ...enter('ann'));
@@ -92,7 +91,7 @@ test('a reaction names its line by the id that each client has of it, live and i
   }));
 
 test('replies, edits and deletions reach each client in a form that it knows, live and in the past', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [ann, old] = [gateway.client(), gateway.client()];
     await ann.does(
       ...caps('batch echo-message message-tags draft/chathistory draft/message-redaction'),
@@ -120,7 +119,7 @@ test('replies, edits and deletions reach each client in a form that it knows, li
   }));
 
 test('a conversation of three is a channel; typing and mentions reach who can use them', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [ann, bob, cy] = [gateway.client(), gateway.client(), gateway.client()];
     await ann.does(...caps('message-tags'), ...enter('ann'));
     await bob.does(...caps('message-tags'), ...enter('bob'));
@@ -141,7 +140,7 @@ test('a conversation of three is a channel; typing and mentions reach who can us
   }));
 
 test('the past has the tags of its first line, and no away text of today', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...caps('batch message-tags away-notify draft/chathistory draft/event-playback'), ...enter('ann'));
     await ann.does(`PRIVMSG ${room} :one`);
@@ -152,8 +151,8 @@ test('the past has the tags of its first line, and no away text of today', () =>
     expect(all.join(' ')).toBe('BATCH JOIN PRIVMSG JOIN PRIVMSG BATCH');
   }));
 
-test('a host names one person: with any nick, in any reply, in the past, and after a restart', () =>
-  withGateway([], async (gateway, enter, room) => {
+test('a host names one person: with any nick, in any reply, and in the past', () =>
+  withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     const [nick, next] = [`ann${runs}`, `anna${runs}`];
     const host = hostIn(withText(await ann.does(...enter('ann'), `PRIVMSG ${room} :before`), ' 001 '));
@@ -163,7 +162,6 @@ test('a host names one person: with any nick, in any reply, in the past, and aft
       expect.not.stringContaining(`${host}`),
     ]);
     await ann.does(`NICK ${next}`, `MODE ${room} +v bob${runs}`);
-    gateway.restart();
     await ann.does(`PRIVMSG ${room} :after`);
     const asked = ['WHO', 'WHOIS', 'USERHOST', 'MONITOR +'].map((command) => `${command} ${next}`);
     await bob.does(...asked, `CHATHISTORY LATEST ${room} * 9`);
@@ -173,7 +171,7 @@ test('a host names one person: with any nick, in any reply, in the past, and aft
   }));
 
 test('the longest lines of IRC get in whole, with the longest tags', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...caps('message-tags'), ...enter('ann'));
     await bob.does(...caps('message-tags'), ...enter('bob'));
@@ -193,7 +191,7 @@ test('the longest lines of IRC get in whole, with the longest tags', () =>
   }));
 
 test('a NOTICE that does not get in has an error', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));
     const lost = ['#elsewhere :alert', 'nobody :alert', `${room} : `, `${room} :\x01PING 1\x01`, ''];
@@ -203,7 +201,7 @@ test('a NOTICE that does not get in has an error', () =>
   }));
 
 test('modes that are set already, or among unknown ones, are taken', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const ann = gateway.client();
     await ann.does(...enter('ann'));
     expect(await ann.does(`MODE ${room} +nt`)).toEqual([]);
@@ -211,7 +209,7 @@ test('modes that are set already, or among unknown ones, are taken', () =>
   }));
 
 test('nobody is NickServ, and whoever writes to it is told how to log in', () =>
-  withGateway([], async (gateway, enter) => {
+  withGateway(async (gateway, enter) => {
     const ann = gateway.client();
     expect(commandsIn(await ann.does('NICK NickServ', 'USER ann 0 * :ann'))).toEqual(['432']);
     await ann.does(...enter('ann'));
@@ -222,7 +220,7 @@ describe('a login', () => {
   const user = 'USER bot 0 * :bot';
 
   test('works with PASS in all its forms, with any nick, and in a cluster without guests', () =>
-    withGateway([], async (gateway, enter) => {
+    withGateway(async (gateway, enter) => {
       const sasl = await register(gateway, enter('bob'), 'open:sesame now');
       const [bob, pass] = [`bob${runs}`, `PASS :bob${runs}:open:sesame now`];
       await gateway.client().does(...enter('ann'));
@@ -248,7 +246,7 @@ describe('a login', () => {
     }));
 
   test('needs the password of the gateway, too', () =>
-    withGateway([], async (gateway, enter) => {
+    withGateway(async (gateway, enter) => {
       await register(gateway, enter('bob'));
       gateway.password = 'gate';
       gateway.restart();
@@ -260,7 +258,7 @@ describe('a login', () => {
     }));
 
   test('with a wrong PASS makes nobody a guest, and is slowed down', () =>
-    withGateway([], async (gateway) => {
+    withGateway(async (gateway) => {
       const guess = () => gateway.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);
       const answers: (readonly string[])[] = [];
       for (let count = 0; count < 8; count += 1) void guess().then((lines) => answers.push(lines));
@@ -273,7 +271,7 @@ describe('a login', () => {
 });
 
 test('a bot logs in with its token, and is marked; any client may mark itself', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [nick, secret] = [`ci${runs}`, 'abcdefghjkmnpqrstuvwxyz2'];
     await withOperator(async (does) => {
       await does({ type: 'join', room: room.slice(1) });
@@ -297,7 +295,7 @@ test('a bot logs in with its token, and is marked; any client may mark itself', 
   }));
 
 test('clients take a lock in turn, and the room is told', () =>
-  withGateway([], async (gateway, enter, room) => {
+  withGateway(async (gateway, enter, room) => {
     const [ann, bob] = [gateway.client(), gateway.client()];
     await ann.does(...enter('ann'), `LOCK ${room} staging new release`);
     await bob.does(...enter('bob'), 'LOCK staging');

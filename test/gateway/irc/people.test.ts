@@ -9,7 +9,7 @@ async function logIn(gateway: TestGateway, name: string, password: string) {
 }
 
 test('a renamed room is left and joined, an archived one takes no lines, and a deleted one ends', () =>
-  withGateway([], (gateway, enter, room) =>
+  withGateway((gateway, enter, room) =>
     withOperator(async (does) => {
       const [bob, name] = [gateway.client(), `new${runs}`];
       await does({ type: 'join', room });
@@ -37,7 +37,7 @@ test('a renamed room is left and joined, an archived one takes no lines, and a d
   ));
 
 test('a password that the chat made works under the present nick only, until its person is removed', () =>
-  withGateway([], (gateway, enter) =>
+  withGateway((gateway, enter) =>
     withOperator(async (does) => {
       const [bob, before, after] = [gateway.client(), `bob${runs}`, `rob${runs}`];
       const told = await bob.does(...enter('bob'), 'DEVICES password');

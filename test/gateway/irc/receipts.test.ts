@@ -5,7 +5,7 @@ function receipts() {
   const got: string[] = [];
   const these = new Receipts((room, index) => got.push(`${room} ${index}`));
   const write = (room: string, index: number) => {
-    these.onSent(room, index);
+    these.onSent();
     these.onWritten(room, index);
   };
   return { got, these, write, ticks: (...times: number[]) => times.map((now) => these.tick(now, () => `t${now}`)) };
@@ -18,21 +18,21 @@ test('a client is asked once, and its answer confirms the lines before the quest
   expect(ticks(0, 4900, 5000, 20_000)).toEqual([undefined, undefined, 't5000', undefined]);
   write('lobby', 3);
   these.onPong(['another']);
-  expect([got, these.isOverdue(5100), these.isOverdue(20_000)]).toEqual([[], false, true]);
+  expect(got).toEqual([]);
   these.onPong(['t5000']);
   ticks(21_000, 80_999);
   expect(got).toEqual([]);
   ticks(81_000);
-  expect([got, [...these.unmarked]]).toEqual([['lobby 2'], [['lobby', 3]]]);
+  expect(got).toEqual(['lobby 2']);
 });
 
 test('while lines come, the question goes with one of them and never alone', () => {
   const { got, these, write, ticks } = receipts();
   write('lobby', 1);
   ticks(0, 2400);
-  expect(these.onSent('lobby', 2)).toBeUndefined();
+  expect(these.onSent()).toBeUndefined();
   expect(ticks(2500, 3500)).toEqual([undefined, undefined]);
-  expect([these.onSent('lobby', 3), these.onSent('lobby', 4)]).toEqual(['t3500', undefined]);
+  expect([these.onSent(), these.onSent()]).toEqual(['t3500', undefined]);
   expect(ticks(5000, 9000)).toEqual([undefined, undefined]);
   these.onPong(['t3500']);
   these.mark();
@@ -45,7 +45,7 @@ test('whoever leaves in order has got all that was written', () => {
   ticks(0, 5000);
   write('yard', 1);
   write('lobby', 2);
-  these.onSent('lobby', 3);
+  these.onSent();
   these.settle();
   these.mark();
   expect(got).toEqual(['lobby 2', 'yard 1']);

@@ -1,8 +1,8 @@
 /** In the worker: one HTTP request, from its line until its work is done. That may be long after its answer. */
 import type { Logger } from '../../../lib/log';
 import type { Cancel, Timers } from '../../../lib/machine';
+import type { Handler } from '../../connections';
 import type { Output } from '../../output';
-import type { Handler } from '../../worker';
 import { type Answer, type Problem, problem, type RequestHead } from './answers';
 
 /** How long a request is held while there is no majority. Proxies and senders give up at 30 s. */
@@ -32,11 +32,9 @@ export class Exchange implements Handler {
   private stopHolding: Cancel = () => {};
   private readonly onLeft: (() => void)[] = [];
 
-  /** @param isHandedOver whether an earlier worker may have carried it out */
   constructor(
     readonly address: string,
     readonly output: Output,
-    readonly isHandedOver: boolean,
     private readonly gateway: { readonly serve: Serve; readonly timers: Timers; readonly log: Logger },
   ) {}
 
@@ -79,13 +77,8 @@ export class Exchange implements Handler {
 
   tick(): void {}
 
-  save(): ReturnType<Handler['save']> {
-    return { state: this.isStream ? 'stream' : '' };
-  }
-
-  /** The reader of a stream comes back by itself, and says where it was. */
-  resume(): void {
-    this.end(undefined);
+  async shutdown(): Promise<void> {
+    this.end(problem(this.lateProblem));
   }
 
   private answer(answer: Answer): void {

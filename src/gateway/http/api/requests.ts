@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { MAX_CONNECTIONS } from '../../front';
+import { MAX_CONNECTIONS } from '../../connections';
 import { closeSoon, type Newcomers, type OnClient } from '../../listen';
 import { type Answer, type Problem, problem, type RequestHead } from './answers';
 

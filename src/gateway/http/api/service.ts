@@ -5,7 +5,6 @@ import { pushTo } from '../../../lib/multimap';
 import { type Fields, SchemaError } from '../../../lib/schema';
 import type { ClusterLink } from '../../cluster-link';
 import type { Output } from '../../output';
-import type { Service } from '../../worker';
 import { type Answer, badRequest, json, type Problem, problem, wrongMethod } from './answers';
 import { Caller, Callers, tooMany } from './callers';
 import { Streams } from './events';
@@ -19,12 +18,11 @@ const NO_TOKEN: Problem = { code: 'bad-token', message: 'send a token as Authori
 const NO_ROUTE: Problem = { code: 'not-found', message: 'there is no such operation; /api/openapi.json lists all' };
 const ADVICE = 'it may be carried out or not; with an Idempotency-Key it can safely be sent again';
 const NOT_IN_TIME: Problem = { code: 'unconfirmed', message: `not confirmed within ${HOLD_MS / 1000} s: ${ADVICE}` };
-const RESTARTED: Problem = { code: 'unconfirmed', message: `this gateway has restarted: ${ADVICE}` };
 
 const BY_PATH = new Map<string, Operation[]>();
 for (const one of OPERATIONS) pushTo(BY_PATH, `/api/${one.name}`, one);
 
-export class ApiService implements Service {
+export class ApiService {
   private readonly callers: Callers;
   private readonly hooks: Hooks;
   private readonly streams: Streams;
@@ -39,15 +37,15 @@ export class ApiService implements Service {
     this.streams = new Streams(link.machine);
   }
 
-  open(address: string, output: Output, isHandedOver: boolean): Exchange {
-    return new Exchange(address, output, isHandedOver, {
+  open(address: string, output: Output): Exchange {
+    return new Exchange(address, output, {
       serve: this.serve,
       timers: this.link.machine.timers,
       log: this.log,
     });
   }
 
-  onFrontGone(): Promise<unknown> {
+  close(): Promise<unknown> {
     return this.callers.close();
   }
 
@@ -78,11 +76,6 @@ export class ApiService implements Service {
     if (path === '/api/openapi.json') {
       this.document ??= json(openApiDocument());
       return this.document;
-    }
-    // Whatever else stands in its way now, it must not be told that nothing was done.
-    if (method === 'POST' && exchange.isHandedOver) {
-      if (request.idempotencyKey === undefined) return problem(RESTARTED);
-      exchange.lateProblem = NOT_IN_TIME;
     }
     const caller = this.callerOf(request.authorization, exchange.address, body.length);
     if (!(caller instanceof Caller)) return problem(caller);

@@ -23,8 +23,6 @@ export interface CommandEntry {
   readonly early?: true;
   /** Whether it posts lines: then the next command need not wait for the outcome, and the command ends the reply itself. */
   readonly posts?: true;
-  /** With so many parameters, it does harm if the next worker carries it out again. Commands that post lines always do. */
-  readonly onceWith?: number;
   run(connection: Connection, call: Call): void | Promise<void>;
 }
 

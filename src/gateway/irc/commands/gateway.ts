@@ -32,7 +32,7 @@ export const GATEWAY_COMMANDS: Commands = {
   PONG: {
     help: 'PONG token: the answer to a PING',
     early: true,
-    run: (connection, { params }) => connection.receipts.onPong(params),
+    run: (connection, { params }) => connection.onPong(params),
   },
   MOTD: { help: 'MOTD: the greeting', run: (connection) => showMotd(connection) },
   LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },

@@ -12,7 +12,6 @@ export const LOCK_COMMANDS: Commands = {
   UNLOCK: {
     help: 'UNLOCK name [nick]: give up a lock or your place in line, or end that of nick',
     least: 1,
-    onceWith: 1,
     run: unlock,
   },
   LOCKS: { help: 'LOCKS [name]: who holds which lock, and who waits', run: list },

@@ -205,7 +205,6 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   }
   const { name = '', password = '' } = readPlain(parts.join('')) ?? {};
   const session = name === '' ? 'That is no name and password' : await openAccount(connection, login, name, password);
-  // Not before: the next worker would carry out this line again.
   connection.saslParts = undefined;
   if (typeof session === 'string') return answer(ERR.SASLFAIL, session);
   if (connection.isGone) return void session.close();

@@ -38,10 +38,10 @@ export const ROOM_COMMANDS: Commands = {
   JOIN: { help: 'JOIN #room[,#room]: join rooms', run: join },
   PART: { help: 'PART #room[,#room] [:why]: leave rooms', least: 1, run: part },
   NAMES: { help: 'NAMES [#room]: who is in a room', run: names },
-  TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', least: 1, onceWith: 2, run: topic },
+  TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', least: 1, run: topic },
   LIST: { help: 'LIST [mask|>n|<n]: all rooms, or those with such a name or so many people', run: list },
   KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', least: 2, run: kick },
-  INVITE: { help: 'INVITE nick #room: invite somebody into a room', onceWith: 2, run: invite },
+  INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
   MODE: {
     help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers. I: who is invited',
     least: 1,

@@ -18,6 +18,21 @@ import { plain, readText } from '../text';
 import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
 import { HOW_TO_LOG_IN } from './login';
 
+/** A text of several lines that a client is still sending. */
+export interface OpenBatch {
+  readonly id: string;
+  readonly target: string;
+  /** In the form that they have in a line. */
+  readonly tags: string;
+  readonly label: string;
+  /** How many lines came so far. */
+  readonly lines: number;
+  /** The offsets in `text` at which a line continues the one before it. */
+  readonly joints: readonly number[];
+  readonly kind: 'message' | 'notice';
+  readonly text: string;
+}
+
 /** How many people and rooms one line can go to. */
 export const MAX_TARGETS = 8;
 const MULTILINE = 'draft/multiline';

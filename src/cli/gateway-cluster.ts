@@ -1,7 +1,6 @@
-/** The parts of `synod gateway` that talk to the cluster: the worker of a gateway, and `--register`. */
+/** The parts of `synod gateway` that talk to the cluster: its services, and `--register`. */
 
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
@@ -12,7 +11,6 @@ import { ConfigError } from '../config/problems';
 import { keyOfPassword } from '../gateway/accounts';
 import { PERSONAL_GATEWAY, sharedGateway } from '../gateway/authenticator';
 import { type ClusterLink, connectOver, GatewaySession } from '../gateway/cluster-link';
-import type { FrontEvent } from '../gateway/front';
 import { ApiService } from '../gateway/http/api/service';
 import type { FileGateway } from '../gateway/http/files';
 import { pageService } from '../gateway/http/page-link';
@@ -21,7 +19,6 @@ import { ircService } from '../gateway/irc/service';
 import { GatewayLink } from '../gateway/link';
 import { pageMessage } from '../gateway/push/page-message';
 import { type Deliver, PushSender } from '../gateway/push/sender';
-import { Worker } from '../gateway/worker';
 import {
   gatewayKeyOf,
   gatewaySecretFile,
@@ -34,36 +31,25 @@ import { identityFile } from '../keys/identity';
 import { DEFAULT_URL, parseInvitation } from '../keys/link';
 import { textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
-import { logOf } from '../lib/log';
-import { freshRandom, settledWithin, thisMachine } from '../lib/machine';
+import { type Logger, logOf } from '../lib/log';
+import { freshRandom, thisMachine } from '../lib/machine';
 import { keyOfSeed, newKey, signerOfKey } from '../lib/secret-keys';
-import { PULSE_MS, type Pulse } from '../monitor/metrics';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { configOf, namesTo, tell } from './context';
-import type { GatewayFlags, Ready } from './gateway';
+import type { GatewayFlags } from './gateway';
 import { signerFor, signersFor } from './identity';
-import { keygen } from './keygen';
-import { untilSignal } from './lifetime';
-import { isWatched } from './monitor';
-import { exitWithParent } from './supervise';
 import { type Target, targetOf } from './target';
 
-/** Service managers signal all processes at once. So after a signal, the worker waits this long whether the front ends, too. */
-const FRONT_MS = 500;
-/** How long the sessions may take to end after the front has. */
-const GOODBYE_MS = 5000;
 /** How long `--register` looks for a server. */
 const CONNECT_MS = 10_000;
 
-/** Works for the front that started this process. @returns the exit status */
-export async function work(flags: GatewayFlags): Promise<number> {
-  exitWithParent();
-  if (flags.keygen) await keygen({ config: configOf(flags).file });
-  const target = targetOf(flags);
+/** Connects to the cluster, and makes what serves each protocol. @throws ConfigError, ExitError */
+export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
   const { cluster, limits } = target;
   // A wrong file should not wait for the first client.
   if (flags.identity !== undefined && !flags.shared) signerFor(flags);
   const link = linkTo(withOwnUrl(target, flags));
+  link.sharedLink.connect();
   const url = link.wayIn?.() ?? '';
   const name = flags.name ?? `${cluster || 'chat'}.synod`;
   const secret = secretIfAny(flags);
@@ -79,23 +65,18 @@ export async function work(flags: GatewayFlags): Promise<number> {
     keeper: flags.shared && secret ? sharedGateway(secret, thisMachine) : PERSONAL_GATEWAY,
     connect: connectOver(link, (nick) => ownKeys(flags, nick)),
     machine: thisMachine,
-    log: logOf('gateway'),
+    log,
   });
   const page = pageService(link, limits.clientIntake.frameBytes);
-  const http = new ApiService(link, logOf('gateway'));
-  const worker = new Worker({ irc, page, http }, thisMachine.timers, (steps, onSent) => process.send?.(steps, onSent));
-  process.on('message', (events: readonly FrontEvent[]) => worker.onEvents(events));
-  const ready: Ready = {
-    url: url.replace(/#.*/, ''),
+  const http = new ApiService(link, log);
+  return {
+    /** The address of the web app. */
+    url: url.replace(/#.*/, '') || DEFAULT_URL,
+    protocols: { irc: irc.open, page, http: http.open.bind(http) },
     filePort: flags.webPort === undefined ? undefined : await serveFiles(link, url, irc.sessionOf, http),
+    hasBalancer: () => link.sharedLink.isUp,
+    close: () => Promise.all([http.close(), pushes?.close()]),
   };
-  process.send?.(ready, () => {});
-  if (isWatched(flags)) sendPulses(link);
-  const close = async () => {
-    if (process.connected) await settledWithin(FRONT_MS, once(process, 'disconnect'));
-    if (!process.connected) await settledWithin(GOODBYE_MS, Promise.all([worker.onFrontGone(), pushes?.close()]));
-  };
-  return untilSignal({ failed: new Promise(() => {}), clients: () => worker.clients, close }, limits.process);
 }
 
 /** If nobody has said where the page is, it is at this gateway. */
@@ -159,27 +140,13 @@ function ownKeys(
   return { signer: keys.signer, otherSigner: () => signerOfKey(keyOfSeed(seed())), isOtherPassing: true };
 }
 
-/** Tells the front again and again that this worker is not stuck, and whether it reaches the cluster. */
-function sendPulses({ sharedLink }: ClusterLink): void {
-  let hasBalancer = false;
-  sharedLink.open(
-    () => undefined,
-    (state) => {
-      hasBalancer = state === 'up';
-    },
-  );
-  thisMachine.timers.every(PULSE_MS, () => {
-    const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
-    const pulse: Pulse = {
-      hasBalancer,
-      peakBytes: 1024 * maxRSS,
-      cpuSeconds: (userCPUTime + systemCPUTime) / 1e6,
-    };
-    process.send?.(pulse, () => {});
-  });
-}
-
-function linkTo({ endpoints, cluster, limits, security, wayIn }: Target): ClusterLink {
+function linkTo({
+  endpoints,
+  cluster,
+  limits,
+  security,
+  wayIn,
+}: Target): ClusterLink & { readonly sharedLink: GatewayLink } {
   const onName = namesTo(logOf('gateway'));
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };

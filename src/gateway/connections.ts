@@ -1,0 +1,223 @@
+/**
+ * The long-lived connections of a gateway: IRC clients and browsers. Each has a socket, which carries lines, and a handler, which
+ * speaks the protocol. This module passes lines between the two, applies backpressure, and runs the handlers' timers.
+ */
+import type { Cancel, Timers } from '../lib/machine';
+import { Output } from './output';
+
+/** What a connection speaks: IRC, or the protocol of the web app. */
+export type Protocol = 'irc' | 'page' | 'http';
+
+/** The connection to a client, whatever carries its lines: TCP, TLS or a WebSocket. */
+export interface ClientSocket {
+  /** Where the client connects from. It is used for rate limits, and shown to nobody. */
+  readonly address: string;
+  readonly protocol: Protocol;
+  /** Makes the line that tells the client why it is refused, if the protocol has one. */
+  readonly farewell?: ((reason: string) => string) | undefined;
+  /** @param lines without their ends @param onWritten the system has taken them; never called if the connection breaks first */
+  send(lines: readonly string[], onWritten?: () => void): void;
+  /** Stops reading from the client, and reads on. */
+  pause(): void;
+  resume(): void;
+  /** A client that is logged in, or waits only for the cluster, is never closed to make room for new connections. */
+  setAdmitted(isAdmitted: boolean): void;
+  /** Closes after everything is sent. */
+  close(): void;
+  onDone?(): void;
+}
+
+/** What a client's socket reports. */
+export interface SocketHandlers {
+  /** @param line without its end; undefined: it was too long and is not kept */
+  onLine(line: Uint8Array | undefined): void;
+  /** Nothing reaches the client any more. Lines that it has sent before may still follow. */
+  onDeaf(): void;
+  /** @param isClean whether the client closed the connection, after reading all that was sent */
+  onClose(isClean: boolean): void;
+}
+
+/** Speaks a protocol with one client. */
+export interface Handler {
+  readonly output: Output;
+  /** @see ClientSocket.setAdmitted */
+  readonly isAdmitted: boolean;
+  readonly isGone: boolean;
+  /** @param line a character for each byte; '': it was too long. The handler calls `output.onLineDone` once for each */
+  onLine(line: string): void;
+  onClose(isClean: boolean): void;
+  /** Called every second, but not during `restMs`. */
+  tick(): void;
+  /** How long `tick` has nothing to do, unless the client sends or gets something. Missing: it never rests. */
+  readonly restMs?: number;
+  /** Finishes what the client has sent, and tells it to reconnect. Resolves when the log has all that the next gateway needs. */
+  shutdown(): Promise<void>;
+}
+
+/** Makes the handler for a new client. */
+export type OpenHandler = (address: string, output: Output) => Handler;
+
+/** The most connections, including closed ones whose last lines still wait. */
+export const MAX_CONNECTIONS = 20_000;
+/** Reading from a client pauses when so many of its lines wait, or after a line of so many bytes. */
+const MAX_PENDING_LINES = 64;
+const LONG_LINE_BYTES = 8192;
+/** Reading resumes this long after half of those lines are done, so that a flood takes little time from other clients. */
+const FLOOD_PAUSE_MS = 20;
+/** Each connection ticks in one of so many slots of a second, so that not all act at the same moment. */
+const SLOTS = 20;
+
+const IGNORED: SocketHandlers = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };
+
+interface Entry {
+  readonly socket: ClientSocket;
+  readonly handler: Handler;
+  readonly slot: Set<Entry>;
+  pendingLines: number;
+  isPaused: boolean;
+  isClosed: boolean;
+  wasAdmitted: boolean;
+  /** Cancels the timer that ends its rest; undefined: it is in its slot. */
+  wakeUp: Cancel | undefined;
+}
+
+export class Connections {
+  private readonly entries = new Set<Entry>();
+  private readonly slots = Array.from({ length: SLOTS }, () => new Set<Entry>());
+  private accepted = 0;
+  private ticks = 0;
+  /** undefined while all connections rest. */
+  private stopTicking: Cancel | undefined;
+  /** The connections to flush at the end of this turn of the event loop. */
+  private readonly dirty = new Set<Entry>();
+  private isClosing = false;
+
+  constructor(
+    private readonly protocols: Readonly<Record<Protocol, OpenHandler>>,
+    private readonly timers: Timers,
+  ) {}
+
+  get size(): number {
+    return this.entries.size;
+  }
+
+  accept(socket: ClientSocket): SocketHandlers {
+    if (this.isClosing || this.size >= MAX_CONNECTIONS) {
+      if (socket.farewell) socket.send([socket.farewell(this.isClosing ? RESTARTING : 'this gateway is full')]);
+      socket.close();
+      socket.onDone?.();
+      return IGNORED;
+    }
+    const entry = this.add(socket);
+    const { handler } = entry;
+    return {
+      onLine: (bytes) => this.onLine(entry, Buffer.from(bytes ?? []).toString('latin1')),
+      onDeaf: () => handler.output.close(),
+      onClose: (isClean) => {
+        entry.isClosed = true;
+        if (!handler.isGone) handler.onClose(isClean);
+      },
+    };
+  }
+
+  /** Refuses new connections, and shuts down all present ones. */
+  async close(): Promise<void> {
+    this.isClosing = true;
+    await Promise.all(Array.from(this.entries, ({ handler }) => handler.shutdown()));
+    this.flush();
+  }
+
+  private add(socket: ClientSocket): Entry {
+    const output = new Output((canWait) => {
+      this.wake(entry);
+      if (canWait) return;
+      if (this.dirty.size === 0) this.timers.soon(() => this.flush());
+      this.dirty.add(entry);
+    });
+    this.accepted += 1;
+    const entry: Entry = {
+      socket,
+      handler: this.protocols[socket.protocol](socket.address, output),
+      slot: this.slots[this.accepted % SLOTS] as Set<Entry>,
+      pendingLines: 0,
+      isPaused: false,
+      isClosed: false,
+      wasAdmitted: false,
+      wakeUp: undefined,
+    };
+    this.entries.add(entry);
+    this.schedule(entry);
+    return entry;
+  }
+
+  private onLine(entry: Entry, line: string): void {
+    if (entry.handler.isGone) return;
+    entry.pendingLines += 1;
+    if (entry.pendingLines >= MAX_PENDING_LINES || line.length >= LONG_LINE_BYTES) {
+      entry.isPaused = true;
+      entry.socket.pause();
+    }
+    this.wake(entry);
+    entry.handler.onLine(line);
+  }
+
+  private flush(): void {
+    for (const entry of this.dirty) {
+      this.dirty.delete(entry);
+      const { socket, handler } = entry;
+      const { lines, done } = handler.output.take();
+      entry.pendingLines -= done;
+      if (lines.length > 0 && !entry.isClosed) socket.send(lines, () => handler.output.onWritten());
+      if (handler.isGone) this.remove(entry);
+      else this.update(entry);
+    }
+  }
+
+  private update(entry: Entry): void {
+    const { socket, handler } = entry;
+    if (handler.isAdmitted !== entry.wasAdmitted) socket.setAdmitted(handler.isAdmitted);
+    entry.wasAdmitted = handler.isAdmitted;
+    if (!entry.isPaused || entry.pendingLines > MAX_PENDING_LINES / 2) return;
+    entry.isPaused = false;
+    this.timers.after(FLOOD_PAUSE_MS, () => socket.resume());
+  }
+
+  private remove(entry: Entry): void {
+    if (!this.entries.delete(entry)) return;
+    entry.slot.delete(entry);
+    if (!entry.isClosed) entry.socket.close();
+    entry.socket.onDone?.();
+  }
+
+  private schedule(entry: Entry): void {
+    entry.slot.add(entry);
+    this.stopTicking ??= this.timers.every(1000 / SLOTS, () => this.tick());
+  }
+
+  private wake(entry: Entry): void {
+    if (!entry.wakeUp) return;
+    entry.wakeUp();
+    entry.wakeUp = undefined;
+    this.schedule(entry);
+  }
+
+  private tick(): void {
+    this.ticks += 1;
+    const slot = this.slots[this.ticks % SLOTS] as Set<Entry>;
+    for (const entry of slot) {
+      const { handler } = entry;
+      if (handler.isGone) continue;
+      handler.tick();
+      const { restMs = 0 } = handler;
+      if (restMs <= 0 || this.dirty.has(entry)) continue;
+      slot.delete(entry);
+      entry.wakeUp = this.timers.after(restMs, () => this.wake(entry));
+    }
+    if (this.slots.some(({ size }) => size > 0)) return;
+    this.stopTicking?.();
+    this.stopTicking = undefined;
+  }
+}
+
+/** What clients are told when the gateway shuts down. */
+export const RESTARTING = 'this gateway is restarting; reconnect in a moment';
