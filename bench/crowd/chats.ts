@@ -16,7 +16,7 @@ import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/transport/zeromq';
 import { temporaryFolder } from '../lib/folders';
 import { freePorts } from '../lib/ports';
-import { type Launch, RealCluster } from '../lib/real-cluster';
+import { gatewayCommandOf, type Launch, RealCluster } from '../lib/real-cluster';
 import { familyOf } from '../lib/usage';
 import { ircSeat } from './irc-seat';
 import { pageSeat } from './page-seat';
@@ -36,6 +36,7 @@ const run = promisify(execFile);
 
 export class Synod extends RealCluster implements Chat {
   private port = 0;
+  private gateway: readonly string[] = [];
   private way: Way = 'irc';
   private readonly keys = new Map<string, string>();
 
@@ -47,7 +48,7 @@ export class Synod extends RealCluster implements Chat {
   static async start(bin: string, isSupervised = false): Promise<Synod> {
     const synod = new Synod(isSupervised);
     synod.bin = bin;
-    // Earlier builds are always open, and have another name for the gateway.
+    // Earlier builds are always open.
     synod.isOpen = (await synod.command('init', '--help')).includes('--open');
     await synod.init(3, isSupervised ? 2 : 1);
     synod.configure((config) => {
@@ -56,7 +57,8 @@ export class Synod extends RealCluster implements Chat {
     synod.startAll();
     synod.port = await freePorts(2);
     const web = synod.isOpen ? ['--web-port', String(synod.port + 1)] : [];
-    synod.start('gateway', [synod.isOpen ? 'gateway' : 'irc', '--shared', '--port', String(synod.port), ...web]);
+    synod.gateway = [gatewayCommandOf(bin), '--shared', '--port', String(synod.port), ...web];
+    synod.start('gateway', synod.gateway);
     await untilOpen(synod.port + web.length / 2);
     while ((await synod.leader()) === 0) await sleep(100);
     return synod;
@@ -97,9 +99,16 @@ export class Synod extends RealCluster implements Chat {
     return [...this.logs.keys()].flatMap((name) => familyOf(this.pidOf(name)));
   }
 
-  /** Kills a process, and starts it again. The front of the gateway does that for its worker. */
-  async kill(whom: 'leader' | 'balancer' | 'worker'): Promise<void> {
-    if (whom === 'worker') return void process.kill(familyOf(this.pidOf('gateway'))[1] as number, 'SIGKILL');
+  /** Ends the gateway, and starts it again. Resolves when it listens. */
+  async restartGateway(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    await this.signal('gateway', signal);
+    this.start('gateway', this.gateway);
+    await untilOpen(this.port);
+  }
+
+  /** Kills a process, and starts it again. */
+  async kill(whom: 'leader' | 'balancer' | 'gateway'): Promise<void> {
+    if (whom === 'gateway') return this.restartGateway('SIGKILL');
     const leader = await this.leader();
     await this.signal(whom === 'leader' ? `server ${leader}` : 'balancer', 'SIGKILL');
     if (whom === 'leader') this.startServer(leader);

@@ -37,7 +37,7 @@ export interface CrowdResult {
 
 export async function measureCrowd(settings: CrowdSettings): Promise<CrowdResult> {
   const { against, peers, way } = settings;
-  if (way !== 'irc' && (against || peers)) throw new Error(`--way ${way} is only for this build`);
+  if (way !== 'irc' && peers) throw new Error(`--way ${way} is only for Synod`);
   const other = against && path.join(built(commitOf(against)), 'src', 'bin.js');
   const chats: Record<string, Figures> = { 'this build': await ofSynod(BIN, settings) };
   if (other) chats[against] = await ofSynod(other, settings);
@@ -99,13 +99,24 @@ async function ofChat(chat: Chat, settings: CrowdSettings): Promise<Figures> {
       await people.come(settings.clients).finally(() => Object.assign(figures, bystanders()));
     });
     if (chat instanceof Synod) figures['servers taken for dead'] = chat.silentServers;
-    for (const whom of chat instanceof Synod && chat.bin === BIN ? (['leader', 'balancer', 'worker'] as const) : []) {
+    // Browsers reconnect by themselves, and resend what is unconfirmed. IRC clients cannot.
+    const victims = ['leader', 'balancer', ...(settings.way === 'page' ? (['gateway'] as const) : [])] as const;
+    for (const whom of chat instanceof Synod ? victims : []) {
       const talking = people.talk(4);
       await sleep(2000);
       await (chat as Synod).kill(whom);
       await timed(`until all hear again after a killed ${whom}`, () => people.allHear());
       await talking;
       await people.settle();
+    }
+    if (chat instanceof Synod && settings.way !== 'page') {
+      const { cutOff } = people.faults;
+      await timed('until all are back after a restart of the gateway', async () => {
+        await chat.restartGateway('SIGTERM');
+        people.drop();
+        await people.come(settings.clients);
+      });
+      people.faults.cutOff = cutOff;
     }
   } catch (error) {
     figures.failed = (error as Error).message;

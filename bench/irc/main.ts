@@ -3,7 +3,6 @@
  * clients of the chat, in turns on the same cluster; and how long while others abuse the gateway.
  */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -98,15 +97,6 @@ async function chatPair(cluster: BenchCluster): Promise<Say> {
   };
 }
 
-/** The process ids of the front and of its worker. */
-function processesOf({ pid = 0 }: ChildProcess): readonly [number, number] {
-  return [pid, Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'))];
-}
-
-function sumOf(gateway: ChildProcess, measure: (pid: number) => number): number {
-  return processesOf(gateway).reduce((sum, pid) => sum + measure(pid), 0);
-}
-
 async function measureAbuse(gateway: ChildProcess, port: number, say: Say): Promise<void> {
   const report = async (what: string) => {
     const times: number[] = [];
@@ -119,7 +109,7 @@ async function measureAbuse(gateway: ChildProcess, port: number, say: Say): Prom
     times.sort((a, b) => a - b);
     const [p50, p99] = [0.5, 0.99].map((share) => quantile(times, share).toFixed(1));
     process.stdout.write(
-      `${what}: a line of others p50 ${p50} ms, p99 ${p99} ms; ${sumOf(gateway, residentMbOf).toFixed(0)} MB\n`,
+      `${what}: a line of others p50 ${p50} ms, p99 ${p99} ms; ${residentMbOf(gateway.pid as number).toFixed(0)} MB\n`,
     );
   };
   await report('calm');

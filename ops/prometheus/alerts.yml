@@ -45,7 +45,7 @@ groups:
           summary: "{{ $labels.instance }} runs but cannot serve. Run synod doctor."
 
       - alert: SynodRestarting
-        expr: changes(process_start_time_seconds{job=~"synod.*"}[15m]) > 3 or increase(synod_gateway_worker_starts_total[15m]) > 4
+        expr: changes(process_start_time_seconds{job=~"synod.*"}[15m]) > 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} starts again and again. Its log says why."

@@ -26,7 +26,7 @@ export class Cluster extends RealCluster {
   /** The last one that `synod status` has named. */
   leader = '';
   private problems: readonly string[] = [];
-  private killedWorkers = 0;
+  private gatewayStarts = 0;
   private reports = 0;
   private lastId = 0;
   private readonly ports = new Set<number>();
@@ -49,12 +49,6 @@ export class Cluster extends RealCluster {
     return this.read().servers.map(({ id }) => `server-${id}`);
   }
 
-  /** The process ids of all workers that the gateway has had. */
-  private get workers(): number[] {
-    const log = readFileSync(this.logOf('gateway'), 'utf8');
-    return [...log.matchAll(/worker (\d+) is ready/g)].map(([, pid]) => Number(pid));
-  }
-
   async create(servers: number): Promise<void> {
     await this.init(servers, this.balancers.length);
     this.lastId = servers;
@@ -72,8 +66,7 @@ export class Cluster extends RealCluster {
     await this.untilHealthy();
     this.gatewayPort = await this.freePair();
     this.gatewayUrl = `http://127.0.0.1:${this.gatewayPort + 1}`;
-    this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);
-    await this.untilGatewayWorks();
+    await this.startGateway();
   }
 
   /** Runs `synod members`, and starts the newcomers when it has admitted them. Those who leave must end by themselves. */
@@ -154,11 +147,12 @@ export class Cluster extends RealCluster {
     this.fail(`${name} ended with ${end}: see ${this.logOf(name)}`);
   }
 
-  /** The gateway starts the next one by itself. */
-  killWorker(): Promise<void> {
-    process.kill(Number(this.workers.at(-1)), 'SIGKILL');
-    this.killedWorkers += 1;
-    return this.untilGatewayWorks();
+  /** Resolves when it serves. */
+  startGateway(): Promise<void> {
+    this.gatewayStarts += 1;
+    this.start('gateway', ['gateway', '--port', `${this.gatewayPort}`, '--web-port', `${this.gatewayPort + 1}`]);
+    const timesReady = () => readFileSync(this.logOf('gateway'), 'utf8').split('gateway is ready').length - 1;
+    return untilNone(() => (timesReady() < this.gatewayStarts ? ['the gateway is not ready'] : []));
   }
 
   setClock(server: string, aheadMs: number): void {
@@ -207,13 +201,6 @@ export class Cluster extends RealCluster {
     // No fault damages data. A server that differs from the others repairs itself, which would hide the bug.
     const damaged = this.servers.find((server) => existsSync(path.join(this.dataOf(server), 'damaged')));
     if (damaged) throw new Error(`${damaged} set its data aside: see ${this.logOf(damaged)}`);
-    if (this.gatewayPort !== 0 && this.workers.length > this.killedWorkers + 1) {
-      throw new Error(`a worker of the gateway ended by itself: see ${this.logOf('gateway')}`);
-    }
-  }
-
-  private untilGatewayWorks(): Promise<void> {
-    return untilNone(() => (this.workers.length > this.killedWorkers ? [] : ['the gateway has no worker']));
   }
 
   private async freePair(): Promise<number> {

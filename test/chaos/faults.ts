@@ -44,7 +44,12 @@ export const FAULTS: readonly Fault[] = [
   { name: 'wrong-clock', scope: 'server', happen: setClock },
   { name: 'kill-balancer', scope: 'balancer', happen: killBalancer },
   { name: 'stop-balancer', scope: 'balancer', happen: stop },
-  { name: 'kill-irc-worker', scope: 'gateway', happen: ({ cluster }) => cluster.killWorker() },
+  // It happens alone: during an outage, an IRC client could not find out whether its last message will still be committed.
+  {
+    name: 'kill-gateway',
+    scope: 'cluster',
+    happen: ({ cluster }) => cluster.kill('gateway').then(() => cluster.startGateway()),
+  },
   { name: 'rolling-restart', scope: 'cluster', happen: restartAll },
   { name: 'replace-server', scope: 'cluster', happen: replaceServer },
   { name: 'grow-and-shrink', scope: 'cluster', happen: growAndShrink },

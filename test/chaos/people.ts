@@ -124,20 +124,35 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
   return (text) => client.post(text, text + PADDING);
 }
 
-/** The echo of a line is its acknowledgement. */
+/**
+ * The echo of a message is its acknowledgement. After a crash of the gateway the client reconnects, skips the replayed messages that
+ * it has seen, and sends again those of its own that the replay lacks.
+ */
 async function withIrc(person: Person, { gatewayPort }: Cluster): Promise<Say> {
   // Without a key file the person would be a guest, and be forgotten in a long outage.
   readOrMakeIdentity(identityFile(person.nick));
-  const client = await new IrcClient(person.nick, ['CAP REQ echo-message', 'CAP END']).enter(gatewayPort);
+  const client = await new IrcClient(person.nick, ['CAP REQ :echo-message server-time', 'CAP END']).enter(gatewayPort);
   await client.does('JOIN #lobby');
+  const seen = new Set<string>();
+  let isConnected = true;
+  const say = (text: string) => isConnected && client.send(`PRIVMSG #lobby :${text}`);
+  const reconnect = async () => {
+    isConnected = false;
+    await client.enter(gatewayPort);
+    await client.does();
+    isConnected = true;
+    for (const text of person.waiting) say(text);
+  };
   client.onLine = (line) => {
-    if (/^(\*closed|:\S+ (FAIL|[45]\d\d) )/.test(line)) person.fail(line);
-    const [, nick, text] = /^:([^!]+)\S* PRIVMSG #lobby :?(.*)$/.exec(line) ?? [];
-    if (text === undefined) return;
+    if (line === '*closed' && isConnected) return void reconnect().catch(({ message }) => person.fail(message));
+    if (/^(\*closed|(@\S+ )?:\S+ (ERROR|FAIL|[45]\d\d) )/.test(line)) person.fail(line);
+    const [, nick, text] = /^@\S+ :([^!]+)\S* PRIVMSG #lobby :?(.*)$/.exec(line) ?? [];
+    if (text === undefined || (!isConnected && seen.has(text))) return;
+    seen.add(text);
     if (nick === person.nick) person.ack(text);
     person.saw(text);
   };
-  return (text) => client.send(`PRIVMSG #lobby :${text}`);
+  return say;
 }
 
 /** Requests have no order, so each post waits for the answer to the one before. */

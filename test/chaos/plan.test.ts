@@ -1,7 +1,7 @@
 import { seededRandom } from '../../src/lib/prng';
 import { aim, episodesOf } from './plan';
 
-const faults = (['leader', 'follower', 'server', 'balancer', 'gateway', 'cluster'] as const).map((scope) => ({
+const faults = (['leader', 'follower', 'server', 'balancer', 'cluster'] as const).map((scope) => ({
   scope,
 }));
 

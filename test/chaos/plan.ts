@@ -2,7 +2,7 @@
 import { type Random, randomInt } from '../../src/lib/prng';
 
 /** What a fault hits. `server`: the leader or a follower. `cluster`: it happens alone. */
-export type Scope = 'leader' | 'follower' | 'server' | 'balancer' | 'gateway' | 'cluster';
+export type Scope = 'leader' | 'follower' | 'server' | 'balancer' | 'cluster';
 
 export interface Roles {
   readonly servers: readonly string[];
@@ -37,7 +37,7 @@ export function* episodesOf<Fault extends { scope: Scope }>(
   }
 }
 
-/** Gives candidates a victim each, as long as that hits at most f of 2f+1 servers, one balancer and the gateway. */
+/** Gives candidates a victim each, as long as that hits at most f of 2f+1 servers and one balancer. */
 export function aim<Fault extends { scope: Scope }>(
   random: Random,
   candidates: readonly Fault[],
@@ -52,7 +52,7 @@ export function aim<Fault extends { scope: Scope }>(
     );
     const server = pick(random, [leader, follower]);
     const balancer = pick(random, balancers);
-    const victim = { leader, follower, server, balancer, gateway: 'gateway', cluster: 'cluster' }[fault.scope];
+    const victim = { leader, follower, server, balancer, cluster: 'cluster' }[fault.scope];
     if (aimed.has(victim)) continue;
     aimed.set(victim, fault);
     if (2 * hit(servers) > servers.length || hit(balancers) > 1) aimed.delete(victim);

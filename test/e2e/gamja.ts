@@ -10,7 +10,7 @@ import { Conversation, closedLater, irssi, testWithCluster } from './programs';
 
 testWithCluster(
   ['irssi', 'chromium', 'a checkout of gamja in $GAMJA'],
-  'gamja talks to irssi and to the window while the leader and the worker die',
+  'gamja talks to irssi and to the window while the leader dies',
   async (cluster) => {
     const webPort = await freePorts(2);
     const port = await cluster.startGateway('--web-port', String(webPort));
@@ -47,7 +47,6 @@ testWithCluster(
     ]);
     const { leader } = await cluster.untilServing();
     await conversation.talk(12, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
-    await conversation.talk(12, () => cluster.restartGateway('SIGKILL'));
     await conversation.expectComplete(() => cluster.history());
   },
 );

@@ -1,11 +1,16 @@
 /** The IRC clients that people have, unchanged, at the gateway of a real cluster. */
+import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
+import { until } from '../transport/until';
+import { synod } from './cluster';
 import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from './programs';
 
 testWithCluster(
   ['irssi', 'weechat-headless'],
-  'WeeChat, irssi and irc-framework notice nothing when the leader, the balancer and the worker die',
+  'WeeChat, irssi and irc-framework notice nothing when the leader and the balancer die, and miss nothing when the gateway restarts',
   async (cluster) => {
     const port = await cluster.startGateway();
+    // With a key file they have an account, and are no guests.
+    for (const nick of ['wee', 'irs']) readOrMakeIdentity(identityFile(nick));
     const people = [
       closedLater(await weechat(port, cluster.folder, 'wee')),
       closedLater(await irssi(port, cluster.folder, 'irs')),
@@ -16,13 +21,23 @@ testWithCluster(
     await conversation.talk(20, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
     await conversation.talk(30, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
     await conversation.expectComplete(() => cluster.history());
-    await conversation.talk(30, () => cluster.restartGateway('SIGKILL'));
-    await conversation.talk(30, () => cluster.restartGateway('SIGTERM'));
-    await conversation.expectComplete(() => cluster.history());
     for (const { shown } of people) {
       expect(shown().slice(shown().indexOf('line-fra-1.'))).not.toMatch(
         /has joined|has quit|has left|now known|disconnected/,
       );
+    }
+
+    const before = people.map(({ shown }) => shown().length);
+    await cluster.restartGateway('SIGTERM', () =>
+      synod(['chat', '--plain', '--config', cluster.config], 'in the gap\n'),
+    );
+    for (const [at, { nick, shown }] of people.slice(0, 2).entries()) {
+      await until(`${nick} has reconnected`, () => shown().includes('in the gap'));
+      expect(
+        shown()
+          .slice(before[at])
+          .match(/line-\w+|in the gap/g),
+      ).toEqual(['in the gap']);
     }
   },
 );

@@ -55,7 +55,7 @@ async function talk(
   await during;
 }
 
-test('three clients lose nothing while the leader, the balancer and the gateway fail', async () => {
+test('three clients lose nothing while the leader and the balancer die, and the gateway restarts', async () => {
   const port = await cluster.startGateway();
   const people = await Promise.all(
     ['anna', 'ben', 'cleo'].map((nick) => resident(nick, 'CAP REQ echo-message', 'CAP END').enter(port)),
@@ -86,8 +86,8 @@ test('three clients lose nothing while the leader, the balancer and the gateway 
 
   // A new gateway, where somebody speaks before the others are back.
   for (const person of people) await person.does();
-  await cluster.signal('gateway', 'SIGKILL');
-  await cluster.until(({ balancer }) => balancer.clients === 0, 'the worker has ended its sessions');
+  await cluster.signal('gateway', 'SIGTERM');
+  for (const person of people) await person.until(/ ERROR .*reconnect in a moment/);
   const next = await cluster.startGateway();
   const [anna, ben, cleo] = people as [IrcClient, IrcClient, IrcClient];
   await anna.enter(next);
@@ -214,8 +214,13 @@ test('at a shared gateway people log in with a password, and guests leave nothin
   const watcher = cluster.client('watcher', '--room', 'yard');
   await watcher.joined('yard');
   await cluster.signal('gateway', 'SIGTERM');
-  await dora.enter(await cluster.startGateway('--shared'));
-  await cluster.restartGateway('SIGKILL');
+  const next = await cluster.startGateway('--shared');
+  await dora.enter(next);
+  await cluster.restartGateway('SIGKILL', () =>
+    synod(['chat', '--plain', '--room', 'yard', '--config', cluster.config], 'after the crash\n'),
+  );
+  await dora.enter(next);
+  await dora.until(/after the crash$/);
   await dora.does('PRIVMSG #yard :moved');
   await watcher.sees(['moved'], 'yard');
   expect(watcher.events.filter(({ nick, room }) => nick === 'dora' && room === 'yard').map(({ text }) => text)).toEqual(
@@ -224,7 +229,7 @@ test('at a shared gateway people log in with a password, and guests leave nothin
   expect(cluster.showLogs()).not.toContain('sesame');
 }, 120_000);
 
-testWith(['openssl'], 'a connection with TLS outlives its certificate and its worker', async () => {
+testWith(['openssl'], 'a connection with TLS outlives its certificate', async () => {
   const [cert, key] = [path.join(cluster.folder, 'cert.pem'), path.join(cluster.folder, 'key.pem')];
   const certify = (name: string) =>
     execFileSync(
@@ -242,7 +247,7 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate and its wo
   socket.write('NICK ida\r\nUSER ida 0 * :Ida\r\n');
   await until('she is in', () => got.includes(' 376 '));
   certify('second');
-  await cluster.restartGateway('SIGTERM');
+  process.kill(cluster.pidOf('gateway'), 'SIGHUP');
   await until('the new certificate is used', async () => {
     const next = dial();
     await once(next, 'secureConnect');

@@ -240,49 +240,48 @@ testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', a
   for (const { socket } of [...guesses, right]) socket.destroy();
 });
 
-testWith(
-  ['openssl'],
-  'SIGHUP takes a new certificate and configuration, a killed server returns, and nobody is dropped',
-  async () => {
-    certify('gateway', 30);
-    configure(({ door: gateway }) =>
-      Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
-    );
-    expect(await host.stop()).toBe(143);
-    host = run();
-    await host.says(/ready at/);
-    // A PROXY header may come before TLS.
-    const below = connectTcp(ports.tlsIrc, '127.0.0.1');
-    await new Promise((resolve) => below.write('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n', resolve));
-    const irc = ircAt({ socket: below });
-    await until('the bot is in', () => irc.text.includes(' 376 '));
+testWith(['openssl'], 'SIGHUP takes a new certificate and configuration, and a killed server returns', async () => {
+  certify('gateway', 30);
+  configure(({ door: gateway }) =>
+    Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
+  );
+  expect(await host.stop()).toBe(143);
+  host = run();
+  await host.says(/ready at/);
+  // A PROXY header may come before TLS.
+  const below = connectTcp(ports.tlsIrc, '127.0.0.1');
+  await new Promise((resolve) => below.write('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n', resolve));
+  const irc = ircAt({ socket: below });
+  await until('the bot is in', () => irc.text.includes(' 376 '));
 
-    const right = readFileSync(config);
-    writeFileSync(config, '{');
-    host.child.kill('SIGHUP');
-    await host.says(/nothing is reloaded/);
-    writeFileSync(config, right);
-    certify('gateway', 0);
-    configure((content) => Object.assign(content, { limits: { fileBytes: 10 } }));
-    host.child.kill('SIGHUP');
-    await host.says(/reloaded\n.*worker \d+ is ready/s);
-    await host.says(/the certificate of \S+gateway.pem has run out/);
-    expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
-    expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
-      '\nsynod_gateway_certificates_running_out 1\n',
-    );
-    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem has run out/m);
+  const right = readFileSync(config);
+  writeFileSync(config, '{');
+  host.child.kill('SIGHUP');
+  await host.says(/nothing is reloaded/);
+  writeFileSync(config, right);
+  certify('gateway', 0);
+  host.child.kill('SIGHUP');
+  await host.says(/the certificate of \S+gateway.pem has run out/);
+  expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
+    '\nsynod_gateway_certificates_running_out 1\n',
+  );
+  expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem has run out/m);
 
-    const [server] = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout).servers;
-    expect(allProcesses().find(({ pid }) => pid === server.pid)?.parent).toBe(host.child.pid);
-    process.kill(server.pid, 'SIGKILL');
-    await ann('post', 'still here');
-    await until('the bot hears it', () => irc.text.includes('still here'));
-    irc.socket.destroy();
-    // Others may read the log, and the operator is in.
-    expect(host.log).not.toMatch(/join=|no link/);
-  },
-);
+  const [server] = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout).servers;
+  expect(allProcesses().find(({ pid }) => pid === server.pid)?.parent).toBe(host.child.pid);
+  process.kill(server.pid, 'SIGKILL');
+  await ann('post', 'still here');
+  await until('the bot hears it', () => irc.text.includes('still here'));
+
+  configure((content) => Object.assign(content, { limits: { fileBytes: 10 } }));
+  host.child.kill('SIGHUP');
+  await until('the bot is told', () => irc.text.includes('reconnect in a moment'));
+  await host.says(/gateway is ready.*gateway is ready/s);
+  expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
+  irc.socket.destroy();
+  // Others may read the log, and the operator is in.
+  expect(host.log).not.toMatch(/join=|no link/);
+});
 
 test('synod members gives this host a name for the new ones, and each host runs its own part', async () => {
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];

@@ -32,7 +32,7 @@ import { ChatWindow } from './chat-window';
 import { synod } from './cluster';
 import { filesWith } from './files';
 import { IrcClient } from './irc-client';
-import { Conversation, closedLater, irssi } from './programs';
+import { Conversation, closedLater } from './programs';
 
 const ROOT = path.join(__dirname, '../..');
 const STATUS = '.room [role=status]';
@@ -121,14 +121,13 @@ testPage(
 );
 
 testPage(
-  'a phone, a laptop, the window and irssi talk while the leader, the balancer and the worker die',
+  'a phone, a laptop and the window talk while the leader, the balancer and the gateway die',
   async () => {
     const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
     closedLater({ close: () => window.dispose() });
     await window.until(/up to date/);
     const pages = { bob: await enter(await invite('bob'), PHONE), eve: await enter(await invite('eve')) };
     const conversation = new Conversation([
-      closedLater(await irssi(ports.irc, cluster.folder, 'irs')),
       { nick: 'win', say: (text) => window.say(text), shown: () => window.text },
       ...Object.entries(pages).map(([nick, page]) => ({
         nick,
@@ -143,9 +142,9 @@ testPage(
     await conversation.expectComplete(() => cluster.history());
     expect(await shown(pages.bob, '.toast, .outage, .failed')).toBe('');
     const spoken = await pages.bob.locator('[role=log] p').allTextContents();
-    expect([spoken.includes('irs: line-irs-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
+    expect([spoken.includes('win: line-win-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
   },
-  { servers: 3, programs: ['irssi'] },
+  { servers: 3 },
 );
 
 testPage(

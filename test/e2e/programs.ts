@@ -69,6 +69,7 @@ export async function irssi(port: number, folder: string, nick: string): Promise
   const startup = [
     'set cmd_queue_speed 0',
     'set paste_detect_time 0',
+    'set server_reconnect_time 1s',
     `log open -targets #lobby ${log} ALL`,
     'network add synod',
     'channel add -auto #lobby synod',
@@ -88,6 +89,7 @@ export async function weechat(port: number, folder: string, nick: string): Promi
   const home = path.join(folder, nick);
   const commands = [
     '/set logger.file.flush_delay 0',
+    '/set irc.server_default.autoreconnect_delay 1',
     '/set irc.server_default.anti_flood_prio_high 0',
     `/server add synod 127.0.0.1/${port} -notls -nicks=${nick} -autojoin=#lobby`,
     '/connect synod',
