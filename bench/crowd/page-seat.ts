@@ -3,16 +3,11 @@ import { WebSocket } from 'ws';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import type { Greeting } from '../../src/gateway/http/page-link';
-import { type Machine, thisMachine } from '../../src/lib/machine';
+import { thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
 import type { ClientTransport, Frames, OnLink } from '../../src/transport/transport';
 import type { Seat, Visitor } from './people';
 
-/** Thousands of clients share a core with the chat. So they tick as seldom as a hidden page does. */
-const machine: Machine = {
-  ...thisMachine,
-  timers: { ...thisMachine.timers, every: (_, act) => thisMachine.timers.every(1000, act) },
-};
 const AGAIN_MS = 200;
 
 export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer: Signer): Seat {
@@ -24,7 +19,7 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
     if (event.type === 'message' && event.nick !== nick) onText(event.text);
     if (event.type === 'presence' && event.event === 'join' && event.nick === nick && ++joined === rooms.length) onIn();
   };
-  const begin = ({ cluster, balancerKey, limits }: Greeting) => {
+  const begin = ({ cluster, balancerKey, limits, heartbeatMs }: Greeting) => {
     const transport: ClientTransport = {
       keyAt: () => balancerKey,
       connectDealer: (_, onFrames, onLink) => {
@@ -36,8 +31,10 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
         return { send, close: () => socket.terminate() };
       },
     };
-    const where = { endpoints: ['the gateway'], cluster, limits, transport, machine };
-    client = new Client({ ...where, nick, signer, device: 'page', history: 0, onEvent });
+    const where = { endpoints: ['the gateway'], cluster, limits, transport, machine: thisMachine };
+    // The gateway of 0.2.0 has no heartbeat, and expects the pings of the session.
+    const transportHasHeartbeat = heartbeatMs !== undefined;
+    client = new Client({ ...where, transportHasHeartbeat, nick, signer, device: 'page', history: 0, onEvent });
     for (const room of rooms) client.post({ type: 'join', room });
   };
   const dial = () => {
@@ -48,7 +45,8 @@ export function pageSeat(port: number, { nick, rooms, onText }: Visitor, signer:
       if (line.startsWith('{')) {
         if (!client) begin(JSON.parse(line));
         link.onLink('up');
-      } else if (line.includes(' ')) link.onFrames(line.split(' ').map((part) => Buffer.from(part, 'base64')));
+      } else if (line === 'ping') socket.send('pong');
+      else if (line.includes(' ')) link.onFrames(line.split(' ').map((part) => Buffer.from(part, 'base64')));
     });
     socket.on('close', () => {
       if (isDropped) return;

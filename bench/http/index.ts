@@ -1,8 +1,10 @@
 /** A bot that posts through a gateway, on many connections: how many posts, and how soon. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCluster } from '../lib/cluster';
 import { figure } from '../lib/figures';
 import { freePorts } from '../lib/ports';
+import { gatewayCommandOf } from '../lib/real-cluster';
 import { Tally } from '../lib/tally';
 import { cpuMsOf, familyOf } from '../lib/usage';
 import { linesOf } from '../lib/verify';
@@ -38,7 +40,15 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
 async function openGateway(cluster: BenchCluster): Promise<string> {
   const port = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
-  cluster.start('gateway', ['gateway', '--identity', `${cluster.file}.pem`, '--port', '0', '--web-port', String(port)]);
+  cluster.start('gateway', [
+    gatewayCommandOf(cluster.bin),
+    '--identity',
+    `${cluster.file}.pem`,
+    '--port',
+    '0',
+    '--web-port',
+    String(port),
+  ]);
   while (!(await fetch(url, { method: 'HEAD' }).catch(() => false))) await sleep(LOOK_MS);
   return url;
 }

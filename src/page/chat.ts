@@ -283,6 +283,7 @@ export class Chat {
       history: HISTORY_LINES,
       limits,
       transport,
+      transportHasHeartbeat: true,
       machine,
       outbox,
       onEvent,

@@ -1,14 +1,15 @@
-/** The page's connection to its gateway (gateway/http/page-link.ts), as the transport and the machine of a client. It connects again by itself. */
+/** The page's connection to its gateway (gateway/http/page-link.ts), as the transport of a client. It connects again by itself. */
 
 import { randomBytes } from '#crypto';
 import type { Greeting } from '../gateway/http/page-link';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnLink } from '../transport/transport';
+import { Heartbeat } from './heartbeat';
 
-/** The gateway sends something every second or two. After this silence the network has changed, or the machine has slept. */
-const SILENCE_MS = 5000;
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
+/** After these events the machine may have slept, or be in another network. */
+const RETURNS = ['focus', 'visibilitychange'];
 
 /** What happens to the connection. */
 export interface SocketNews {
@@ -19,19 +20,11 @@ export interface SocketNews {
 }
 
 export class GatewaySocket implements ClientTransport {
-  /** Its timers also run whenever the gateway sends a sign of life, as browsers slow down those of hidden pages. */
   readonly machine: Machine = {
     clock: systemClock,
     pid: 0,
     randomBytes,
-    timers: {
-      after: systemTimers.after,
-      soon: (act) => queueMicrotask(act),
-      every: (ms, act) => {
-        this.onBeat = act;
-        return systemTimers.every(ms, act);
-      },
-    },
+    timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
   };
   /** What all links have after the address of the page. The gateway tells it to those who are in. */
   wayIn = '#';
@@ -39,16 +32,19 @@ export class GatewaySocket implements ClientTransport {
   private greeting: Greeting | undefined;
   private hasOpened = false;
   private pauseMs = FIRST_PAUSE_MS;
-  /** It grows while connections fall silent: on a slow network a long message takes a while. */
-  private silenceMs = SILENCE_MS;
-  private stopTimer = () => {};
-  private onBeat = () => {};
+  private readonly heartbeat = new Heartbeat(
+    systemTimers,
+    () => this.socket?.send('ping'),
+    () => this.onTimeout(),
+  );
+  private cancelReconnect = () => {};
   private onMessage: (frames: Frames) => unknown = () => {};
   private onLink: OnLink = () => {};
 
   constructor(private readonly news?: SocketNews) {
     this.connect();
     addEventListener('online', this.connect);
+    for (const type of RETURNS) addEventListener(type, this.onActivity);
   }
 
   keyAt(): string {
@@ -61,13 +57,17 @@ export class GatewaySocket implements ClientTransport {
     this.onLink = onLink;
     queueMicrotask(() => onLink(this.greeting ? 'up' : 'down'));
     return {
-      send: (frames) => this.greeting && this.socket?.send(frames.map(toBase64).join(' ')),
+      send: (frames) => {
+        if (this.greeting) this.socket?.send(frames.map(toBase64).join(' '));
+        this.onActivity();
+      },
       close: () => this.close(),
     };
   }
 
   close(): void {
     removeEventListener('online', this.connect);
+    for (const type of RETURNS) removeEventListener(type, this.onActivity);
     this.onLink = () => {};
     this.disconnect();
   }
@@ -85,15 +85,18 @@ export class GatewaySocket implements ClientTransport {
     socket.onclose = () => {
       if (!this.hasOpened) this.news?.onFailed();
       this.disconnect();
-      this.after(this.pauseMs * (0.5 + Math.random()), this.connect);
+      this.cancelReconnect = systemTimers.after(this.pauseMs * (0.5 + Math.random()), this.connect);
       this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
     };
-    this.expectSign();
+    this.heartbeat.expectAnswer();
   };
+
+  private readonly onActivity = () => this.greeting && this.heartbeat.onActivity();
 
   private disconnect(): void {
     const { socket, greeting } = this;
-    this.stopTimer();
+    this.heartbeat.stop();
+    this.cancelReconnect();
     if (socket) socket.onopen = socket.onmessage = socket.onclose = null;
     socket?.close();
     this.greeting = undefined;
@@ -101,8 +104,9 @@ export class GatewaySocket implements ClientTransport {
   }
 
   private onLine(line: string): void {
-    this.expectSign();
-    if (line === '') return this.onBeat();
+    this.heartbeat.onReceived(this.greeting?.heartbeatMs ?? 0);
+    if (line === 'ping') return this.socket?.send('pong');
+    if (line === 'pong') return;
     if (line.startsWith('#')) {
       this.wayIn = line;
       return;
@@ -117,17 +121,9 @@ export class GatewaySocket implements ClientTransport {
     this.news?.onGreeting(greeting);
   }
 
-  private expectSign(): void {
-    this.after(this.silenceMs, () => {
-      if (!this.hasOpened) this.news?.onFailed();
-      this.silenceMs = Math.min(this.silenceMs + SILENCE_MS, 4 * SILENCE_MS);
-      this.connect();
-    });
-  }
-
-  private after(ms: number, act: () => void): void {
-    this.stopTimer();
-    this.stopTimer = systemTimers.after(ms, act);
+  private onTimeout(): void {
+    if (!this.hasOpened) this.news?.onFailed();
+    this.connect();
   }
 }
 

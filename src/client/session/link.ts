@@ -59,7 +59,7 @@ export class Link {
     random: Random,
     private readonly out: EffectQueue,
     /** Whether the connection itself notices a silent balancer. Then there are no pings. */
-    private readonly isOnSharedLink = false,
+    private readonly transportHasHeartbeat = false,
   ) {
     this.name = cluster;
     this.helloAgain = new Retry(limits.silenceMs, limits.resendMostMs, random);
@@ -101,7 +101,7 @@ export class Link {
 
   /** The balancer may have gone while this process was suspended, so it counts as silent since then. */
   private onAwake(nowMs: number): void {
-    if (!this.isOnSharedLink && nowMs - this.awakeMs > STOPPED_MS) this.unansweredMs ??= this.awakeMs;
+    if (!this.transportHasHeartbeat && nowMs - this.awakeMs > STOPPED_MS) this.unansweredMs ??= this.awakeMs;
     this.awakeMs = nowMs;
   }
 
@@ -238,7 +238,7 @@ export class Link {
 
   /** How long `tick` has nothing to do while the client is attached, milliseconds. */
   restMs(nowMs: number): number {
-    if (this.isOnSharedLink) return Number.POSITIVE_INFINITY;
+    if (this.transportHasHeartbeat) return Number.POSITIVE_INFINITY;
     const dueMs = Math.min(this.pingedMs + this.limits.pingMs, this.heardMs + this.limits.silenceMs);
     return Math.min(Math.ceil(dueMs - nowMs), STOPPED_MS / 2);
   }
@@ -250,7 +250,7 @@ export class Link {
       if (this.helloAgain.due(nowMs)) this.onNoAnswer(nowMs);
       return false;
     }
-    if (this.isOnSharedLink) return false;
+    if (this.transportHasHeartbeat) return false;
     if (nowMs - this.heardMs >= this.limits.silenceMs) {
       this.detach('connecting');
       this.emitNoAnswer();

@@ -51,6 +51,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly nickAdvice?: string;
   readonly random: Random;
   readonly limits: ClientLimits;
+  /** Whether the transport itself notices a dead connection, as a shared link does. Then the session sends no pings. */
+  readonly transportHasHeartbeat?: boolean;
   /** If given, the session saves what the next process needs to resume it. Otherwise posts without an outcome are lost. */
   readonly outbox?: Pick<Outbox, 'saved'>;
   /** It opens no session, and only gets files by their ids. */
@@ -115,7 +117,14 @@ export class ClientSession {
     this.spareNicks = [...spareNicks];
     this.after = options.after ?? Number.POSITIVE_INFINITY;
     this.identity = new Identity(nick, options, resumed);
-    this.link = new Link(cluster, endpoint, limits, random, out, options.isOnSharedLink);
+    this.link = new Link(
+      cluster,
+      endpoint,
+      limits,
+      random,
+      out,
+      options.isOnSharedLink || options.transportHasHeartbeat,
+    );
     this.openAgain = new Retry(limits.resendMs, limits.resendMostMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;

@@ -21,6 +21,8 @@ export interface Greeting {
   readonly cluster: string;
   readonly balancerKey: string;
   readonly limits: ClientLimits;
+  /** The gateway sends `ping` when it has received nothing for so many milliseconds. */
+  readonly heartbeatMs: number;
 }
 
 /** What the connections of all pages share. */
@@ -32,8 +34,9 @@ export interface PageGateway extends ClusterLink {
 
 /** A page is closed if it has no session, says nothing or reads nothing for this long. It comes back by itself. */
 const PATIENCE_MS = 60_000;
-/** A page pings every second. After so many without a line it is gone. */
-const SILENT_TICKS = 10;
+/** A page that has been silent for so many ticks, of a second each, is pinged. After so many more it counts as gone. */
+const HEARTBEAT_TICKS = 15;
+const PONG_TICKS = 20;
 const HELLOS_PER_SECOND = 1;
 const HELLOS_AT_ONCE = 8;
 /** What a bundle adds to a payload (wire/bundles.ts), and some more. */
@@ -80,11 +83,16 @@ export class PageLink implements Handler {
       gateway,
       (frames) => this.toPage(frames),
       (state) => {
-        const greeting: Greeting = { cluster, balancerKey: balancerKeyOf(gateway), limits };
+        const greeting: Greeting = {
+          cluster,
+          balancerKey: balancerKeyOf(gateway),
+          limits,
+          heartbeatMs: 1000 * HEARTBEAT_TICKS,
+        };
         this.isLinked = state === 'up';
         this.hasAsked = false;
         if (state === 'up') output.send(JSON.stringify(greeting));
-        else if (endpoints.length > 1) this.attachment = undefined;
+        else if (endpoints.length > 1) this.onBalancerLost();
         else if (this.attachment !== undefined) this.onClose();
       },
     );
@@ -97,7 +105,19 @@ export class PageLink implements Handler {
   onLine(line: string): void {
     this.output.onLineDone();
     this.silentTicks = 0;
-    this.take(line);
+    if (this.isIn && !this.output.isFull) this.heardMs = this.gateway.machine.clock.monotonicMs();
+    if (line === 'ping') this.sendUnlessFull('pong');
+    else if (line !== 'pong') this.take(line);
+  }
+
+  /** The page stays connected, shows that it is reconnecting, and is greeted again when the gateway has another balancer. */
+  private onBalancerLost(): void {
+    this.attachment = undefined;
+    this.output.send(UNKNOWN);
+  }
+
+  private sendUnlessFull(line: string): void {
+    if (!this.output.isFull) this.output.send(line);
   }
 
   private take(line: string): void {
@@ -111,7 +131,6 @@ export class PageLink implements Handler {
       payload.length > this.gateway.frameBytes
     )
       return this.onClose();
-    if (this.isIn && !this.output.isFull) this.heardMs = this.gateway.machine.clock.monotonicMs();
     // What has no attachment is limited for the whole link.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
     if (frame.type === 'hello' && this.hasAsked) return;
@@ -122,9 +141,9 @@ export class PageLink implements Handler {
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
-  /** The gateway's link has one heartbeat for all. So the gateway answers for the balancer. */
+  /** Only a page of 0.2.0 that is still open pings the balancer. The gateway's link has one heartbeat for all, so it answers itself. */
   private onPing(attachment: number): void {
-    if (this.isLinked && !this.output.isFull) this.output.send(attachment === (this.attachment ?? 0) ? PONG : UNKNOWN);
+    if (this.isLinked) this.sendUnlessFull(attachment === (this.attachment ?? 0) ? PONG : UNKNOWN);
   }
 
   /** The request as the server gets it; undefined: not at all. */
@@ -170,16 +189,16 @@ export class PageLink implements Handler {
       this.gateway.throttle.onOutcome(this.key, this.address, this.isIn);
   }
 
-  /** The empty line wakes a page that has not pinged: browsers slow down the timers of hidden ones. */
+  /** The gateway starts the heartbeat, because browsers slow down the timers of hidden pages. */
   tick(): void {
     const { held } = this;
     this.held = undefined;
     if (held) this.take(held);
     this.silentTicks += 1;
     this.hasAsked = false;
-    const isSilent = this.isIn && this.silentTicks > SILENT_TICKS;
+    const isSilent = this.isIn && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
     if (isSilent || this.gateway.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
-    else if (this.silentTicks > 1) this.output.send('');
+    else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
   }
 
   /** The web app reconnects, and resumes its session by itself. */

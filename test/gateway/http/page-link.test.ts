@@ -150,6 +150,20 @@ test('the gateway answers pings itself, while it has a balancer', () => {
   expect([answerTo(7), answerTo(6), requests()]).toEqual([['pong'], ['unknown'], []]);
 });
 
+test('a silent page is pinged after 15 s, and closed if it does not answer within 20 s', () => {
+  const { link } = attached();
+  link.isIn = true;
+  const linesIn = (seconds: number) => {
+    for (let tick = 0; tick < seconds; tick += 1) link.tick();
+    return link.output.take().lines;
+  };
+  expect([linesIn(14), linesIn(1)]).toEqual([[], ['ping']]);
+  for (const line of ['pong', 'ping']) link.onLine(line);
+  expect([linesIn(0), linesIn(35), link.isGone]).toEqual([['pong'], ['ping'], false]);
+  link.tick();
+  expect(link.isGone).toBe(true);
+});
+
 test('tries that succeed do not count against an address', () => {
   const throttle = new LoginThrottle();
   const mayAll = Array.from({ length: 201 }, (_, number) => {
