@@ -226,6 +226,8 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   ws: ['gateway/websockets.ts'],
   hono: ['gateway/http/'],
   '@hono/node-server': ['gateway/http/'],
+  '@hono/node-server/utils/response': ['gateway/http/'],
+  '@fastify/busboy': ['gateway/http/'],
   commander: ['cli/', 'main.ts'],
 };
 

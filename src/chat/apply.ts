@@ -497,11 +497,17 @@ function applyCommand(
   const run = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyLines(application, session, { ...one, type: 'lines', texts: Texts.of([one.text]) })[0]?.refusal;
-    if (person.role === 'hook' && one.type !== 'close') return ONLY_POSTS;
+    if (person.role === 'hook' && !isForWebhooks(state, one)) return ONLY_POSTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };
   if (command.type === 'once') return applyOnce(request, command, run);
   return command.type === 'advance' ? applyAdvance(request, command, run) : run(command);
+}
+
+/** Besides posting text, a webhook may end its session, and post files in its room. */
+function isForWebhooks(state: ChatState, command: PlainCommand): boolean {
+  if (command.type === 'upload' || command.type === 'share') return !state.isLegacy && !isConversation(command.room);
+  return command.type === 'close' || (command.type === 'cancel-upload' && !state.isLegacy);
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {

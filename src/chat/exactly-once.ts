@@ -20,7 +20,7 @@ const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
 /**
  * Carries out `command`, unless the person has used `key` before: then the outcome is that of the first time. `request` stands for what
  * was asked, and has to be the same. The key is remembered for `keepMs`, unless the command is refused. `alias` is another key
- * that counts as well if it was used, but is not remembered.
+ * that counts as well if it was used, but is not remembered. Only gateways of 0.2.0 send one.
  */
 export function describeOnce<Inner>(command: Schema<Inner>) {
   const fields = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countFrom(1, MAX_KEEP_MS), command };

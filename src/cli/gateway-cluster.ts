@@ -11,8 +11,6 @@ import { ConfigError } from '../config/problems';
 import { keyOfPassword } from '../gateway/accounts';
 import { PERSONAL_GATEWAY, sharedGateway } from '../gateway/authenticator';
 import { type ClusterLink, connectOver, GatewaySession } from '../gateway/cluster-link';
-import { ApiService } from '../gateway/http/api/service';
-import type { FileGateway } from '../gateway/http/files';
 import { pageService } from '../gateway/http/page-link';
 import { ircMessage } from '../gateway/irc/push-message';
 import { ircService } from '../gateway/irc/service';
@@ -33,7 +31,7 @@ import { textOf } from '../keys/text-file';
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
-import { keyOfSeed, newKey, signerOfKey } from '../lib/secret-keys';
+import { keyOfSeed, signerOfKey } from '../lib/secret-keys';
 import { createZeroMqTransport } from '../transport/zeromq';
 import { configOf, namesTo, tell } from './context';
 import type { GatewayFlags } from './gateway';
@@ -68,14 +66,18 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     log,
   });
   const page = pageService(link, limits.clientIntake.frameBytes);
-  const http = new ApiService(link, log);
+  const http =
+    flags.webPort === undefined
+      ? undefined
+      : new (await import('../gateway/http/service')).HttpService(link, { url, sessionOf: irc.sessionOf }, log);
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
-    protocols: { irc: irc.open, page, http: http.open.bind(http) },
-    filePort: flags.webPort === undefined ? undefined : await serveFiles(link, url, irc.sessionOf, http),
+    protocols: { irc: irc.open, page },
+    /** Handles the requests of the web port; undefined: there is none. */
+    onRequest: http?.handle,
     hasBalancer: () => link.sharedLink.isUp,
-    close: () => Promise.all([http.close(), pushes?.close()]),
+    close: () => Promise.all([http?.close(), pushes?.close()]),
   };
 }
 
@@ -87,40 +89,6 @@ function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags)
     ...target,
     wayIn: wayIn.replace(DEFAULT_URL, `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`),
   };
-}
-
-/** The client for files connects with the first request. @returns the port */
-async function serveFiles(
-  link: ClusterLink,
-  url: string,
-  sessionOf: FileGateway['sessionOf'],
-  api: ApiService,
-): Promise<number> {
-  let client: Client | undefined;
-  const signer = signerOfKey(newKey());
-  const transfers = () => {
-    client ??= new Client({
-      ...link,
-      signer,
-      nick: '',
-      device: '',
-      history: 0,
-      withoutSession: true,
-      onEvent: () => {},
-    });
-    return client.transfers;
-  };
-  const log = logOf('gateway');
-  const [server, { fileRoutes }, { uploadRoute }] = await Promise.all([
-    import('../gateway/http/file-server'),
-    import('../gateway/http/files'),
-    import('../gateway/http/api/upload'),
-  ]);
-  const routes = fileRoutes({ transfers, sessionOf, url, timers: thisMachine.timers }).route(
-    '/',
-    uploadRoute(api, url),
-  );
-  return (await server.serveFiles(routes, (text) => log.warn(text))).port;
 }
 
 /**

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLocalRequest, isLoopback } from '../gateway/addresses';
 import { Connections } from '../gateway/connections';
+import type { HttpHandler } from '../gateway/http/server';
 import { ircOverWebSocket, listenForIrc } from '../gateway/irc/sockets';
 import type { Listener, OnClient, Place } from '../gateway/listen';
 import { GatewayTls } from '../gateway/tls';
@@ -62,9 +63,9 @@ export async function gateway(flags: GatewayFlags): Promise<number> {
   const target = targetOf(flags);
   const start = async () => {
     const watch = await monitor('gateway', flags, log);
-    const { url, protocols, hasBalancer, filePort, close } = await connectGateway(target, flags, log);
+    const { url, protocols, hasBalancer, onRequest, close } = await connectGateway(target, flags, log);
     const connections = new Connections(protocols, thisMachine.timers);
-    const listeners = await listen(flags, tls, (socket) => connections.accept(socket), { url, filePort }, log);
+    const listeners = await listen(flags, tls, (socket) => connections.accept(socket), { url, onRequest }, log);
     if (flags.proxy !== undefined) certificates.watchProxy(url);
     if (flags.webPort && !isBelowRun())
       log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
@@ -105,7 +106,7 @@ async function listen(
   { host, port, shared, tlsPort, webPort, passwordFile, proxy }: GatewayFlags,
   tls: GatewayTls | undefined,
   onClient: OnClient,
-  { url, filePort }: { readonly url: string; readonly filePort: number | undefined },
+  { url, onRequest }: { readonly url: string; readonly onRequest: HttpHandler | undefined },
   log: Logger,
 ): Promise<readonly Listener[]> {
   const place = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
@@ -114,7 +115,13 @@ async function listen(
   const hasProxy = !isLocalRequest({ host: new URL(url).host });
   const overWebSocket = ircOverWebSocket(shared === true || passwordFile !== undefined, hasProxy);
   const forWeb = async (where: Place) =>
-    (await import('../gateway/http/server')).listenForWeb(where, onClient, warn, overWebSocket, () => filePort);
+    (await import('../gateway/http/server')).listenForWeb(
+      where,
+      onClient,
+      warn,
+      overWebSocket,
+      onRequest as HttpHandler,
+    );
   const irc = await whenFree(place, log, forIrc);
   const secure = tlsPort !== undefined && (await whenFree({ ...place, host: '::', port: tlsPort, tls }, log, forIrc));
   const web = webPort !== undefined && (await whenFree({ ...place, port: webPort }, log, forWeb));

@@ -60,12 +60,23 @@ export function oneHostFiles(url: string, webPort: number): Readonly<Record<stri
 }
 
 function caddyfileOf({ host, pathname }: URL, webPort: number): string {
-  const toGateway = `reverse_proxy 127.0.0.1:${webPort}`;
-  const below = [`redir ${pathname.slice(0, -1)} ${pathname}`, `handle_path ${pathname}* {`, `\t${toGateway}`, '}'];
+  const toGateway = [
+    `reverse_proxy 127.0.0.1:${webPort} {`,
+    '\t# Holds requests while the gateway restarts. A 502 would lose an alert, and end an EventSource for good.',
+    '\tlb_try_duration 30s',
+    '}',
+  ];
+  const indent = (line: string) => `\t${line}`;
+  const below = [
+    `redir ${pathname.slice(0, -1)} ${pathname}`,
+    `handle_path ${pathname}* {`,
+    ...toGateway.map(indent),
+    '}',
+  ];
   return [
     '# Caddy gets the certificate and renews it. It passes WebSockets on, and tells the gateway where each request comes from.',
     `https://${host} {`,
-    ...(pathname === '/' ? [toGateway] : below).map((line) => `\t${line}`),
+    ...(pathname === '/' ? toGateway : below).map(indent),
     '}\n',
   ].join('\n');
 }

@@ -6,7 +6,7 @@ import type { Cancel, Timers } from '../lib/machine';
 import { Output } from './output';
 
 /** What a connection speaks: IRC, or the protocol of the web app. */
-export type Protocol = 'irc' | 'page' | 'http';
+export type Protocol = 'irc' | 'page';
 
 /** The connection to a client, whatever carries its lines: TCP, TLS or a WebSocket. */
 export interface ClientSocket {
@@ -24,7 +24,6 @@ export interface ClientSocket {
   setAdmitted(isAdmitted: boolean): void;
   /** Closes after everything is sent. */
   close(): void;
-  onDone?(): void;
 }
 
 /** What a client's socket reports. */
@@ -105,7 +104,6 @@ export class Connections {
     if (this.isClosing || this.size >= MAX_CONNECTIONS) {
       if (socket.farewell) socket.send([socket.farewell(this.isClosing ? RESTARTING : 'this gateway is full')]);
       socket.close();
-      socket.onDone?.();
       return IGNORED;
     }
     const entry = this.add(socket);
@@ -186,7 +184,6 @@ export class Connections {
     if (!this.entries.delete(entry)) return;
     entry.slot.delete(entry);
     if (!entry.isClosed) entry.socket.close();
-    entry.socket.onDone?.();
   }
 
   private schedule(entry: Entry): void {

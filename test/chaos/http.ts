@@ -88,7 +88,7 @@ export class HttpClient {
         if (line.startsWith('id: ')) id = line.slice('id: '.length);
         if (line.startsWith('data: ')) data = line.slice('data: '.length);
         if (line !== '') continue;
-        if (data !== '') yield JSON.parse(data);
+        if (data !== '' && JSON.parse(data).type !== 'ready') yield JSON.parse(data);
         [lastId, data, count] = [id, '', count + 1];
         if (count === EVENTS_IN_A_ROW) break;
       }

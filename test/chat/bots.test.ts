@@ -1,6 +1,7 @@
 /** Bots and hooks: who may make them, what they may do and read, and what ends them. */
 
 import type { Command } from '../../src/chat/commands';
+import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { AUDIT_ROOM } from '../../src/chat/names';
 import { MAX_TOLD_BOTS } from '../../src/chat/owners';
 import type { Person } from '../../src/chat/people';
@@ -229,6 +230,32 @@ describe('a hook', () => {
       wrapped,
     );
     expect(verdicts(others)).toEqual(new Array(4).fill('not-allowed'));
+  });
+
+  test('posts files into its room, but to no person, and not by the rules of 0.2.0', () => {
+    const secret = 'a'.repeat(32);
+    const upload = (room: string): Command => ({ type: 'upload', secret, room, bytes: 1, previewBytes: 0 });
+    const share = (room: string): Command => ({
+      type: 'share',
+      room,
+      file: secret,
+      name: 'a',
+      text: 'x',
+      isLink: true,
+    });
+    const commands = [
+      upload('@bob'),
+      share('@bob'),
+      upload('any'),
+      share('any'),
+      { type: 'cancel-upload', file: secret } as const,
+    ];
+    expect(verdicts(scene().does(HOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
+    const legacy = new World({}, BUDGETS_VERSION - 1);
+    legacy.open(BOB, 'bob');
+    legacy.does(BOB, { type: 'join', room: 'lobby' }, add('hook', 'alerts'));
+    legacy.open(HOOK, '', { code: code('alerts') });
+    expect(verdicts(legacy.does(HOOK, ...commands))).toEqual(Array(5).fill('not-allowed'));
   });
 
   test('does not wait in a slow room, as a bot does', () => {

@@ -131,7 +131,8 @@ describe('with --url', () => {
     expect(readdirSync(out).sort().join(' ')).toBe(
       '.env Caddyfile cluster.json compose.yaml keys server-1 synod.service',
     );
-    expect(textOf(out, 'Caddyfile')).toContain(`\n${URL} {\n\treverse_proxy 127.0.0.1:6680\n}`);
+    expect(textOf(out, 'Caddyfile')).toContain(`\n${URL} {\n\treverse_proxy 127.0.0.1:6680 {\n`);
+    expect(textOf(out, 'Caddyfile')).toContain('\n\t\tlb_try_duration 30s\n\t}\n}');
     expect(textOf(out, 'synod.service')).toMatch(/^ExecStart=.* run .*^Type=notify$/ms);
     const config = loadConfig(path.join(out, 'cluster.json'));
     expect(config).toMatchObject({ url: URL, firstNick: 'ann', access: { mode: 'closed', firstOperator: undefined } });

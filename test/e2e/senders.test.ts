@@ -1,11 +1,12 @@
 /** Real programs of other people at the gateway for HTTP, and the examples that are written for them. All share one cluster. */
 import { type ChildProcess, type ExecFileOptions, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
+import { findProgram } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
 import { until } from '../transport/until';
 import { Cluster } from './cluster';
@@ -28,7 +29,7 @@ beforeAll(async () => {
 });
 afterEach(closeAll);
 afterAll(async () => {
-  // Its worker would wait some seconds for servers that are gone.
+  // It would wait some seconds for servers that are gone.
   await cluster.signal('gateway', 'SIGTERM');
   await cluster.stop();
 });
@@ -62,7 +63,7 @@ testWith(['git', 'curl'], 'the hook for Git tells what was pushed', async () => 
 
 testWith(
   ['python3'],
-  'the bot in Python answers each person once: after its death, twice running, and with a new worker',
+  'the bot in Python answers each person once: after its death, twice running, and with a new gateway',
   async () => {
     const env = { ...process.env, SYNOD_TOKEN: await alice.add('bot', 'pinger') };
     const startBot = async () => {
@@ -89,7 +90,7 @@ testWith(
     await ping('to both');
     await untilAnswered(3);
 
-    await cluster.restartGateway('SIGKILL', () => ping('while the gateway has no worker'));
+    await cluster.restartGateway('SIGKILL', () => ping('while there is no gateway'));
     await untilAnswered(4);
     await ping('last');
     await untilAnswered(5);
@@ -151,6 +152,25 @@ testWith(
       summaries.map((summary) => expect.stringContaining(`firing: ${summary}`)),
     );
     expect(await textsOf('backup')).toEqual(['Backup failed\n2 <warnings> & 1 error']);
+  },
+);
+
+testWith(
+  ['schemathesis', 'curl'],
+  'httpx-sse reads the events, among them a file that curl posts to a webhook',
+  async () => {
+    // The Python beside schemathesis has all of requirements.txt.
+    const python = path.join(realpathSync(findProgram('schemathesis') as string), '../python3');
+    const hook = url + (await addHook('builds'));
+    const reader = start(python, [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
+    const printed = (count: number) => until('an event', () => reader.output().split('\n').length > count);
+    await printed(1);
+    await run('curl', ['-sf', '-F', 'payload_json={"content":"failed"}', '-F', `files[0]=@${__filename}`, hook]);
+    await printed(2);
+    expect(JSON.parse(`[${reader.output().trim().replaceAll('\n', ',')}]`)).toMatchObject([
+      ['ready', expect.stringMatching(/^\d+$/), { type: 'ready' }],
+      ['message', expect.stringMatching(/^\d+$/), { text: 'failed', file: { name: 'senders.test.ts' } }],
+    ]);
   },
 );
 

@@ -123,7 +123,6 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
   expect((await fetch(link.replace(/[0-9a-f]{32}/, '0'.repeat(32)))).status).toBe(404);
 
   const [, address = ''] = /soju.im\/FILEHOST=(\S+)/.exec(await bob.until(/FILEHOST/)) ?? [];
-  await cluster.restartGateway('SIGKILL');
   const post = (to: string, body: Uint8Array<ArrayBuffer>) =>
     fetch(to, { method: 'POST', body, headers: { 'content-disposition': 'attachment; filename="cat.gif"' } });
   const picture = Buffer.concat([Buffer.from('GIF89a'), content]);

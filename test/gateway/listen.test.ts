@@ -42,7 +42,7 @@ test('pages of other web sites are only let in where people have to log in', asy
     () => SILENT,
     () => {},
     ircOverWebSocket(false),
-    () => undefined,
+    () => new Response(),
   );
   const { port } = listener;
   for (const origin of [undefined, 'http://localhost:8080', 'https://127.0.0.1', 'http://[::1]:3000']) {
@@ -65,7 +65,7 @@ test('pages of other web sites are only let in where people have to log in', asy
     () => SILENT,
     warn,
     ircOverWebSocket(true),
-    () => undefined,
+    () => new Response(),
   );
   expect(await visit(listener.port, 'https://example.org')).toBe('let in');
 });
@@ -101,7 +101,7 @@ test('a port for WebSockets that is in use is an error like any other', async ()
       () => SILENT,
       warn,
       ircOverWebSocket(false),
-      () => undefined,
+      () => new Response(),
     ),
   ).rejects.toMatchObject({ code: 'EADDRINUSE' });
 });

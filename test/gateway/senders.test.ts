@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import fc from 'fast-check';
-import { listenForWeb } from '../../src/gateway/http/server';
+import { type HttpHandler, listenForWeb } from '../../src/gateway/http/server';
 import { ircOverWebSocket, listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener, OnClient } from '../../src/gateway/listen';
 import { readProxyHeader } from '../../src/gateway/proxy-header';
@@ -98,12 +98,16 @@ describe('with real sockets', () => {
     onDeaf: () => {},
     onClose: () => {},
   });
+  const onRequest: HttpHandler = ({ method }, { address }) => {
+    seen.push(`${address} ${method}`);
+    return new Response('');
+  };
   const open = async (kind: 'irc' | 'web', proxies: readonly string[]) => {
     [seen, warned] = [[], []];
     const [place, warn] = [{ host: '127.0.0.1', port: 0, proxies }, (text: string) => void warned.push(text)];
     listener = await (kind === 'irc'
       ? listenForIrc(place, onClient, warn)
-      : listenForWeb(place, onClient, warn, ircOverWebSocket(true), () => undefined));
+      : listenForWeb(place, onClient, warn, ircOverWebSocket(true), onRequest));
   };
   const send = (...parts: readonly (string | Buffer)[]) =>
     connect(listener.port, '127.0.0.1')
@@ -117,10 +121,10 @@ describe('with real sockets', () => {
     ['irc', V1, 'NICK a\r\n', '198.51.100.7 NICK a'],
     ['irc', V2, 'NICK a\r\n', '198.51.100.7 NICK a'],
     ['irc', '', 'PASS a\r\n', '127.0.0.1 PASS a'],
-    ['web', V1, post(), '198.51.100.7 {"id":'],
+    ['web', V1, post(), '198.51.100.7 POST'],
     // The client has written this header itself.
-    ['web', V2, post('X-Forwarded-For: 192.0.2.9\r\n'), '198.51.100.7 {"id":'],
-    ['web', '', post('X-Forwarded-For: 192.0.2.9\r\n'), '192.0.2.9 {"id":'],
+    ['web', V2, post('X-Forwarded-For: 192.0.2.9\r\n'), '198.51.100.7 POST'],
+    ['web', '', post('X-Forwarded-For: 192.0.2.9\r\n'), '192.0.2.9 POST'],
   ] as const)('the %s port believes its proxy: %#', async (kind, header, rest, wanted) => {
     await open(kind, ['127.0.0.1']);
     send(header, rest);

@@ -10,8 +10,8 @@ import { Client } from '../../src/client/session/client';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { sharedGateway } from '../../src/gateway/authenticator';
 import { Connections } from '../../src/gateway/connections';
-import { ApiService } from '../../src/gateway/http/api/service';
 import { pageService } from '../../src/gateway/http/page-link';
+import { HttpService } from '../../src/gateway/http/service';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
 import { ircOverWebSocket } from '../../src/gateway/irc/sockets';
 import { GatewayLink } from '../../src/gateway/link';
@@ -44,7 +44,7 @@ export class TestGateway {
   private readonly transport = createTestTransport();
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
-  api!: ApiService;
+  http!: HttpService;
   /** Takes effect at the next `restart`. */
   password = '';
   /** Whether whoever does not log in is a guest. This cluster takes none. */
@@ -70,6 +70,11 @@ export class TestGateway {
   setCut(isCut: boolean): void {
     this.isCut = isCut;
     this.tellLink(isCut ? 'down' : 'up');
+  }
+
+  /** The same, but the gateway does not notice it, and goes on submitting commands. */
+  cutSilently(): void {
+    this.isCut = true;
   }
 
   /** Sets the clock of the gateway forward. */
@@ -205,11 +210,11 @@ export class TestGateway {
       machine,
       log: cluster.log,
     };
-    this.api = new ApiService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => 'http://gateway/#' }, cluster.log);
+    const files = { url: 'http://gateway/', sessionOf: () => undefined };
+    this.http = new HttpService({ ...where, sharedLink: fixed.sharedLink, wayIn: () => files.url }, files, cluster.log);
     const protocols = {
       irc: ircService(options).open,
       page: pageService(fixed, 0),
-      http: this.api.open.bind(this.api),
     };
     this.connections = new Connections(protocols, machine.timers);
     this.kill = () => {

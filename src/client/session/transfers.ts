@@ -13,6 +13,8 @@ import type { Answer, QuietQuestion } from './questions';
 export interface FileToSend {
   /** A room, or people: `@bob`. '': the file gets no line yet, and waits an hour for the command `share`. */
   readonly room: string;
+  /** The file is checked against `room`, but gets no message yet, as with ''. */
+  readonly isUnposted?: true;
   readonly name: string;
   readonly bytes: number;
   /** Is called once for each part, in order. What it throws ends the upload. */
@@ -137,7 +139,8 @@ export class Transfers {
       await unlessCancelled(this.sendPieces(upload, id));
       upload.isPosted = true;
       if (upload.isCancelled) await cancelled;
-      if (room !== '') ack = await this.post({ type: 'share', room, file: id, name, text, target, width, height });
+      if (room !== '' && !file.isUnposted)
+        ack = await this.post({ type: 'share', room, file: id, name, text, target, width, height });
       this.end(upload, ack);
     } catch (error) {
       this.post({ type: 'cancel-upload', file: id }).catch(() => {});

@@ -1,23 +1,29 @@
 /**
- * The links of files, and where IRC clients upload them (soju.im/filehost). Nothing that somebody has sent runs as the page: its type
- * follows from its first bytes, and browsers may not guess another one.
+ * Downloads by link, and uploads of IRC clients (soju.im/filehost). No file can run as the web app: its type follows from its first
+ * bytes, and browsers may not guess another one.
  */
-import type { HttpBindings } from '@hono/node-server';
-import { type Context, Hono } from 'hono';
+import type { ServerResponse } from 'node:http';
+import { Hono } from 'hono';
 import { DOWNLOAD, safeName, urlOfFile } from '../../chat/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
-import { type Content, type FileToSend, TransferError, type Transfers } from '../../client/session/transfers';
-import type { Timers } from '../../lib/machine';
+import { Client } from '../../client/session/client';
+import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
+import { newKey, signerOfKey } from '../../lib/secret-keys';
+import type { ClusterLink } from '../cluster-link';
+import { HttpError, type Problem, respond, statusOf } from './api/answers';
+import { FairBudget, FairQueue } from './fairness';
+import { type PendingRequest, type Requests, STALL_MS, STALLED } from './requests';
+import type { Bindings } from './server';
 
-export interface FileGateway {
-  /** Of a client without a session. */
-  transfers(): Pick<Transfers, 'read' | 'download'>;
-  /** The session of the IRC client that was told this token. */
-  sessionOf(token: string): Pick<ChatSession, 'upload'> | undefined;
-  /** The address of the page. */
+export interface FileOptions {
+  /** The address of the web app. */
   readonly url: string;
-  readonly timers: Timers;
+  /** The session of the IRC client that was given this upload token. */
+  sessionOf(token: string): Pick<ChatSession, 'upload'> | undefined;
 }
+
+/** The size of a file, and a function that reads its parts in order. */
+export type FileContent = Pick<FileToSend, 'bytes' | 'read'>;
 
 const HEADERS = {
   // Without `allow-same-origin`, Chromium plays no sound or video in a tab of its own. No script runs either way.
@@ -27,73 +33,105 @@ const HEADERS = {
   'cache-control': 'no-store',
   'accept-ranges': 'bytes',
 };
-/** The address of an upload has its secret, so IRC clients in a browser may use it. */
+/** The address of an upload contains its secret, so IRC clients on any site may use it. */
 const FOR_ANY_SITE = {
   'access-control-allow-origin': '*',
   'access-control-allow-headers': 'authorization, content-type, content-disposition',
   'access-control-expose-headers': 'location',
 };
-const STATUSES: Readonly<Record<string, 403 | 404 | 413 | 500 | 503 | 507>> = {
-  'no-such-file': 404,
-  'file-too-large': 413,
-  'over-quota': 507,
-  'disk-full': 507,
-  damaged: 500,
-  'too-many-questions': 503,
-  unreachable: 503,
-};
-/** How long a request waits for a server, milliseconds. */
-const PATIENCE_MS = 20_000;
-/** This gateway's server may get a new file a moment later than the one that has confirmed it. Milliseconds. */
+/** This gateway's server may get a new file so much later than the server that has confirmed it. */
 const LAG_MS = 250;
+/** The limit for the chunks of all downloads that their clients have not read yet. */
+const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 
-export function fileRoutes(gateway: FileGateway): Hono {
-  return new Hono()
-    .get('/files/:id{[0-9a-f]{32}}/:name', (context) => send(context, gateway).catch((error) => refuse(context, error)))
+export function fileRoutes(link: ClusterLink, requests: Requests, options: FileOptions) {
+  const downloads = new Downloads(link);
+  const asText = (headers: object) => (why: Problem) =>
+    respond(`${why.message}\n`, 'text/plain; charset=utf-8', statusOf(why.code), headers);
+  return new Hono<{ Bindings: Bindings }>()
+    .get('/files/:id{[0-9a-f]{32}}/:name', ({ req, env }) => {
+      const file = { ...req.param(), isPreview: req.query('preview') !== undefined };
+      return requests.run(env, (request) => downloads.send(request, file), asText({}));
+    })
     .options('/upload/:token', (context) => context.body(null, 204, { ...FOR_ANY_SITE, allow: 'OPTIONS, POST' }))
-    .post('/upload/:token', (context) =>
-      receive(context, gateway).catch((error) => refuse(context, error, FOR_ANY_SITE)),
+    .post('/upload/:token', ({ req, env }) =>
+      requests.run(env, (request) => receive(request, req.param('token'), options), asText(FOR_ANY_SITE)),
     );
 }
 
-function refuse(context: Context, error: unknown, headers = {}): Response {
-  if (!(error instanceof TransferError)) throw error;
-  return context.text(`${error.message}\n`, STATUSES[error.code] ?? 403, headers);
+interface Wanted {
+  readonly id: string;
+  readonly name: string;
+  readonly isPreview: boolean;
 }
 
-async function send(context: Context, gateway: FileGateway): Promise<Response> {
-  const { id = '', name = '' } = context.req.param();
-  const isPreview = context.req.query('preview') !== undefined;
-  const { media, size } = await describe(gateway, id, isPreview);
-  const range = rangeOf(context.req.header('range'), size);
-  if (range === 'outside') return context.body(null, 416, { ...HEADERS, 'content-range': `bytes */${size}` });
-  const [from, to] = range ?? [0, size];
-  const saved = urlOfFile('', { id, name: safeName(name) })
-    .split('/')
-    .at(-1);
-  const headers = {
-    ...HEADERS,
-    'content-type': media,
-    'content-length': String(to - from),
-    'content-disposition': `${media === DOWNLOAD ? 'attachment' : 'inline'}; filename*=UTF-8''${saved}`,
-    ...(range && { 'content-range': `bytes ${from}-${to - 1}/${size}` }),
-  };
-  const parts = gateway.transfers().download(id, from, to, isPreview);
-  const pull = async (stream: ReadableStreamDefaultController<Uint8Array>) => {
-    const { done, value } = await parts.next();
-    if (done) stream.close();
-    else stream.enqueue(value);
-  };
-  return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }), { status: range ? 206 : 200, headers });
-}
+/**
+ * Reads files through one client without a session. Files take turns, and so do the addresses that want one file. Lookups, which anybody
+ * can cause with invented links, together count as one file.
+ */
+class Downloads {
+  /** Connects with the first download. */
+  private client: Client | undefined;
+  private readonly queue: FairQueue;
+  private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
 
-function describe({ transfers, timers }: FileGateway, id: string, isPreview: boolean): Promise<Content> {
-  const ask = () => transfers().read(id, 0, 0, isPreview);
-  const again = () => new Promise<void>((resolve) => timers.after(LAG_MS, resolve)).then(ask);
-  return new Promise((resolve, reject) => {
-    const giveUp = () => reject(new TransferError('unreachable', 'no server answers; try again in a moment'));
-    void ask().catch(again).then(resolve, reject).finally(timers.after(PATIENCE_MS, giveUp));
-  });
+  constructor(private readonly link: ClusterLink) {
+    this.queue = new FairQueue(link.limits.questionsAtOnce);
+  }
+
+  async send(request: PendingRequest, file: Wanted): Promise<Response | undefined> {
+    const { incoming, outgoing } = request.http;
+    request.abortOnHangUp();
+    request.setTimeout();
+    const { media, size } = await this.read(request, file, 0, 0).catch(async () => {
+      await request.wait(new Promise<void>((resolve) => this.link.machine.timers.after(LAG_MS, resolve)));
+      return this.read(request, file, 0, 0);
+    });
+    const range = rangeOf(incoming.headers.range, size);
+    if (range === 'outside')
+      return new Response(null, { status: 416, headers: { ...HEADERS, 'content-range': `bytes */${size}` } });
+    const [from, to] = range ?? [0, size];
+    const saved = urlOfFile('', { id: file.id, name: safeName(file.name) }).replace(/.*\//, '');
+    const status = range ? 206 : 200;
+    const headers = {
+      ...HEADERS,
+      'content-type': media,
+      'content-length': String(to - from),
+      'content-disposition': `${media === DOWNLOAD ? 'attachment' : 'inline'}; filename*=UTF-8''${saved}`,
+      ...(range && { 'content-range': `bytes ${from}-${to - 1}/${size}` }),
+    };
+    if (incoming.method === 'HEAD') return new Response(null, { status, headers });
+    outgoing.writeHead(status, headers).flushHeaders();
+    try {
+      for (let offset = from; offset < to; ) {
+        request.setTimeout(STALL_MS, STALLED);
+        const { bytes } = await this.read(request, file, offset, to - offset);
+        if (bytes.length === 0) break;
+        offset += bytes.length;
+        this.unread.set(file.id, outgoing, bytes.length);
+        await request.wait(new Promise((resolve) => outgoing.write(bytes, resolve)));
+        this.unread.set(file.id, outgoing, 0);
+        if (offset >= to) outgoing.end();
+      }
+    } finally {
+      this.unread.set(file.id, outgoing, 0);
+      // The status is sent, so only a closed connection can tell the client that the file is incomplete.
+      if (!outgoing.writableEnded) incoming.socket.destroy();
+    }
+  }
+
+  /** @param length at most so many bytes; 0 for a lookup @throws HttpError */
+  private read(request: PendingRequest, { id, isPreview }: Wanted, offset: number, length: number): Promise<Content> {
+    const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
+    this.client ??= new Client({ ...this.link, ...anonymous, signer: signerOfKey(newKey()) });
+    const { transfers } = this.client;
+    const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
+      transfers.read(id, offset, length, isPreview).catch((error: TransferError) => {
+        throw new HttpError(error);
+      }),
+    );
+    return request.wait(content).finally(withdraw);
+  }
 }
 
 /** One range of RFC 9110, from an offset up to another. @returns undefined: all of the file is sent */
@@ -105,37 +143,62 @@ export function rangeOf(header: string | undefined, size: number): readonly [num
   return from < to ? [from, to] : 'outside';
 }
 
-/** The file waits an hour for its link to be posted. */
-async function receive(context: Context, { sessionOf, url }: FileGateway): Promise<Response> {
-  const { headers, signal } = context.req.raw;
-  const session = sessionOf(context.req.param('token') ?? '');
-  if (!session) throw new TransferError('ended', 'this address has ended with its IRC connection; connect again');
-  const body = bodyOf(context);
-  if (!body) return context.text(`${NEEDS_LENGTH}\n`, 411, FOR_ANY_SITE);
-  const name = nameIn(headers.get('content-disposition') ?? '');
-  let id = '';
-  const file = { room: '', name, ...body };
-  const onStep = (step: { readonly file: string }) => {
-    id = step.file;
-  };
-  const outcome = await session.upload(file, onStep, signal);
-  if (outcome.type === 'error') throw new TransferError(outcome.code, outcome.message);
-  return context.body(null, 201, { ...FOR_ANY_SITE, location: urlOfFile(url, { id, name }) });
+/** Stores the file of an IRC client, which has an hour to post its link. */
+async function receive(request: PendingRequest, token: string, { sessionOf, url }: FileOptions): Promise<Response> {
+  const session = sessionOf(token);
+  const message = 'this address has ended with its IRC connection; connect again';
+  if (!session) throw new HttpError({ code: 'not-allowed', message });
+  request.http.admit();
+  const name = nameIn(request.http.incoming.headers['content-disposition'] ?? '');
+  const id = await storeFile(request, session, { room: '', name, ...streamedBody(request) });
+  return new Response(null, { status: 201, headers: { ...FOR_ANY_SITE, location: urlOfFile(url, { id, name }) } });
 }
 
-export const NEEDS_LENGTH = 'say how long the file is, with Content-Length';
-
-/** The body of a request as the content of a file; undefined: its length is not known. */
-export function bodyOf(context: Context): Pick<FileToSend, 'bytes' | 'read'> | undefined {
-  const length = context.req.header('content-length') ?? '';
-  if (!/^\d{1,15}$/.test(length)) return undefined;
-  const next = inParts(context.req.raw.body);
-  const read = (offset: number, bytes: number) => {
-    // The servers have room for the file, so its sender may begin.
-    if (offset === 0) (context.env as HttpBindings).outgoing.writeContinue();
-    return next(bytes);
+/**
+ * Sends a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
+ * @returns its id, for the command `share` or `cancel-upload` @throws HttpError
+ */
+export async function storeFile(request: PendingRequest, session: Pick<ChatSession, 'upload'>, file: FileToSend) {
+  const cancel = new AbortController();
+  let id = '';
+  const onStep = (step: { readonly file: string }) => {
+    id = step.file;
+    request.setTimeout(STALL_MS, STALLED);
   };
-  return { bytes: Number(length), read };
+  const uploaded = session.upload({ ...file, isUnposted: true }, onStep, cancel.signal);
+  const outcome = await request.wait(uploaded).finally(() => cancel.abort());
+  request.setTimeout();
+  if (outcome.type === 'error') throw new HttpError(outcome);
+  return id;
+}
+
+export function inMemory(content: Buffer): FileContent {
+  return { bytes: content.length, read: async (offset, length) => content.subarray(offset, offset + length) };
+}
+
+/** The body of a request, which is read only as fast as its parts are asked for. @throws HttpError 411 */
+export function streamedBody(request: PendingRequest): FileContent {
+  const { incoming, outgoing } = request.http;
+  const declared = incoming.headers['content-length'] ?? '';
+  if (!/^\d{1,15}$/.test(declared))
+    throw new HttpError({ code: 'length-needed', message: 'say how long the file is, with Content-Length' });
+  request.abortOnHangUp();
+  const source: AsyncIterator<Buffer> = incoming.iterator({ destroyOnReturn: false });
+  let rest: Buffer = Buffer.alloc(0);
+  const read = async (offset: number, length: number) => {
+    // The first read means that the servers have room for the file.
+    if (offset === 0 && incoming.headers.expect !== undefined) outgoing.writeContinue();
+    const part = Buffer.alloc(length);
+    for (let size = 0; size < length; ) {
+      if (rest.length === 0) rest = (await source.next().catch(() => undefined))?.value;
+      if (!rest) throw new HttpError({ code: 'bad-request', message: 'the body has ended early' });
+      const copied = rest.copy(part, size);
+      size += copied;
+      rest = rest.subarray(copied);
+    }
+    return part;
+  };
+  return { bytes: Number(declared), read };
 }
 
 /** The name in a Content-Disposition (RFC 6266). Some clients write UTF-8 into it as it is. */
@@ -144,22 +207,4 @@ export function nameIn(disposition: string): string {
   const [, quoted, bare = ''] = /filename=(?:"((?:[^"\\]|\\.)*)"|([^;]*))/i.exec(disposition) ?? [];
   const bytes = encoded?.replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
   return safeName(Buffer.from(bytes ?? quoted?.replace(/\\(.)/g, '$1') ?? bare, 'latin1').toString());
-}
-
-/** Reads a stream in parts of any length. */
-function inParts(body: ReadableStream<Uint8Array> | null): (length: number) => Promise<Uint8Array> {
-  const reader = body?.getReader();
-  let rest: Uint8Array = new Uint8Array(0);
-  return async (length) => {
-    const parts = [rest];
-    for (let have = rest.length; have < length; ) {
-      const { value } = (await reader?.read()) ?? {};
-      if (!value) break;
-      parts.push(value);
-      have += value.length;
-    }
-    const all = Buffer.concat(parts);
-    rest = all.subarray(length);
-    return all.subarray(0, length);
-  };
 }

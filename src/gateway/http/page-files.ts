@@ -1,4 +1,4 @@
-/** The files of the page (src/page), which the build has bundled and compressed. Each is read when it is asked for, so that an update needs no new front. */
+/** The files of the web app (src/page), which the build has bundled and compressed. Each is read from disk when it is requested. */
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';

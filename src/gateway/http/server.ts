@@ -1,25 +1,53 @@
-/** The port for browsers: WebSockets, hooks and the API go to the front, files to the worker, and the rest is the page. */
-
-import { createServer as createHttpServer, type IncomingMessage, type RequestListener } from 'node:http';
+/** The web port: it accepts WebSockets, passes all other requests to one handler, and bounds what a connection can hold. */
+import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
+import type { Socket } from 'node:net';
+import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { type Listener, listen, Newcomers, type OnClient, type Place } from '../listen';
 import { KEEP_ALIVE_MS, Senders } from '../senders';
 import { acceptWebSockets, type WebSocketProtocol } from '../websockets';
-import { isForApi, Requests } from './api/requests';
-import { isForWorker, passToWorker } from './file-server';
-import { pageFiles } from './page-files';
-import { createRoutes, listenerFor } from './routes';
+import { FairBudget } from './fairness';
 
-/** Any site may try, because the page proves who it is with a key that other sites cannot use. */
+/** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */
+export interface Bindings extends HttpBindings {
+  /** Where the client is, for limits. */
+  readonly address: string;
+  /** Marks the request as a member's: until it is answered, its connection is not closed to make room for strangers. */
+  admit(): void;
+}
+
+export type HttpHandler = (request: Request, bindings: Bindings) => Response | Promise<Response>;
+
+interface Connection {
+  /** The responses that are not sent completely. */
+  readonly open: Set<ServerResponse>;
+  readonly setAdmitted: (isAdmitted: boolean) => void;
+  hasMember: boolean;
+}
+
+/** Any site may connect, because the web app logs in with a key that other sites cannot use. */
 const PAGE: WebSocketProtocol = { protocol: 'page', subprotocols: ['synod'], mayConnect: () => true };
-/** How long a request may take to arrive. Node's five minutes are too few for a large file from a phone. */
+/** How long a request may take to arrive. Node's five minutes are too short for a large file from a phone. */
 const REQUEST_MS = 3_600_000;
+/** A connection with more unanswered requests is closed. */
+const MAX_PIPELINED = 4;
+/** The limit for all responses that their clients have not read yet. */
+const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const NO_UPGRADE =
   'a proxy does not pass WebSockets on, so the page cannot connect; let it send the headers Upgrade and Connection';
+/** Every response has these, unless its handler sets others. */
+const HEADERS = Object.entries({
+  'content-security-policy': [
+    ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((name) => `${name} 'none'`),
+    ...['script', 'style', 'img', 'media', 'connect', 'manifest'].map((name) => `${name}-src 'self'`),
+  ].join('; '),
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'no-referrer',
+  'cache-control': 'no-cache',
+});
 
 /**
- * @param others what WebSockets speak that are not the page's
- * @param filePort where the worker serves files
+ * @param others the protocol of WebSockets that are not the web app's
  * @throws the system's error if the port cannot be opened
  */
 export async function listenForWeb(
@@ -27,24 +55,73 @@ export async function listenForWeb(
   onClient: OnClient,
   warn: (text: string) => void,
   others: WebSocketProtocol,
-  filePort: () => number | undefined,
+  handler: HttpHandler,
 ): Promise<Listener> {
   const timeouts = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS };
   const server = place.tls ? createHttpsServer({ ...timeouts, ...place.tls.pems }) : createHttpServer(timeouts);
-  const own = listenerFor(createRoutes(pageFiles, warn));
   const newcomers = new Newcomers();
   const senders = new Senders(place.proxies ?? [], warn);
-  const requests = new Requests(onClient, newcomers);
-  const onRequest: RequestListener = (incoming, outgoing) => {
-    const address = senders.addressOf(incoming.socket, incoming.headers);
-    if (incoming.headers['sec-websocket-key']) senders.warnOnce('upgrade', NO_UPGRADE);
-    if (isForWorker(incoming)) passToWorker(filePort(), address, incoming, outgoing);
-    else if (isForApi(incoming)) requests.onRequest(address, incoming, outgoing);
-    else void own(incoming, outgoing);
-  };
+  const onRequest = listenerFor(handler, newcomers, senders);
   server.on('request', onRequest).on('checkContinue', onRequest);
   const protocolOf = ({ headers }: IncomingMessage) =>
     PAGE.subprotocols.includes(headers['sec-websocket-protocol'] ?? '') ? PAGE : others;
   acceptWebSockets(server, protocolOf, onClient, newcomers, senders);
   return listen(server, place, warn, newcomers, senders);
+}
+
+function listenerFor(handler: HttpHandler, newcomers: Newcomers, senders: Senders) {
+  const connections = new WeakMap<Socket, Connection>();
+  const unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
+  const connectionOf = (socket: Socket) => {
+    const known = connections.get(socket);
+    if (known) return known;
+    const connection: Connection = { open: new Set(), setAdmitted: newcomers.setterFor(socket), hasMember: false };
+    connections.set(socket, connection);
+    // Of pipelined responses, Node closes only the one that is being sent.
+    socket.once('close', () => {
+      for (const outgoing of connection.open) if (!outgoing.socket) outgoing.destroy().emit('close');
+    });
+    return connection;
+  };
+  const dispatch = getRequestListener(
+    (request, bindings) => {
+      const { incoming, outgoing } = bindings as HttpBindings;
+      const connection = connectionOf(incoming.socket);
+      const admit = () => {
+        if (!connection.open.has(outgoing)) return;
+        connection.hasMember = true;
+        connection.setAdmitted(true);
+      };
+      const address = senders.addressOf(incoming.socket, incoming.headers);
+      if (incoming.headers['sec-websocket-key']) senders.warnOnce('upgrade', NO_UPGRADE);
+      return handler(request, { incoming, outgoing, address, admit });
+    },
+    {
+      // Health checks of proxies send no Host header.
+      hostname: 'localhost',
+      errorHandler: () => new Response('The address or the Host header is not valid.\n', { status: 400 }),
+      // It would close the connection of a client that is still sending a refused body, before that has read the refusal.
+      autoCleanupIncoming: false,
+    },
+  );
+  return async (incoming: IncomingMessage, outgoing: ServerResponse) => {
+    const { socket, headers } = incoming;
+    const connection = connectionOf(socket);
+    if (connection.open.size >= MAX_PIPELINED) socket.destroy();
+    if (socket.destroyed) return;
+    connection.open.add(outgoing);
+    outgoing.on('close', () => {
+      connection.open.delete(outgoing);
+      if (connection.open.size > 0 || !connection.hasMember) return;
+      connection.hasMember = false;
+      connection.setAdmitted(false);
+    });
+    for (const [name, value] of HEADERS) outgoing.setHeader(name, value);
+    await dispatch(incoming, outgoing);
+    if (outgoing.writableLength === 0 || !connection.open.has(outgoing)) return;
+    // All strangers count as one owner, so that they lose their connections before a member does.
+    const owner = connection.hasMember ? senders.addressOf(socket, headers) : '';
+    outgoing.on('close', () => unread.set(owner, outgoing, 0));
+    unread.set(owner, outgoing, outgoing.writableLength);
+  };
 }

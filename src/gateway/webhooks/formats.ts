@@ -30,7 +30,7 @@ export const WORD_KEYS: readonly string[] = [...FORMATS.flatMap(({ keys }) => ke
 
 /** Beside a message these say how to deliver it. Synod has no use for them: a hook has one name and one room. */
 const SETTINGS =
-  /^(?:channel|username|as_user|token|version|icon_\w+|unfurl_\w+|link_names|mrkdwn|parse|thread_\w+|reply_broadcast|response_type|metadata|props|avatar_url|tts|wait|flags|allowed_mentions)$/;
+  /^(?:channel|username|as_user|token|version|icon_\w+|unfurl_\w+|link_names|mrkdwn|parse|thread_\w+|reply_broadcast|response_type|metadata|props|avatar_url|tts|wait|flags|allowed_mentions|(?:replace|delete)_original|(?:enforce_)?nonce|applied_tags)$/;
 
 export function jsonText(json: unknown): string {
   const fields = fieldsOf(json);
@@ -38,13 +38,17 @@ export function jsonText(json: unknown): string {
   if (!FORMATS.some(({ keys }) => keys.some((key) => key in fields))) return outline(json);
   const found = FORMATS.map(({ keys, read }) => ({ keys, text: read(fields) })).filter(({ text }) => text !== '');
   const shown = found.flatMap(({ keys }) => keys);
-  // Apprise says of every ordinary message that its type is `info`.
-  const rest = Object.entries(fields).filter(
-    ([key, value]) => !shown.includes(key) && !SETTINGS.test(key) && !(key === 'type' && value === 'info'),
-  );
+  const rest = Object.entries(fields).filter(([key, value]) => !shown.includes(key) && !isSetting(key, value));
   return lines(
     found.map(({ text }) => text),
     outline(Object.fromEntries(rest)),
+  );
+}
+
+/** Apprise gives every ordinary message the type `info`. Mattermost's `priority` is an object; another sender's is worth showing. */
+function isSetting(key: string, value: unknown): boolean {
+  return (
+    SETTINGS.test(key) || (key === 'type' && value === 'info') || (key === 'priority' && typeof value === 'object')
   );
 }
 

@@ -156,7 +156,7 @@ export class ClientRequests {
     request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
-    if (request.type !== 'read' && this.parts.chat.isHook(client.person)) {
+    if (request.type !== 'read' && request.type !== 'piece' && this.parts.chat.isHook(client.person)) {
       const id = 'id' in request ? request.id : 0;
       return this.tell(client, { type: 'error', id, seq: 0, code: 'not-allowed', message: 'a hook reads nothing' });
     }

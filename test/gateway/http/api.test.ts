@@ -1,13 +1,14 @@
 /** Webhooks and the API over real HTTP, with a gateway on a real cluster. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import { EventSource } from 'eventsource';
 import type { Command } from '../../../src/chat/commands';
 import type { Invitation } from '../../../src/client/session/invitations';
 import { COMMENT_MS } from '../../../src/gateway/http/api/events';
-import { HOLD_MS } from '../../../src/gateway/http/api/exchange';
+import { BODY_MS } from '../../../src/gateway/http/api/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
-import { uploadRoute } from '../../../src/gateway/http/api/upload';
-import { serveFiles } from '../../../src/gateway/http/file-server';
+import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { ircOverWebSocket } from '../../../src/gateway/irc/sockets';
 import { until } from '../../transport/until';
@@ -16,20 +17,28 @@ import { runs, type TestGateway, withGateway, withOperator } from '../test-gatew
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
 type Json = any;
 
+const MIB = 1024 * 1024;
+
 async function listening(gateway: TestGateway) {
-  const nothing = () => {};
-  const api = { callerOf: (header: string, address: string) => gateway.api.callerOf(header, address) };
-  const files = await serveFiles(uploadRoute(api, 'http://gateway/'), nothing);
-  const place = { host: '127.0.0.1', port: 0 };
-  const web = await listenForWeb(
-    place,
+  const { port, close } = await listenForWeb(
+    { host: '127.0.0.1', port: 0, proxies: ['127.0.0.1'] },
     (socket) => gateway.connections.accept(socket),
-    nothing,
+    () => {},
     ircOverWebSocket(false),
-    () => files.port,
+    (request, http) => gateway.http.handle(request, http),
   );
-  const close = () => Promise.all([web.close(), files.close()]);
-  return { port: web.port, close, url: `http://127.0.0.1:${web.port}` };
+  return { port, close, url: `http://127.0.0.1:${port}` };
+}
+
+function formOf(fields: Readonly<Record<string, string | File>>): FormData {
+  const form = new FormData();
+  for (const [name, value] of Object.entries(fields)) form.append(name, value);
+  return form;
+}
+
+/** A token of the right form that belongs to nobody. */
+function invented(number: number): string {
+  return [...String(number).padStart(24, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join('');
 }
 
 /** A room with a bot and a hook, both of the operator. */
@@ -60,9 +69,17 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
     const answer = await request(path, { headers, ...(body && { method: 'POST', body: JSON.stringify(body) }) }, as);
     return { ...((await answer.json()) as Json), status: answer.status };
   };
-  const hook = (body: string, init: RequestInit = {}) => fetch(url + hookPath, { method: 'POST', body, ...init });
+  const hook = (body: NonNullable<RequestInit['body']>, init: RequestInit = {}) =>
+    fetch(url + hookPath, { method: 'POST', body, ...init });
   const texts = async () =>
     (await call(`history?room=${room}`)).lines.flatMap(({ type, text }: Json) => (type === 'message' ? text : []));
+  const waiting = (count: number) => until(`${count} requests wait`, () => gateway.http.requests.size === count);
+  /** Sends bytes on a connection of its own. */
+  const raw = (sent: string) => {
+    const client = { socket: connect(port, '127.0.0.1').on('error', () => {}), received: '' };
+    client.socket.on('data', (part) => (client.received += part)).write(sent);
+    return client;
+  };
   const stream = async (query = '', headers = {}) => {
     const answer = await request(`events${query}`, { headers });
     const read = { status: answer.status, all: '', hasEnded: false };
@@ -72,7 +89,7 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
       .catch(() => {})
       .finally(() => Object.assign(read, { hasEnded: true }));
     const events = (): Json[] =>
-      Array.from(read.all.matchAll(/^data: (.*)\n\n/gm), ([, data]) => JSON.parse(data ?? ''));
+      Array.from(read.all.matchAll(/^data: (.*)\n\n/gm), ([, data]) => JSON.parse(data ?? '')).slice(1);
     return { read, events, lastId: () => [...read.all.matchAll(/^id: (\d+)$/gm)].at(-1)?.[1] ?? '' };
   };
   return {
@@ -91,6 +108,8 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
     hook,
     texts,
     stream,
+    waiting,
+    raw,
   };
 }
 
@@ -117,36 +136,149 @@ describe('a hook', () => {
       await until('it is refused', async () => (await hook('second')).status === 404);
     }));
 
-  test('without a majority answers 503, posts the line later, and takes the same body for that line', () =>
-    withPrograms(async ({ gateway, hook, texts }) => {
+  test('is posted after its sender has hung up, and the same body again is another message', () =>
+    withPrograms(async ({ gateway, hook, hookPath, texts, raw, waiting }) => {
+      gateway.setCut(true);
+      const { socket } = raw(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nDOWN`);
+      await waiting(1);
+      await once(socket.end(), 'close');
+      gateway.setCut(false);
+      await waiting(0);
+      for (const body of ['UP', 'DOWN']) expect((await hook(body)).status).toBe(200);
+      expect(await texts()).toEqual(['DOWN', 'UP', 'DOWN']);
+    }));
+
+  test('without a majority gets 503, and is not posted later', () =>
+    withPrograms(async ({ gateway, hook, texts, waiting }) => {
       await hook('before');
       gateway.setCut(true);
-      for (let tries = 0; tries < 2; tries += 1) {
-        const answer = hook('alert');
-        await gateway.ring(HOLD_MS);
-        expect([(await answer).status, (await answer).headers.get('retry-after')]).toEqual([503, '1']);
-        expect(await (await answer).json()).toMatchObject({ code: 'unconfirmed' });
-      }
+      const answer = hook('alert');
+      await gateway.ring(HOLD_MS);
+      expect([(await answer).status, (await answer).headers.get('retry-after')]).toEqual([503, '1']);
+      expect(await (await answer).json()).toMatchObject({ code: 'unavailable' });
+      await waiting(0);
       gateway.setCut(false);
-      expect((await hook('alert')).status).toBe(200);
+      await hook('after');
+      expect(await texts()).toEqual(['before', 'after']);
+    }));
+
+  test('that was submitted gets `unconfirmed`, and its retry with the same key counts once', () =>
+    withPrograms(async ({ gateway, hook, texts }) => {
+      const send = () => hook('alert', { headers: { 'idempotency-key': 'one' } });
+      await hook('before');
+      gateway.cutSilently();
+      const answer = send();
+      await gateway.ring(HOLD_MS);
+      expect(await (await answer).json()).toMatchObject({ status: 503, code: 'unconfirmed' });
+      gateway.setCut(false);
+      expect((await send()).status).toBe(200);
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
-  test('that had to wait and got its ok can say the same again', () =>
-    withPrograms(async ({ gateway, hook, texts }) => {
-      gateway.setCut(true);
-      const answer = hook('disk full');
-      await until('the worker has it', () => gateway.connections.size === 1);
-      gateway.skip(10_000);
-      gateway.setCut(false);
-      await answer;
-      for (const body of ['resolved', 'disk full']) await hook(body);
-      expect(await texts()).toEqual(['disk full', 'resolved', 'disk full']);
+  test('reads compressed bodies and forms, and gives Discord its JSON', () =>
+    withPrograms(async ({ url, hook, hookPath, texts }) => {
+      await hook(gzipSync('gzip'), { headers: { 'content-encoding': 'gzip' } });
+      await hook(deflateSync('deflate'), { headers: { 'content-encoding': 'deflate' } });
+      await hook(deflateRawSync('raw'), { headers: { 'content-encoding': 'deflate' } });
+      await hook(formOf({ content: 'Grüße' }));
+      // As .NET writes it, without quotes.
+      const part = 'Content-Type: text/plain; charset=iso-8859-1\r\nContent-Disposition: form-data; name=text';
+      await hook(Buffer.from(`--b\r\n${part}\r\n\r\ncafé\r\n--b--\r\n`, 'latin1'), {
+        headers: { 'content-type': 'multipart/form-data; boundary="b"' },
+      });
+      const answer = await fetch(`${url}${hookPath}?wait=True`, { method: 'POST', body: '{"content":"wait"}' });
+      expect(await answer.json()).toMatchObject({ id: answer.headers.get('synod-position'), content: 'wait' });
+      expect(await texts()).toEqual(['gzip', 'deflate', 'raw', 'Grüße', 'café', 'wait']);
+    }));
+
+  test('posts the files of a form, once for a key', () =>
+    withPrograms(async ({ url, hook, call, room }) => {
+      const files = { a: new File(['x'.repeat(200_000)], 'a.log'), b: new File(['two'], 'b.log') };
+      const send = () =>
+        hook(formOf({ payload_json: '{"content":"failed"}', ...files }), { headers: { 'idempotency-key': 'one' } });
+      expect([(await send()).status, (await send()).status]).toEqual([200, 200]);
+      const messages = (await call(`history?room=${room}`)).lines.filter(({ type }: Json) => type === 'message');
+      expect(messages).toMatchObject([
+        { text: 'failed', file: { name: 'a.log', bytes: 200_000 } },
+        { text: 'b.log', file: { bytes: 3 } },
+      ]);
+      expect(await (await fetch(url + new URL(messages[0].file.url).pathname)).text()).toBe(await files.a.text());
+    }));
+
+  test('whose file is refused still posts its text, with a note', () =>
+    withPrograms(async ({ gateway, hook, hookPath, texts }) => {
+      await hook('before');
+      const { session } = gateway.http.callers.get(hookPath.replace('/hooks/', ''), '');
+      jest.spyOn(session, 'upload').mockResolvedValue({ type: 'error', code: 'over-quota', message: 'a: no space' });
+      const file = new File(['x'], 'a');
+      expect([(await hook(formOf({ text: 'alert', file }))).status, (await hook(formOf({ file }))).status]).toEqual([
+        200, 507,
+      ]);
+      expect(await texts()).toEqual(['before', 'alert\n[files were left out: a: no space]']);
+    }));
+});
+
+describe('a shutdown', () => {
+  test('finishes accepted requests, and refuses later ones', () =>
+    withPrograms(async ({ gateway, hookPath, texts, raw, waiting }) => {
+      const head = `POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n`;
+      const idle = raw(`${head}idle`);
+      await until('it has its answer', () => idle.received.endsWith('ok'));
+      const accepted = raw(`${head}ha`);
+      await waiting(1);
+      const closed = gateway.http.close();
+      idle.socket.write(`${head}late`);
+      await once(idle.socket, 'close');
+      expect(idle.received).toMatch(/ 503 .*connection: close.*"unavailable"/s);
+      accepted.socket.write('lf');
+      await Promise.all([closed, once(accepted.socket, 'close')]);
+      expect(accepted.received).toMatch(/ 200 .*connection: close.*ok$/s);
+      gateway.restart();
+      expect(await texts()).toEqual(['idle', 'half']);
+    }));
+
+  test('says of each request that it cannot finish whether it may take effect', () =>
+    withPrograms(async ({ gateway, call, hook, room, waiting }) => {
+      await call('me');
+      await call('post', { room, text: 'before' });
+      gateway.cutSilently();
+      const answers = [call('post', { room, text: 'submitted' }), hook('waits').then((answer) => answer.json())];
+      await waiting(2);
+      void gateway.http.close();
+      await gateway.ring(GRACE_MS);
+      expect(await Promise.all(answers)).toMatchObject([
+        { status: 503, code: 'unconfirmed' },
+        { status: 503, code: 'unavailable' },
+      ]);
+    }));
+
+  test("loses nothing for npm's eventsource, even before its first message", () =>
+    withPrograms(async ({ gateway, url, token, room, does }) => {
+      const [texts, statuses] = [[] as string[], [] as number[]];
+      const source = new EventSource(`${url}/api/events`, {
+        async fetch(address, init) {
+          const headers = { ...init.headers, authorization: `Bearer ${token}` };
+          const answer = await fetch(address, { ...init, headers } as RequestInit);
+          // The second attempt has met the gateway that is shutting down.
+          if (statuses.push(answer.status) === 2) gateway.restart();
+          return answer;
+        },
+      });
+      source.onmessage = ({ data }) => texts.push(JSON.parse(data).text);
+      try {
+        await new Promise((resolve) => source.addEventListener('ready', resolve));
+        await gateway.http.close();
+        await does({ type: 'say', room, text: 'meanwhile', kind: 'message' });
+        await until('it has the message', () => texts.length > 0);
+        expect([texts, statuses]).toEqual([['meanwhile'], [200, 200, 200]]);
+      } finally {
+        source.close();
+      }
     }));
 });
 
 describe('the API', () => {
-  test('a key makes a post count once, also at the next worker, and not for another body', () =>
+  test('a key makes a post count once, also at the next gateway, and not for another body', () =>
     withPrograms(async ({ gateway, call, room, texts }) => {
       const post = (text: string) => call('post', { room, text }, { 'idempotency-key': 'one' });
       const first = await post('hello');
@@ -175,8 +307,9 @@ describe('the API', () => {
       const first = await stream();
       await say('one');
       await until('it has the line', () => first.events().length === 1);
-      gateway.restart();
+      await gateway.http.close();
       await until('the stream ends', () => first.read.hasEnded);
+      gateway.restart();
       await say('two');
       await does({ type: 'direct', nick: botNick, text: 'three', kind: 'message' });
       const second = await stream('', { 'last-event-id': first.lastId() });
@@ -186,6 +319,14 @@ describe('the API', () => {
       expect((await stream('', { 'last-event-id': '99999999' })).read.status).toBe(409);
       await does({ type: 'remove-bot', nick: botNick });
       await until('the stream ends', () => second.read.hasEnded);
+    }));
+
+  test('a comment has no empty line after it, which httpx-sse would report as an event', () =>
+    withPrograms(async ({ gateway, stream }) => {
+      const { read } = await stream();
+      await gateway.ring(COMMENT_MS);
+      await until('it has the comment', () => read.all.includes('\n:\n'));
+      expect(read.all).toMatch(/^retry: 1000\nevent: ready\nid: (\d+)\ndata: {"type":"ready","position":\1}\n\n:\n$/);
     }));
 
   test('of two answers to one event only the first counts, and one that is refused does not stop the consumer', () =>
@@ -219,7 +360,7 @@ describe('the API', () => {
     withPrograms(async ({ call, room, gateway, token }) => {
       const claim = { name: room, claim: 'a' };
       await call('lock', { ...claim, leaseMs: 600_000 });
-      const caller = (await gateway.api.callerOf(`Bearer ${token}`, '')) as unknown as { onEvent(event: object): void };
+      const caller = gateway.http.callers.get(token, '') as unknown as { onEvent(event: object): void };
       caller.onEvent({ type: 'error', code: 'log-put-back', message: '' });
       expect(await call('renew', claim)).toMatchObject({ status: 409, code: 'no-claim' });
       await call('unlock', claim);
@@ -233,6 +374,57 @@ describe('the API', () => {
       expect(await answer.json()).toMatchObject({ url: expect.stringMatching(/\/files\/\w+\/a.txt$/) });
       expect((await call(`history?room=${room}`)).lines.at(-1)).toMatchObject({ text: 'report', file: { bytes: 3 } });
       expect((await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' }, 'wrong')).status).toBe(401);
+    }));
+
+  test('a key makes an upload count once, and its retry sends no chunks', () =>
+    withPrograms(async ({ gateway, request, token, room, texts }) => {
+      const send = async (body: string | FormData, query = '&name=a.txt') => {
+        const answer = await request(`upload?room=${room}${query}`, {
+          method: 'POST',
+          body,
+          headers: { 'idempotency-key': 'one' },
+        });
+        return { ...((await answer.json()) as Json), status: answer.status };
+      };
+      const [first, beside] = await Promise.all([send('abc'), send('abc')]);
+      expect([first, beside]).toEqual(Array(2).fill({ ...first, status: 200, url: expect.stringContaining('/a.txt') }));
+      expect(beside.url).toBe(first.url);
+      gateway.restart();
+      const upload = jest.spyOn(gateway.http.callers.get(token, '').session, 'upload');
+      expect(await send('abc')).toEqual(first);
+      expect(await send(formOf({ file: new File(['abc'], 'a.txt') }), '')).toEqual(first);
+      expect(await send('abd')).toMatchObject({ status: 422, code: 'key-reused' });
+      expect(upload).not.toHaveBeenCalled();
+      expect(await texts()).toEqual(['a.txt']);
+    }));
+
+  test('an upload that is cut off is cancelled, and does not hold up the next one', () =>
+    withPrograms(async ({ request, raw, token, room, texts }) => {
+      const headers = `Host: x\r\nAuthorization: Bearer ${token}\r\nExpect: 100-continue\r\nContent-Length: 9`;
+      const client = raw(`POST /api/upload?room=${room}&name=cut HTTP/1.1\r\n${headers}\r\n\r\n`);
+      await until('it may begin', () => client.received.includes('100 Continue'));
+      client.socket.end('half');
+      expect((await request(`upload?room=${room}&name=whole`, { method: 'POST', body: 'abc' })).status).toBe(200);
+      expect(await texts()).toEqual(['whole']);
+    }));
+
+  test('many requests for one link do not fail the download of another file', () =>
+    withPrograms(async ({ gateway, url, request, room, raw, waiting }) => {
+      const upload = async (name: string) => {
+        const answer = await request(`upload?room=${room}&name=${name}`, { method: 'POST', body: name });
+        return new URL(((await answer.json()) as Json).url).pathname;
+      };
+      const [shared, own] = [await upload('shared'), await upload('own')];
+      gateway.setCut(true);
+      const flood = Array.from({ length: 300 }, () =>
+        raw(`GET ${shared} HTTP/1.0\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n`),
+      );
+      await waiting(300);
+      const answer = fetch(url + own);
+      await waiting(301);
+      gateway.setCut(false);
+      expect(await (await answer).text()).toBe('own');
+      await until('the others have it too', () => flood.every(({ received }) => received.endsWith('\r\n\r\nshared')));
     }));
 
   test('the document has each operation, and none fails for want of code', () =>
@@ -269,6 +461,13 @@ describe('bad input', () => {
         [400, hook('')],
         [403, post(JSON.stringify({ room: 'elsewhere', text: 'x' }))],
         [413, post(JSON.stringify({ room, text: 'x'.repeat(70_000) }))],
+        [400, hook(Uint8Array.of(0xff, 0xd8, 0xff))],
+        [400, hook('plain', { headers: { 'content-encoding': 'gzip' } })],
+        [400, hook('--b\r\n\r\ncut', { headers: { 'content-type': 'multipart/form-data; boundary=b' } })],
+        [400, hook('x', { headers: { 'content-type': 'multipart/form-data' } })],
+        [415, hook('x', { headers: { 'content-encoding': 'zstd' } })],
+        [415, hook('<a/>', { headers: { 'content-type': 'text/xml' } })],
+        [413, hook(gzipSync(large), { headers: { 'content-encoding': 'gzip' } })],
         [413, hook(large)],
         [413, hook('', { body: new Blob([large]).stream(), duplex: 'half' })],
       ] as const;
@@ -281,18 +480,40 @@ describe('bad input', () => {
       }
     }));
 
-  test('senders that never finish lose their place, and the others get through', () =>
-    withPrograms(async ({ port, hook, hookPath }) => {
-      const answers: string[] = [];
-      const slow = Array.from({ length: 40 }, () => {
-        const socket = connect(port, '127.0.0.1').on('error', () => {});
-        socket.write(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\n${'x'.repeat(1_048_000)}`);
-        return socket.on('data', (data) => answers.push(String(data))).on('close', () => answers.push('closed'));
-      });
-      await until('some are put out', () => answers.filter((one) => one === 'closed').length >= 8);
-      expect((await hook('alert')).status).toBe(200);
-      await Promise.all(slow.map((socket) => socket.destroyed || once(socket.destroy(), 'close')));
+  test('senders that never finish time out, and use only the budget of their own token', () =>
+    withPrograms(async ({ gateway, hook, hookPath, call, room, raw, waiting }) => {
+      await hook('before');
+      const head = `POST ${hookPath} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`;
+      const slow = Array.from({ length: 40 }, () => raw(`${head}x`));
+      const count = (status: number) => slow.filter(({ received }) => received.includes(` ${status} `)).length;
+      await until('all but 16 MiB are refused', () => count(429) === 25);
+      expect([(await hook('alert')).status, (await call('post', { room, text: 'x' })).status]).toEqual([200, 200]);
+      await gateway.ring(BODY_MS);
+      await until('the others time out', () => count(408) === 15);
+      await waiting(0);
     }));
+
+  test.each([
+    ['one address', () => '192.0.2.1'],
+    ['many addresses', (at: number) => `192.0.2.${at}`],
+  ])('strangers from %s keep no member out during an outage', (_, addressOf) =>
+    withPrograms(async ({ gateway, call, hook, room, raw, texts }) => {
+      await call('me');
+      gateway.setCut(true);
+      // The gateway has not seen this token either, but its address holds the least.
+      const unseen = hook('unseen token');
+      const strangers = Array.from({ length: 150 }, (_, at) => {
+        const headers = `Host: x\r\nX-Forwarded-For: ${addressOf(at)}\r\nContent-Length: ${MIB}`;
+        return raw(`POST /hooks/${invented(at)} HTTP/1.1\r\n${headers}\r\n\r\n`);
+      });
+      await until('37 are refused', () => strangers.filter(({ received }) => received.includes(' 429 ')).length === 37);
+      const known = call('post', { room, text: 'known token' });
+      gateway.setCut(false);
+      expect([(await unseen).status, (await known).status]).toEqual([200, 200]);
+      await until('all are refused', () => strangers.every(({ received }) => / 4(?:04|29) /.test(received)));
+      expect((await texts()).sort()).toEqual(['known token', 'unseen token']);
+    }),
+  );
 
   test('a body in many small pieces is put together', () =>
     withPrograms(async ({ hook, texts }) => {
@@ -302,15 +523,15 @@ describe('bad input', () => {
     }));
 
   test('a connection that asks without waiting for answers is closed, and its streams end', () =>
-    withPrograms(async ({ gateway, port, token, call }) => {
+    withPrograms(async ({ port, token, call, waiting, gateway }) => {
       await call('me');
       const socket = connect(port, '127.0.0.1').on('error', () => {});
       const ask = (times: number) =>
         socket.write(`GET /api/events HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`.repeat(times));
       ask(3);
-      await until('all have begun', () => gateway.connections.size === 3);
+      await waiting(3);
       ask(2);
-      await until('all have ended', () => gateway.connections.size === 0 && socket.resume().destroyed);
+      await until('all have ended', () => gateway.http.requests.size === 0 && socket.resume().destroyed);
     }));
 
   test('a stream whose reader takes nothing holds little, and ends', () =>
@@ -323,48 +544,39 @@ describe('bad input', () => {
         await Promise.all([1, 2, 3].map(() => does({ type: 'say', room, text: '"'.repeat(60_000), kind: 'message' })));
         await gateway.ring(COMMENT_MS);
         await call('me');
-        return gateway.connections.size === 0;
+        return gateway.http.requests.size === 0;
       });
       socket.destroy();
     }));
 
   test('the many tokens of one member do not keep out another hook', () =>
-    withPrograms(async ({ gateway, url, hook, room, make }) => {
+    withPrograms(async ({ url, hook, room, make, raw, waiting }) => {
       const add = (at: number) => make({ type: 'add-hook', nick: `many${runs}x${at}`, room, renew: false });
       const paths = await Promise.all(Array.from({ length: 10 }, (_, at) => add(at)));
-      gateway.setCut(true);
-      const [statuses, stop] = [[] as number[], new AbortController()];
-      let sent = 0;
-      for (const path of paths)
-        for (let at = 0; at < 4; at += 1) {
-          sent += 1;
-          fetch(url + path, { method: 'POST', body: String(at).padEnd(1_000_000), signal: stop.signal }).then(
-            ({ status }) => statuses.push(status),
-            () => {},
-          );
-          await until('it waits or is refused', () => statuses.length + (gateway.connections.size ?? 0) >= sent);
-        }
-      await until('all but 16 MB are refused', () => statuses.length >= 24);
-      expect(statuses).toEqual(Array(24).fill(429));
-      const answer = hook('alert');
-      gateway.setCut(false);
-      expect((await answer).status).toBe(200);
-      stop.abort();
+      await Promise.all(paths.map((path) => fetch(url + path, { method: 'POST', body: 'before' })));
+      const large = paths.flatMap((path) =>
+        Array.from({ length: 8 }, () => raw(`POST ${path} HTTP/1.1\r\nHost: x\r\nContent-Length: ${MIB}\r\n\r\n`)),
+      );
+      await until(
+        'all but 32 MiB are refused',
+        () => large.filter(({ received }) => received.includes(' 429 ')).length === 49,
+      );
+      await waiting(31);
+      expect((await hook('alert')).status).toBe(200);
     }));
 
   test('too many requests without an answer, and too many guesses, get 429', () =>
-    withPrograms(async ({ gateway, hook, call, request }) => {
+    withPrograms(async ({ gateway, hook, call, request, waiting }) => {
       await call('me');
       await hook('before');
       gateway.setCut(true);
-      const waiting = Array.from({ length: 4 }, (_, at) => hook(String(at).padEnd(1_000_000)));
-      await until('all wait', () => gateway.connections.size === 4);
+      const held = Array.from({ length: 16 }, (_, at) => hook(String(at).padEnd(1_000_000)));
+      await waiting(16);
       const refused = await hook('x'.repeat(1_000_000));
       expect([refused.status, refused.headers.get('retry-after')]).toEqual([429, '1']);
       gateway.setCut(false);
-      expect((await Promise.all(waiting)).map(({ status }) => status)).toEqual([200, 200, 200, 200]);
-      const guess = (at: number) =>
-        request('me', {}, [...String(at).padStart(24, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join(''));
+      expect((await Promise.all(held)).map(({ status }) => status)).toEqual(Array(16).fill(200));
+      const guess = (at: number) => request('me', {}, invented(at));
       const statuses = await Promise.all(Array.from({ length: 201 }, async (_, at) => (await guess(at)).status));
       expect(statuses.sort()).toEqual([...Array(200).fill(401), 429]);
       expect((await call('me')).status).toBe(200);

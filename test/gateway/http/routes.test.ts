@@ -1,15 +1,19 @@
 /** What the web server answers, on a real port and with the built page. */
 
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { Hono } from 'hono';
-import { createRoutes } from '../../../src/gateway/http/routes';
+import type { ClusterLink } from '../../../src/gateway/cluster-link';
 import { listenForWeb } from '../../../src/gateway/http/server';
+import { HttpService } from '../../../src/gateway/http/service';
 import { ircOverWebSocket } from '../../../src/gateway/irc/sockets';
 import type { Listener } from '../../../src/gateway/listen';
+import type { Logger } from '../../../src/lib/log';
+import { thisMachine } from '../../../src/lib/machine';
+import { until } from '../../transport/until';
 
 const built = (name: string) => readFileSync(path.join(__dirname, '../../../dist/page', name));
 const unexpected = () => {
@@ -21,16 +25,23 @@ const GUARDED = {
   'referrer-policy': 'no-referrer',
   'cache-control': 'no-cache',
 };
+const LARGE = Buffer.alloc(20 * 1024 * 1024);
+const errors: string[] = [];
+const closed: string[] = [];
 let listener: Listener;
 
 beforeAll(async () => {
-  listener = await listenForWeb(
-    { host: '127.0.0.1', port: 0 },
-    unexpected,
-    unexpected,
-    ircOverWebSocket(false),
-    () => undefined,
-  );
+  const link = { machine: thisMachine, limits: { questionsAtOnce: 1 } } as ClusterLink;
+  const log = { error: (text: string) => void errors.push(text) } as Logger;
+  const service = new HttpService(link, { url: '', sessionOf: unexpected }, log);
+  const place = { host: '127.0.0.1', port: 0 };
+  listener = await listenForWeb(place, unexpected, unexpected, ircOverWebSocket(false), (request, http) => {
+    const who = /large\/(.*)/.exec(request.url)?.[1];
+    if (!who) return service.handle(request, http);
+    if (who === 'member') http.admit();
+    http.outgoing.on('close', () => closed.push(who));
+    return new Response(who === 'member' ? LARGE.subarray(0, LARGE.length / 2) : LARGE);
+  });
 });
 afterAll(() => listener.close());
 
@@ -99,14 +110,24 @@ test('a host that is no name is refused', async () => {
   expect(await ask('GET /', 'host: two words')).toMatchObject({ status: 400, headers: GUARDED });
 });
 
-test('a further route has the common headers unless it sets its own, and only the log tells why it failed', async () => {
-  const warnings: string[] = [];
-  const routes = createRoutes(new Hono(), (text) => warnings.push(text))
-    .get('/own', (context) => context.text('', 200, { 'content-security-policy': 'sandbox' }))
-    .get('/broken', unexpected);
-  const own = await routes.request('/own');
-  expect(Object.fromEntries(own.headers)).toMatchObject({ ...GUARDED, 'content-security-policy': 'sandbox' });
-  const broken = await routes.request('/broken');
-  expect([broken.status, await broken.text()]).toEqual([500, 'This gateway has a fault.\n']);
-  expect(warnings).toEqual([expect.stringContaining('not expected')]);
+test('a response has the common headers unless it sets its own, and only the log tells why a handler failed', async () => {
+  expect(await ask('POST /upload/token')).toMatchObject({
+    status: 500,
+    headers: { ...GUARDED, 'cache-control': 'no-store' },
+    body: Buffer.from('this gateway has a fault; see its log\n'),
+  });
+  expect(errors).toEqual([expect.stringContaining('not expected')]);
+});
+
+test('of the clients that do not read their responses, strangers are closed first', async () => {
+  const sockets = [];
+  for (const who of ['member', 'first', 'second']) {
+    const socket = connect(listener.port, '127.0.0.1').on('error', () => {});
+    sockets.push(socket);
+    socket.write(`GET /large/${who} HTTP/1.1\r\nHost: x\r\n\r\n`);
+    await once(socket, 'readable');
+  }
+  await until('one is closed', () => closed.length > 0);
+  expect(closed).toEqual(['first']);
+  for (const socket of sockets) socket.destroy();
 });

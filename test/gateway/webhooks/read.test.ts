@@ -1,13 +1,16 @@
 import fc from 'fast-check';
 import { refuseText } from '../../../src/chat/text';
-import { readWebhook } from '../../../src/gateway/webhooks/read';
+import { readForm, readWebhook } from '../../../src/gateway/webhooks/read';
 import requests from './requests.json';
 
 const FORM = 'application/x-www-form-urlencoded';
 const JSON_TYPE = 'application/json';
 const CUT = '\n[the rest was left out]';
 
-const read = (body: string, type = FORM, mostBytes = 65_536) => readWebhook(Buffer.from(body), type, mostBytes);
+function read(body: string | Buffer, type = FORM, maxBytes = 65_536) {
+  const result = readWebhook(Buffer.from(body), type, maxBytes);
+  return typeof result === 'string' ? { text: result } : { problem: `${result.code}: ${result.message}` };
+}
 
 const GIT = 'http://git.example.org/ann';
 const FIRING = '[FIRING:1] DiskFull (db1.example.org:9100 page)';
@@ -70,6 +73,8 @@ test.each([
   '[1] done',
   '{web1} is *up* :tada: &amp;',
   'payload=3 kB',
+  'load=1+2%',
+  'level=error message=full',
   '1.50',
   '  PID CMD\n\n    1 init',
 ])('%j stays as it was typed', (text) => {
@@ -103,6 +108,42 @@ test.each([
   ],
 ])('%s', (_, body, text) => {
   expect(read(body, JSON_TYPE)).toEqual({ text });
+});
+
+test.each([
+  ['text=disk+is+at+99%25', FORM, 'disk is at 99%'],
+  ['title=db1&message=Gr%C3%BC%C3%9Fe&token=secret', FORM, 'db1\nGrüße'],
+  ['text=C++ is at 99% & rising&channel=ops', FORM, 'C++ is at 99% & rising'],
+  ['From=%2B49&Body=hi+there', FORM, 'From: +49\nBody: hi there'],
+  ['payload_json=%7B%22content%22:%22a%22%7D', FORM, 'a'],
+  ['text=Gr%FC%DFe', `${FORM}; charset=ISO-8859-1`, 'Grüße'],
+  ['text=a', 'text/plain', 'text=a'],
+  [Buffer.from('Gr\xfc\xdfe \x80', 'latin1'), 'text/plain; charset="windows-1252"', 'Grüße €'],
+  [Buffer.from('\ufeff{"text":"Grüße"}', 'utf16le'), JSON_TYPE, 'Grüße'],
+  ['{"text":"a"}', 'text/html', 'a'],
+  ['{"text":"a","replace_original":true,"delete_original":false,"enforce_nonce":false}', FORM, 'a'],
+  ['{"text":"a","priority":{"priority":"urgent"}}', FORM, 'a'],
+  ['{"message":"a","priority":5}', FORM, 'a\npriority: 5'],
+])('%j as %s is read', (body, type, text) => {
+  expect(read(body, type)).toEqual({ text });
+});
+
+test.each([
+  [Buffer.of(0xff, 0xd8, 0xff, 0xe0), FORM, 'bad-request'],
+  [Buffer.from('{"text":"a"}', 'utf16le'), JSON_TYPE, 'bad-request'],
+  ['text=Gr%FC%DFe', FORM, 'bad-request'],
+  ['a=b&'.repeat(1001), FORM, 'bad-request'],
+  ['a', 'text/plain; charset=klingon', 'unsupported-type'],
+  ['<alert>full</alert>', 'application/xml', 'unsupported-type'],
+  ['--x\r\n\r\na\r\n--x--', 'multipart/mixed; boundary=x', 'unsupported-type'],
+])('a body that is not understood is refused: %#', (body, type, code) => {
+  expect(read(body, type)).toEqual({ problem: expect.stringContaining(code) });
+});
+
+test('a form with files needs no text, and does not show its list of them', () => {
+  expect(readForm({}, true, 64)).toBe('');
+  expect(readForm({ payload_json: '{"content":"a","attachments":[{"id":0,"filename":"b"}]}' }, true, 64)).toBe('a');
+  expect(readForm({}, false, 64)).toMatchObject({ code: 'bad-request' });
 });
 
 test.each(['', ' \r\n', '\u001b[0m', '{}', '[]', '{"text":" ","username":"a"}', '{"content":"","embeds":[]}'])(
@@ -165,7 +206,7 @@ test('any body gives a valid message, or a problem', () => {
   fc.assert(
     fc.property(body, fc.constantFrom(FORM, JSON_TYPE), fc.integer({ min: 64, max: 200 }), (bytes, type, textBytes) => {
       const result = readWebhook(bytes, type, textBytes);
-      if ('text' in result) expect(refuseText(result.text, { textBytes })).toBeUndefined();
+      if (typeof result === 'string') expect(refuseText(result, { textBytes })).toBeUndefined();
     }),
     { numRuns: 300 },
   );

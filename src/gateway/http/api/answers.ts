@@ -1,25 +1,5 @@
-/** What passes between front and worker for one HTTP request, and the answers that say what went wrong (RFC 9457). */
+/** The responses of the API: JSON, and problem details (RFC 9457). */
 import { STATUS_CODES } from 'node:http';
-
-/** A request as the worker gets it. Its one line is this as JSON, a line break, and the body. Missing headers are ''. */
-export interface RequestHead {
-  /** No other request has it. */
-  readonly id: string;
-  readonly method: string;
-  readonly url: string;
-  readonly authorization: string;
-  readonly contentType: string;
-  /** undefined: there is no such header. */
-  readonly idempotencyKey: string | undefined;
-  readonly lastEventId: string;
-}
-
-/** The first line from the worker is this as JSON. Without a body it begins a stream, and the next lines are its parts. */
-export interface Answer {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body?: string;
-}
 
 /** `code` is for programs, and never changes. `message` is a sentence for people. */
 export interface Problem {
@@ -27,7 +7,17 @@ export interface Problem {
   readonly message: string;
 }
 
-/** The status of each code. All others are refusals of the chat that no other request would get past: 422. */
+/** Thrown by a handler to answer with a problem. */
+export class HttpError extends Error implements Problem {
+  readonly code: string;
+
+  constructor({ code, message }: Problem) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** The status of each code. Any other code is a refusal of the chat that a retry would get as well: 422. */
 const CODES: Readonly<Record<number, readonly string[]>> = {
   400: ['bad-request'],
   401: ['bad-token'],
@@ -48,6 +38,7 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
   ],
   411: ['length-needed'],
   413: ['too-large', 'text-too-long', 'file-too-large'],
+  415: ['unsupported-type'],
   429: ['too-many-requests', 'slow-mode', 'too-many-questions', 'too-many-sessions', 'too-many-keys'],
   500: ['gateway-fault', 'damaged'],
   503: ['unavailable', 'unconfirmed', 'ended', 'not-posted'],
@@ -66,27 +57,27 @@ export function detailsOf({ code, message }: Problem) {
   return { title: STATUS_CODES[status], status, detail: message, code };
 }
 
-export function problem({ code, message }: Problem, more: Answer['headers'] = {}): Answer {
-  const details = detailsOf({ code, message });
+/** Plain objects as headers keep the response on the fast path of `@hono/node-server`. */
+export function respond(body: string, type: string, status = 200, headers = {}): Response {
+  return new Response(body, { status, headers: { 'content-type': type, 'cache-control': 'no-store', ...headers } });
+}
+
+export function problem(why: Problem, headers = {}): Response {
+  const details = detailsOf(why);
   const { status } = details;
-  const waitS = (code === 'slow-mode' && /wait (\d+) s$/.exec(message)?.[1]) || '1';
-  const headers = {
-    'content-type': 'application/problem+json',
+  const waitS = (why.code === 'slow-mode' && /wait (\d+) s$/.exec(why.message)?.[1]) || '1';
+  return respond(`${JSON.stringify(details)}\n`, 'application/problem+json', status, {
     ...(status === 401 && { 'www-authenticate': 'Bearer' }),
+    ...(status === 408 && { connection: 'close' }),
     ...((status === 429 || status === 503) && { 'retry-after': waitS }),
-    ...more,
-  };
-  return { status, headers, body: `${JSON.stringify(details)}\n` };
+    ...headers,
+  });
 }
 
-export function json(value: object): Answer {
-  return { status: 200, headers: { 'content-type': 'application/json' }, body: `${JSON.stringify(value)}\n` };
+export function json(value: object, headers = {}): Response {
+  return respond(`${JSON.stringify(value)}\n`, 'application/json', 200, headers);
 }
 
-export function badRequest(message: string): Problem {
-  return { code: 'bad-request', message };
-}
-
-export function wrongMethod(allowed: readonly string[]): Answer {
-  return problem({ code: 'wrong-method', message: `use ${allowed.join(' or ')}` }, { allow: allowed.join(', ') });
+export function tooMany(what: string): Problem {
+  return { code: 'too-many-requests', message: `${what}; try again in a moment` };
 }

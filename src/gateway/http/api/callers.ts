@@ -1,4 +1,7 @@
-/** The sessions behind tokens. The gateway stores no token: it opens a session with one, and the servers say whether it counts. */
+/**
+ * The sessions behind tokens, and the memory that their requests may hold. The gateway stores no token: it opens a session with one,
+ * and the servers say whether it is valid. Until they have, its requests count as a stranger's.
+ */
 import { createHmac } from 'node:crypto';
 import type { Command } from '../../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
@@ -6,65 +9,73 @@ import { Client } from '../../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { refusalOf } from '../../../client/session/posts';
 import { keyOfToken, parseToken } from '../../../keys/token';
-import { Alarm, settledWithin } from '../../../lib/machine';
+import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
 import type { ClusterLink } from '../../cluster-link';
 import { LoginThrottle } from '../../login-throttle';
 import { remember } from '../../remember';
-import type { Problem } from './answers';
+import { FairBudget } from '../fairness';
+import type { PendingRequest } from '../requests';
+import { HttpError, type Problem, tooMany } from './answers';
 
-/** How many requests of one token may be without an outcome, and how many bytes they may have. */
-const MOST = { waiting: 1000, waitingBytes: 4 * 1024 * 1024 };
-/** While all tokens together have so many, each gets only a small share. So the many tokens of one member keep nobody else out. */
-const BUSY = { waiting: 4000, waitingBytes: 16 * 1024 * 1024 };
-const SHARE = { waiting: 10, waitingBytes: 64 * 1024 };
-/** How many requests may wait with tokens that no server has seen yet. Without a majority, anybody can make such ones. */
-const MAX_UNPROVEN = 1000;
-/** The most tokens with a session, and how long one stays open without a request. */
+/** What a request counts for besides its body. */
+export const REQUEST_BYTES = 16 * 1024;
+/** The limit for the requests of one token, and for those of all strangers together: about 1,000 small ones. */
+const TOKEN_BYTES = 16 * 1024 * 1024;
+/** While all valid tokens hold more than `BUSY_BYTES`, each gets only `SHARE_BYTES`. So one member's many tokens keep nobody out. */
+const BUSY_BYTES = 32 * 1024 * 1024;
+const SHARE_BYTES = 10 * REQUEST_BYTES;
+const TOTAL_BYTES = 64 * 1024 * 1024;
+/** The most valid tokens with a session, and how long a session stays open without a request. */
 const MAX_CALLERS = 5000;
 const IDLE_MS = 600_000;
-/** So long a token that was refused is refused without asking. */
+/** How long a refused token is refused without asking the servers again. */
 const REFUSED_MS = 60_000;
 /** The refusals that are about the token itself. */
 const OF_TOKEN = ['bad-code', 'device-removed', 'removed', 'other-person'];
+/** For how many of its latest messages a caller remembers the index: more than can be in flight. */
+const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
-export const BAD_TOKEN: Problem = {
+const BAD_TOKEN: Problem = {
   code: 'bad-token',
   message: 'the token is wrong, or was revoked; ask its owner for a new one',
 };
 
-export function tooMany(what: string): Problem {
-  return { code: 'too-many-requests', message: `${what}; try again in a moment` };
-}
-
-/** Requests without an outcome, and the bytes of their bodies. */
-interface Load {
-  waiting: number;
-  waitingBytes: number;
+/** What all callers hold together. Strangers are told apart by their addresses. */
+interface Budgets {
+  memberBytes: number;
+  readonly strangers: FairBudget<PendingRequest>;
 }
 
 export class Callers {
-  private readonly load: Load = { waiting: 0, waitingBytes: 0 };
+  private readonly budgets: Budgets = {
+    memberBytes: 0,
+    strangers: new FairBudget(TOKEN_BYTES, (request) => request.abort(tooMany('too many unknown tokens wait'))),
+  };
   private readonly bySecret = new Map<string, Caller>();
   private readonly refusedAtMs = new Map<string, number>();
   private readonly throttle = new LoginThrottle();
-  private readonly unproven = new Set<Caller>();
 
   constructor(private readonly link: ClusterLink) {}
 
-  /** @param bytes of the request */
-  admit(token: string, address: string, bytes: number): Caller | Problem {
+  /** Runs `work` as the owner of a token, and counts the request until that is done. @throws HttpError 401, 429 */
+  async serve<Result>(token: string, request: PendingRequest, work: (caller: Caller) => Promise<Result>) {
+    const caller = this.get(token, request.http.address);
+    try {
+      caller.hold(request, REQUEST_BYTES);
+      return await work(caller);
+    } finally {
+      caller.release(request);
+    }
+  }
+
+  /** The caller with this token, which opens its session if it is new. @throws HttpError 401, 429 */
+  get(token: string, address: string): Caller {
     // The rest of a token is only for programs that reach the cluster themselves.
     const { secret } = parseToken(token.split('.', 1)[0] as string) ?? {};
-    if (secret === undefined) return BAD_TOKEN;
-    const caller = this.bySecret.get(secret) ?? this.open(secret, address);
-    if (!(caller instanceof Caller)) return caller;
-    const isOver = (load: Load, most: Load) =>
-      load.waiting >= most.waiting || load.waitingBytes + bytes > most.waitingBytes;
-    if (isOver(caller, isOver(this.load, BUSY) ? SHARE : MOST))
-      return tooMany('too many requests with this token have no answer yet');
-    return this.unproven.has(caller) && this.isCrowded ? tooMany('too many unknown tokens wait') : caller;
+    if (secret === undefined) throw new HttpError(BAD_TOKEN);
+    return this.bySecret.get(secret) ?? this.open(secret, address);
   }
 
   /** Resolves when all sessions have ended. */
@@ -72,115 +83,109 @@ export class Callers {
     return Promise.all(Array.from(this.bySecret.values(), ({ session }) => session.close()));
   }
 
-  private get isCrowded(): boolean {
-    let waiting = 0;
-    for (const caller of this.unproven) waiting += Math.max(1, caller.waiting);
-    return waiting >= MAX_UNPROVEN;
-  }
-
-  private open(secret: string, address: string): Caller | Problem {
-    const { link, throttle, bySecret, unproven } = this;
+  private open(secret: string, address: string): Caller {
+    const { link, throttle, bySecret, refusedAtMs } = this;
     const nowMs = () => link.machine.clock.monotonicMs();
-    if (nowMs() - (this.refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) return BAD_TOKEN;
-    const isKnown = throttle.knows(secret);
-    if (bySecret.size >= MAX_CALLERS) return tooMany('this gateway serves too many tokens');
-    if (!throttle.mayTry(secret, address, nowMs()) || (!isKnown && this.isCrowded))
-      return tooMany('too many unknown tokens were tried');
+    if (nowMs() - (refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) throw new HttpError(BAD_TOKEN);
+    if (bySecret.size >= MAX_CALLERS) throw new HttpError(tooMany('this gateway serves too many tokens'));
+    if (!throttle.mayTry(secret, address, nowMs())) throw new HttpError(tooMany('too many unknown tokens were tried'));
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
-    const caller = new Caller(secret, link, this.load, forget);
+    const caller = new Caller(secret, link, this.budgets, throttle.knows(secret), forget);
     bySecret.set(secret, caller);
-    if (!isKnown) unproven.add(caller);
-    void caller.session.opened.then(({ type }) => {
-      unproven.delete(caller);
-      if (type === 'welcome') throttle.onOutcome(secret, address, true);
-    });
+    void caller.session.opened.then(({ type }) => type === 'welcome' && throttle.onOutcome(secret, address, true));
     void caller.session.ended.then(({ code }) => {
-      forget();
       if (!OF_TOKEN.includes(code)) return;
       throttle.onOutcome(secret, address, false);
-      remember(this.refusedAtMs, secret, nowMs());
+      remember(refusedAtMs, secret, nowMs());
     });
     return caller;
   }
 }
 
-/** Whoever has one token. All their requests share a session. */
+/** The owner of one token. All their requests share a session. */
 export class Caller {
   readonly session: ChatSession;
-  waiting = 0;
-  waitingBytes = 0;
-  /** Whether the servers make its posts wait, as they come too fast. */
+  /** Whether the servers delay its posts because of the rate limit. */
   isSlowed = false;
-  /** The indexes of its latest lines, by their positions. */
+  /** The indexes of its latest messages, by their positions. */
   readonly indexes = new Map<number, number>();
   /** Its latest claims to locks, by name and id: whether the cluster has gone on with another log since the claim was made. */
   readonly isLostByClaim = new Map<string, boolean>();
+  /** The bytes that each of its requests holds, and their sum. */
+  private readonly requests = new Map<PendingRequest, number>();
+  private bytes = 0;
+  private hasMajority = false;
+  /** Wakes the requests that wait for a change of the session's state. */
+  private readonly waiting = new Set<() => void>();
   private readonly signer: Signer;
   private readonly idle: Alarm;
   private usedMs = 0;
-  private refusal: Problem | undefined;
-  /** Those who wait for a server with a majority; undefined: the session has one, or has ended. */
-  private awaiting: (() => void)[] | undefined = [];
 
-  /** @param onIdle it closes its session, and takes no more requests */
+  /** @param isValid whether the servers have accepted the token before @param onEnd it takes no more requests */
   constructor(
     private readonly secret: string,
     private readonly link: ClusterLink,
-    private readonly ofAll: Load,
-    onIdle: () => void,
+    private readonly budgets: Budgets,
+    private isValid: boolean,
+    private readonly onEnd: () => void,
   ) {
     this.signer = signerOfKey(keyOfToken(secret));
     this.session = this.openSession({ onEvent: (event) => this.onEvent(event) });
     this.idle = new Alarm(link.machine, () => {
-      const leftMs = this.waiting > 0 ? IDLE_MS : this.usedMs + IDLE_MS - link.machine.clock.monotonicMs();
+      const leftMs = this.requests.size > 0 ? IDLE_MS : this.usedMs + IDLE_MS - link.machine.clock.monotonicMs();
       if (leftMs > 0) return this.idle.within(leftMs);
-      onIdle();
+      onEnd();
       void this.session.close();
     });
     this.idle.within(IDLE_MS);
   }
 
-  /** One more session with this token. */
+  /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
     const who = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
     return new ChatSession((own) => new Client({ ...this.link, ...who, ...own }), hooks);
   }
 
-  /** Counts a request until its work is done. */
-  async during<Result>(bytes: number, work: () => Promise<Result>): Promise<Result> {
-    this.count(1, bytes);
-    try {
-      return await work();
-    } finally {
-      this.count(-1, -bytes);
-      this.usedMs = this.link.machine.clock.monotonicMs();
+  /** Sets how many bytes a request holds. A stranger's request may be aborted, now or later. @throws HttpError 429 */
+  hold(request: PendingRequest, bytes: number): void {
+    const { budgets } = this;
+    const more = bytes - (this.requests.get(request) ?? 0);
+    const total = budgets.memberBytes + more;
+    const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
+    if (this.isValid && more > 0 && this.bytes + more > limit)
+      throw new HttpError(tooMany('too many requests with this token have no answer yet'));
+    if (this.isValid && !this.requests.has(request)) request.http.admit();
+    this.requests.set(request, bytes);
+    this.bytes += more;
+    if (this.isValid) budgets.memberBytes = total;
+    else budgets.strangers.set(request.http.address, request, bytes);
+  }
+
+  release(request: PendingRequest): void {
+    if (this.requests.has(request)) this.hold(request, 0);
+    this.requests.delete(request);
+    this.usedMs = this.link.machine.clock.monotonicMs();
+    // Without this, the sessions of invented tokens would pile up during an outage.
+    if (!this.isValid && this.requests.size === 0) this.session.drop();
+  }
+
+  /**
+   * Starts the request's timeout, and waits until the token is known to be `valid`, until the session is `open`, which is enough for
+   * reading, or until it is `writable` at a server with a majority.
+   * @throws HttpError if the request times out, or the session ends
+   */
+  async until(state: 'valid' | 'open' | 'writable', request: PendingRequest): Promise<void> {
+    request.setTimeout();
+    const isReached = () =>
+      state === 'valid' ? this.isValid : this.session.id !== '' && (state === 'open' || this.hasMajority);
+    while (!isReached()) {
+      let wake = () => {};
+      const changed = new Promise<void>((resolve) => {
+        wake = resolve;
+      });
+      this.waiting.add(wake);
+      await request.wait(changed).finally(() => this.waiting.delete(wake));
     }
-  }
-
-  private count(requests: number, bytes: number): void {
-    for (const load of [this, this.ofAll]) {
-      load.waiting += requests;
-      load.waitingBytes += bytes;
-    }
-  }
-
-  /** Resolves when the session is open. Reading needs no more. @returns why it cannot be */
-  async opened(): Promise<Problem | undefined> {
-    await this.session.opened;
-    return this.refusal;
-  }
-
-  /** Resolves when the session has a server with a majority. @returns why it has ended */
-  async served(): Promise<Problem | undefined> {
-    const { awaiting } = this;
-    if (awaiting) await new Promise<void>((resolve) => awaiting.push(resolve));
-    return this.refusal;
-  }
-
-  /** The same, but `late` after so long. */
-  async servedWithin(ms: number, late: Problem): Promise<Problem | undefined> {
-    await settledWithin(ms, this.served(), this.link.machine);
-    return this.awaiting ? late : this.refusal;
   }
 
   /** Why a command cannot even be sent; undefined: it can. */
@@ -188,7 +193,7 @@ export class Caller {
     return refusalOf(command, this.link.limits.textBytes);
   }
 
-  /** Stands for a text in the log. Without the token nobody can try whether it is that of a certain text. */
+  /** A keyed hash that stands for content in the log, so that nobody without the token can test a guess of that content. */
   hashOf(...parts: readonly (string | Uint8Array)[]): string {
     const hash = createHmac('sha256', this.secret);
     for (const part of parts) hash.update(part).update('\0');
@@ -197,23 +202,33 @@ export class Caller {
 
   private onEvent(event: ClientEvent): void {
     if (event.type === 'message' && event.session === this.session.id)
-      remember(this.indexes, event.position, event.index, MOST.waiting);
+      remember(this.indexes, event.position, event.index, MAX_INDEXES);
     if (event.type === 'error' && isOtherLog(event.code))
       for (const claim of this.isLostByClaim.keys()) this.isLostByClaim.set(claim, true);
-    if (event.type === 'ended') {
-      const why = this.session.problem;
-      this.refusal = OF_TOKEN.includes(why.code) ? BAD_TOKEN : why;
-      this.idle.clear();
-      this.release();
+    if (event.type === 'ended') this.onEnded();
+    if (event.type === 'welcome' && !this.isValid) this.onValid();
+    if (event.type === 'status') {
+      this.isSlowed = event.state === 'slowed';
+      this.hasMajority = event.state === 'online' || this.isSlowed;
     }
-    if (event.type !== 'status') return;
-    this.isSlowed = event.state === 'slowed';
-    if (event.state === 'online' || this.isSlowed) this.release();
-    else this.awaiting ??= [];
+    if (event.type === 'welcome' || event.type === 'status') for (const wake of this.waiting) wake();
   }
 
-  private release(): void {
-    for (const go of this.awaiting ?? []) go();
-    this.awaiting = undefined;
+  /** Moves its requests from the strangers' budget to the members'. */
+  private onValid(): void {
+    this.isValid = true;
+    this.budgets.memberBytes += this.bytes;
+    for (const request of this.requests.keys()) {
+      this.budgets.strangers.set(request.http.address, request, 0);
+      request.http.admit();
+    }
+  }
+
+  /** Requests that were submitted get their outcomes from the session. */
+  private onEnded(): void {
+    const why = OF_TOKEN.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
+    for (const request of this.requests.keys()) if (!request.isSubmitted) request.abort(why);
+    this.idle.clear();
+    this.onEnd();
   }
 }

@@ -1,33 +1,45 @@
 /**
- * All that happens in somebody's rooms and conversations, as Server-Sent Events. The id of an event is its position in the log, so
- * `Last-Event-ID` goes on at any gateway. Each stream has a session of its own, which reads no faster than its reader.
+ * `GET /api/events`: all that happens in the caller's rooms and conversations, as Server-Sent Events. The id of an event is its position
+ * in the log, so `Last-Event-ID` resumes at any gateway. Each stream has a session of its own, which reads no faster than its client.
  */
-import type { ChatSession } from '../../../client/session/chat-session';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import type { Cancel, Machine } from '../../../lib/machine';
 import { TokenBucket } from '../../../lib/rate';
-import { type Answer, badRequest, type Problem, problem } from './answers';
-import { type Caller, tooMany } from './callers';
-import type { Exchange } from './exchange';
+import { SchemaError } from '../../../lib/schema';
+import { closeSoon } from '../../listen';
+import type { PendingRequest } from '../requests';
+import { HttpError, tooMany } from './answers';
+import type { Caller } from './callers';
+import { fromQuery, queryOf } from './input';
+import { EVENTS_FIELDS } from './operations';
 
-/** How many streams one token may have, and begin in a second. Each beginning is an entry in the log. */
+/** How many streams one token may have, and open in a second. Opening one writes to the log. */
 const MAX_STREAMS = 32;
 const STREAMS_PER_SECOND = 5;
 /** Proxies close a connection that is silent for a minute. */
 export const COMMENT_MS = 15_000;
-/** A reader that has taken nothing for so many comments loses its stream. */
+/** With so many unsent bytes a stream pauses. It ends if that lasts for `STUCK_COMMENTS` intervals. */
+const FULL_BYTES = 256 * 1024;
 const STUCK_COMMENTS = 8;
 
-// nginx would otherwise gather the events.
-const HEADERS = { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' };
+const HEADERS = {
+  'content-type': 'text/event-stream',
+  'cache-control': 'no-store',
+  connection: 'close',
+  // nginx would otherwise buffer the events.
+  'x-accel-buffering': 'no',
+};
 
 export class Streams {
   private readonly ofCaller = new WeakMap<Caller, { open: number; readonly starts: TokenBucket }>();
 
   constructor(private readonly machine: Machine) {}
 
-  /** Resolves when the stream has ended. @param consumer where to begin without `lastEventId`; undefined: now */
-  async serve(caller: Caller, exchange: Exchange, lastEventId: string, consumer?: string): Promise<Answer | undefined> {
+  /** Runs until the request is aborted. @throws HttpError, SchemaError */
+  async serve(request: PendingRequest, caller: Caller): Promise<undefined> {
+    request.isEndless = true;
+    request.abortOnHangUp();
+    await caller.until('open', request);
     const nowMs = this.machine.clock.monotonicMs();
     const own = this.ofCaller.get(caller) ?? {
       open: 0,
@@ -35,70 +47,74 @@ export class Streams {
     };
     this.ofCaller.set(caller, own);
     if (own.open >= MAX_STREAMS || !own.starts.take(1, nowMs))
-      return problem(tooMany('this token opens too many streams'));
+      throw new HttpError(tooMany('this token opens too many streams'));
+    caller.hold(request, 0);
     own.open += 1;
     try {
-      const after = await beginning(caller, lastEventId, consumer);
-      const failure = typeof after === 'object' ? after : await this.stream(caller, exchange, after);
-      return failure && problem(failure);
+      await this.stream(request, caller, await request.wait(startOf(request, caller)));
     } finally {
       own.open -= 1;
     }
   }
 
-  /** @returns why it did not begin */
-  private async stream(caller: Caller, exchange: Exchange, after: number | undefined): Promise<Problem | undefined> {
-    if (exchange.hasLeft) return undefined;
-    const { output } = exchange;
+  /** @param after a position; undefined: the present end of the log */
+  private async stream(request: PendingRequest, caller: Caller, after: number | undefined): Promise<void> {
+    const { incoming, outgoing } = request.http;
+    const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;
+    const end = (message: string, code = 'unavailable') => request.abort({ code, message });
     let stopComments: Cancel | undefined;
+    let resume = () => {};
     let stuck = 0;
-    let finish = (_?: Problem) => {};
-    const finished = new Promise<Problem | undefined>((resolve) => {
-      finish = resolve;
-    });
     const comment = () => {
-      stuck = output.isFull ? stuck + 1 : 0;
-      if (stuck >= STUCK_COMMENTS) finish();
-      else if (stuck === 0) output.send(':\n\n');
+      stuck = isFull() ? stuck + 1 : 0;
+      if (stuck >= STUCK_COMMENTS) end('the client does not read');
+      // With an empty line after it, httpx-sse would report an event.
+      else if (stuck === 0) outgoing.write(':\n');
+    };
+    const begin = (position: number) => {
+      request.clearTimeout();
+      // This block has data because npm's eventsource ignores an id without any, and a name so that `onmessage` does not get it.
+      const data = JSON.stringify({ type: 'ready', position });
+      outgoing.writeHead(200, HEADERS).write(`retry: 1000\nevent: ready\nid: ${position}\ndata: ${data}\n\n`);
+      stopComments = this.machine.timers.every(COMMENT_MS, comment);
     };
     const onEvent = (event: ClientEvent) => {
+      if (request.isAnswered) return;
       if (event.type === 'welcome' && !stopComments) {
-        if (event.position < (after ?? 0))
-          return finish({
-            code: 'other-log',
-            message: `the log ends at position ${event.position}; it may have been restored`,
-          });
-        exchange.stream(HEADERS);
-        output.send(`retry: 1000\nid: ${after ?? event.position}\n\n`);
-        stopComments = this.machine.timers.every(COMMENT_MS, comment);
+        if (event.position >= (after ?? 0)) begin(after ?? event.position);
+        else end(`the log ends at position ${event.position}; it may have been restored`, 'other-log');
       } else if ((event.type === 'message' || event.type === 'presence') && event.room !== '' && stopComments) {
-        output.send(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
-      } else if (event.type === 'error' && isOtherLog(event.code)) finish();
+        outgoing.write(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
+      } else if (event.type === 'error' && isOtherLog(event.code)) end(event.message);
     };
-    const session: ChatSession = caller.openSession({
-      after,
-      onEvent,
-      ready: () => (output.isFull ? output.drained() : undefined),
-    });
-    void session.ended.then(finish);
-    exchange.whenLeft(finish);
-    const failure = await finished;
-    stopComments?.();
-    void session.close();
-    return failure;
+    const drained = () =>
+      new Promise<void>((resolve) => {
+        resume = resolve;
+      });
+    outgoing.on('drain', () => resume());
+    const session = caller.openSession({ after, onEvent, ready: () => (isFull() ? drained() : undefined) });
+    try {
+      throw new HttpError(await request.wait(session.ended));
+    } finally {
+      if (stopComments) {
+        stopComments();
+        outgoing.end();
+        closeSoon(incoming.socket);
+      }
+      resume();
+      void session.close();
+    }
   }
 }
 
-async function beginning(
-  caller: Caller,
-  lastEventId: string,
-  consumer?: string,
-): Promise<number | undefined | Problem> {
-  if (lastEventId !== '')
-    return /^\d{1,15}$/.test(lastEventId)
-      ? Number(lastEventId)
-      : badRequest('Last-Event-ID has to be the id of an event');
+/** The position after which a stream begins: that of `Last-Event-ID`, or else of the consumer in the query. */
+async function startOf(request: PendingRequest, { session }: Caller): Promise<number | undefined> {
+  const { consumer } = fromQuery(EVENTS_FIELDS, queryOf(request));
+  const lastId = request.http.incoming.headers['last-event-id']?.toString() ?? '';
+  if (!/^\d{0,15}$/.test(lastId)) throw new SchemaError('Last-Event-ID has to be the id of an event');
+  if (lastId !== '') return Number(lastId);
   if (consumer === undefined) return undefined;
-  const [found] = (await caller.session.query('consumers', consumer)) ?? [];
-  return found?.position ?? { code: 'no-such-consumer', message: `you have no consumer ${consumer}; add it first` };
+  const [found] = (await session.query('consumers', consumer as string)) ?? [];
+  if (found) return found.position;
+  throw new HttpError({ code: 'no-such-consumer', message: `you have no consumer ${consumer}; add it first` });
 }

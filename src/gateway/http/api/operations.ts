@@ -26,9 +26,8 @@ import {
   withDefault,
 } from '../../../lib/schema';
 import { remember } from '../../remember';
-import { badRequest, detailsOf, type Problem } from './answers';
+import { detailsOf, type Problem } from './answers';
 import type { Caller } from './callers';
-import type { Request } from './exchange';
 import { type JsonSchema, objectOf } from './json-schema';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -67,14 +66,12 @@ export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Val
 
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
 
-/** The key of a `once` for this request; undefined: it has no Idempotency-Key. */
-export function keyOf(
-  { idempotencyKey }: Request,
-  caller: Caller,
-): { key: string; keepMs: number } | Problem | undefined {
-  if (idempotencyKey === undefined) return undefined;
-  if (!KEY_PATTERN.test(idempotencyKey)) return badRequest('Idempotency-Key has to be 1 to 255 characters of ASCII');
-  return { key: caller.hashOf('key', idempotencyKey), keepMs: MAX_KEEP_MS };
+/** The key of a `once` for a request with these headers; undefined: it has no Idempotency-Key. @throws SchemaError */
+export function keyOf(headers: Values, caller: Caller): { key: string; keepMs: number } | undefined {
+  const given = headers['idempotency-key']?.toString();
+  if (given === undefined) return undefined;
+  if (!KEY_PATTERN.test(given)) throw new SchemaError('Idempotency-Key has to be 1 to 255 characters of ASCII');
+  return { key: caller.hashOf('key', given), keepMs: MAX_KEEP_MS };
 }
 
 function formOf(type: string): JsonForm {

@@ -1,46 +1,90 @@
-/** `POST /api/upload`. Its body is too large for a line, so it comes the way of all files (../file-server.ts). */
-import { type Context, Hono } from 'hono';
+/** `POST /api/upload`: stores the body as a file, and then posts its message. An Idempotency-Key covers that message. */
+import { createHash } from 'node:crypto';
 import { safeName, urlOfFile } from '../../../chat/attachments';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
-import { SENDER_HEADER } from '../file-server';
-import { bodyOf, NEEDS_LENGTH } from '../files';
-import { type Answer, badRequest, json, problem, wrongMethod } from './answers';
-import { Caller } from './callers';
-import { HOLD_MS, UNAVAILABLE } from './exchange';
-import { UPLOAD_FIELDS } from './operations';
-import { type ApiService, fromQuery } from './service';
+import { type FileContent, inMemory, storeFile, streamedBody } from '../files';
+import { type PendingRequest, STALL_MS, STALLED } from '../requests';
+import { HttpError, json } from './answers';
+import type { Caller } from './callers';
+import { encodingOf, fromQuery, isMultipart, parseForm, queryOf, readBody } from './input';
+import { keyOf, UPLOAD_FIELDS } from './operations';
 
-/** @param url the address of the page */
-export function uploadRoute(api: Pick<ApiService, 'callerOf'>, url: string): Hono {
-  return new Hono().all('/api/upload', async (context) => {
-    const { status, headers, body } = await upload(context, api, url).catch((error) => {
-      if (error instanceof SchemaError) return problem(badRequest(error.message));
-      throw error;
-    });
-    return new Response(body, { status, headers });
-  });
+/** The id of no file, and the hash of no request. */
+const NONE = '0'.repeat(32);
+const READ_BYTES = 64 * 1024;
+
+/** @param url the address of the web app @throws HttpError, SchemaError */
+export async function upload(request: PendingRequest, caller: Caller, url: string): Promise<Response> {
+  const { session } = caller;
+  const { query, content } = await sourceOf(request, caller);
+  const { room, name: wanted, text = '', target } = fromQuery(UPLOAD_FIELDS, query) as ValuesOf<typeof UPLOAD_FIELDS>;
+  const name = safeName(wanted);
+  const key = keyOf(request.http.incoming.headers, caller);
+  const hash = createHash('sha256').update(JSON.stringify([room, name, text, target]));
+  const read = async (offset: number, length: number) => {
+    const bytes = await content.read(offset, length);
+    if (key) hash.update(bytes);
+    return bytes;
+  };
+  const file = { room, name, bytes: content.bytes, read };
+  const isRetry = key && (await isUsed(key, request, caller));
+  const id = isRetry ? await discard(file, request) : await storeFile(request, session, file);
+  try {
+    const command = { type: 'share', room, file: id, name, text, target } as const;
+    request.markSubmitted();
+    const outcome = await session.post(
+      key ? { type: 'once', ...key, request: caller.hashOf('upload', hash.digest()), command } : command,
+    );
+    if (outcome.type === 'error') throw new HttpError(outcome);
+    const { position } = outcome;
+    const posted = key ? await fileAt(position, room, caller) : { id, name };
+    return json({ position, url: posted && urlOfFile(url, posted) });
+  } finally {
+    // Frees the quota if the message was refused, or another attempt with this key was first. It does nothing to a posted file.
+    if (!isRetry) void session.post({ type: 'cancel-upload', file: id });
+  }
 }
 
-async function upload(context: Context, api: Pick<ApiService, 'callerOf'>, url: string): Promise<Answer> {
-  const { req } = context;
-  if (req.method !== 'POST') return wrongMethod(['POST']);
-  const caller = api.callerOf(req.header('authorization') ?? '', req.header(SENDER_HEADER) ?? '');
-  if (!(caller instanceof Caller)) return problem(caller);
-  return caller.during(0, async () => {
-    const refusal = await caller.servedWithin(HOLD_MS, UNAVAILABLE);
-    if (refusal) return problem(refusal);
-    const fields = fromQuery(UPLOAD_FIELDS, new URL(req.url).search) as ValuesOf<typeof UPLOAD_FIELDS>;
-    if (req.header('idempotency-key') !== undefined) return problem(badRequest('upload takes no Idempotency-Key'));
-    const body = bodyOf(context);
-    if (!body) return problem({ code: 'length-needed', message: NEEDS_LENGTH });
-    const name = safeName(fields.name);
-    let id = '';
-    const onStep = (step: { readonly file: string }) => {
-      id = step.file;
-    };
-    const outcome = await caller.session.upload({ ...fields, name, ...body }, onStep, req.raw.signal);
-    return outcome.type === 'error'
-      ? problem(outcome)
-      : json({ position: outcome.position, url: urlOfFile(url, { id, name }) });
-  });
+/** The file is the body, or the one file of a form, whose fields and file name count as parts of the query. */
+async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ query: string; content: FileContent }> {
+  if (!isMultipart(request)) {
+    await caller.until('writable', request);
+    if (encodingOf(request) === '') return { query: queryOf(request), content: streamedBody(request) };
+    throw new HttpError({ code: 'unsupported-type', message: 'send the file without a Content-Encoding' });
+  }
+  const body = await readBody(request, caller);
+  const { fields, files } = await request.wait(parseForm(body, request.http.incoming.headers['content-type'] ?? ''));
+  const [file] = files;
+  if (!file || files.length > 1) throw new SchemaError('the form has to have exactly one file that is not empty');
+  const query = new URLSearchParams([...new URLSearchParams(queryOf(request)), ...Object.entries(fields)]);
+  if (!query.has('name')) query.set('name', file.name);
+  return { query: String(query), content: inMemory(file.content) };
+}
+
+/** Asks the log with a command that is refused in any case, and so does not use up the key. @throws HttpError */
+async function isUsed(key: { key: string; keepMs: number }, request: PendingRequest, { session }: Caller) {
+  const command = { type: 'share', room: '', file: NONE, name: '', text: '' } as const;
+  const outcome = await request.wait(session.post({ type: 'once', ...key, request: NONE, command }));
+  if (outcome.type === 'ack' || outcome.code === 'no-such-file') return false;
+  if (outcome.code === 'key-reused') return true;
+  throw new HttpError(outcome);
+}
+
+/** A retry needs no quota and sends no chunks. Its body is only read, for the hash that tells it from another file. */
+async function discard({ bytes, read }: FileContent, request: PendingRequest): Promise<string> {
+  for (let offset = 0; offset < bytes; offset += READ_BYTES) {
+    request.setTimeout(STALL_MS, STALLED);
+    await request.wait(read(offset, Math.min(READ_BYTES, bytes - offset)));
+  }
+  request.setTimeout();
+  return NONE;
+}
+
+/** The file of the message at a position; undefined: the message is deleted, or the caller can no longer read it. */
+async function fileAt(position: number, room: string, { session }: Caller) {
+  const place = await session.ask({ type: 'place', room, time: 0, position });
+  if (place.type === 'error') return undefined;
+  const page = await session.ask({ type: 'history', room, before: place.index + 1, limit: 1 });
+  const found = page.type === 'history' ? page.lines.find((one) => one.position === position) : undefined;
+  return found?.type === 'message' ? found.file : undefined;
 }

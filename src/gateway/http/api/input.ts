@@ -1,0 +1,150 @@
+/** Reads what a request carries: its query, its body, and the parts of a multipart form. */
+import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
+import { Busboy } from '@fastify/busboy';
+import { type Fields, SchemaError } from '../../../lib/schema';
+import type { PendingRequest } from '../requests';
+import { HttpError, type Problem } from './answers';
+import { type Caller, REQUEST_BYTES } from './callers';
+import { jsonSchemaOf } from './json-schema';
+import { valuesOf } from './operations';
+
+/** The limits of a body and of a multipart form, both as they are sent and after decompression. Discord also takes 10 MiB. */
+const MAX_BODY_BYTES = 1024 * 1024;
+const MAX_FORM_BYTES = 10 * 1024 * 1024;
+const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
+/** A longer body is read only when its token is known to be valid. A shorter one is read at once, as its sender may hang up. */
+const EAGER_BYTES = 128 * 1024;
+/** How long a body may take to arrive. */
+export const BODY_MS = 30_000;
+const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
+
+export interface Form {
+  readonly fields: Readonly<Record<string, string>>;
+  /** Without empty ones. */
+  readonly files: readonly { readonly name: string; readonly content: Buffer }[];
+}
+
+export function queryOf({ http: { incoming } }: PendingRequest): string {
+  return /\?(.*)/.exec(incoming.url ?? '')?.[1] ?? '';
+}
+
+/** The checked fields of a query string. @throws SchemaError */
+export function fromQuery(fields: Fields, query: string): Readonly<Record<string, unknown>> {
+  const given = new Map<string, unknown>();
+  for (const [name, value] of new URLSearchParams(query)) {
+    if (given.has(name)) throw new SchemaError('a parameter is given twice');
+    const { type } = Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : { type: '' };
+    given.set(name, type === 'integer' && /^\d+$/.test(value) ? Number(value) : value);
+  }
+  return valuesOf(fields, Object.fromEntries(given));
+}
+
+export function isMultipart({ http: { incoming } }: PendingRequest): boolean {
+  return /^multipart\/form-data\b/i.test(incoming.headers['content-type'] ?? '');
+}
+
+/** The Content-Encoding in lower case; '' for none. */
+export function encodingOf({ http: { incoming } }: PendingRequest): string {
+  return incoming.headers['content-encoding']?.toLowerCase().replace(/^(?:identity|utf-?8)$/, '') ?? '';
+}
+
+/**
+ * Reads the body of a command within the caller's budget, waits until the caller can write, and decompresses the body.
+ * @throws HttpError 408, 413, 415, 429 and those of `Caller.until`; SchemaError
+ */
+export async function readBody(request: PendingRequest, caller: Caller): Promise<Buffer> {
+  const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : MAX_BODY_BYTES;
+  const hold = (bytes: number) => {
+    if (bytes > maxBytes) throw new HttpError({ code: 'too-large', message: `a body has at most ${maxBytes} bytes` });
+    caller.hold(request, REQUEST_BYTES + bytes);
+  };
+  const declared = Number(request.http.incoming.headers['content-length'] ?? 0);
+  if (declared > EAGER_BYTES && declared <= maxBytes) {
+    hold(EAGER_BYTES);
+    await caller.until('valid', request);
+  }
+  hold(declared);
+  request.setTimeout(BODY_MS, TOO_SLOW);
+  const sent = await request.wait(receive(request, declared, hold));
+  await caller.until('writable', request);
+  const encoding = encodingOf(request);
+  if (encoding === '') return sent;
+  const body = decompress(sent, encoding, maxBytes);
+  hold(body?.length ?? Number.POSITIVE_INFINITY);
+  return body as Buffer;
+}
+
+/** @param hold is told the size of a body that grows beyond `declared`, and throws to refuse it */
+function receive({ http: { incoming, outgoing } }: PendingRequest, declared: number, hold: (bytes: number) => void) {
+  return new Promise<Buffer>((resolve, reject) => {
+    let body: Buffer = Buffer.alloc(0);
+    let size = 0;
+    const onData = (part: Buffer) => {
+      // One growing buffer: a list of tiny parts would take far more memory than their bytes.
+      if (size > 0 && size + part.length > body.length)
+        body = Buffer.concat([body], Math.max(declared, Math.ceil(1.5 * (size + part.length))));
+      if (size === 0) body = part;
+      else part.copy(body, size);
+      size += part.length;
+      try {
+        if (size > declared) hold(size);
+      } catch (error) {
+        reject(error);
+      }
+    };
+    if (incoming.destroyed) return reject(new HttpError(TOO_SLOW));
+    if (incoming.headers.expect !== undefined) outgoing.writeContinue();
+    incoming.on('data', onData);
+    incoming.on('end', () => resolve(body.subarray(0, size)));
+    incoming.on('error', () => reject(new HttpError(TOO_SLOW)));
+  });
+}
+
+/** @returns undefined: the result has more than `maxOutputLength` bytes @throws HttpError 415, SchemaError */
+function decompress(body: Buffer, encoding: string, maxOutputLength: number): Buffer | undefined {
+  // Some clients send `deflate` without the zlib header.
+  const deflate = (body[0] ?? 0) % 16 === 8 ? inflateSync : inflateRawSync;
+  const inflate = encoding === 'deflate' ? deflate : /^(?:x-)?gzip$/.test(encoding) && gunzipSync;
+  if (!inflate)
+    throw new HttpError({ code: 'unsupported-type', message: 'Content-Encoding has to be gzip or deflate' });
+  try {
+    return inflate(body, { maxOutputLength });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return undefined;
+    throw new SchemaError(`the body is not valid ${encoding}`);
+  }
+}
+
+/** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, SchemaError */
+export function parseForm(body: Buffer, contentType: string): Promise<Form> {
+  const fields = new Map<string, string>();
+  const files: { readonly name: string; readonly parts: Buffer[] }[] = [];
+  return new Promise<Form>((resolve, reject) => {
+    const message = `a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`;
+    const onLimit = () => reject(new HttpError({ code: 'too-large', message }));
+    const isPartAFile = (field = '', _type?: string, name?: string) => name !== undefined && field !== 'payload_json';
+    new Busboy({ headers: { 'content-type': contentType }, limits: FORM_LIMITS, isPartAFile })
+      .on('field', (name = '', value, _, isTruncated) => {
+        if (isTruncated) onLimit();
+        if (/[\0\ufffd]/.test(value)) reject(new Error('not text'));
+        fields.set(name, fields.has(name) ? `${fields.get(name)}\n${value}` : value);
+      })
+      .on('file', (_, stream, name) => {
+        const parts: Buffer[] = [];
+        files.push({ name, parts });
+        stream.on('data', (part) => parts.push(part)).on('error', reject);
+      })
+      .on('partsLimit', onLimit)
+      .on('filesLimit', onLimit)
+      .on('error', reject)
+      .on('finish', () => {
+        const all = files.map(({ name, parts }) => ({ name, content: Buffer.concat(parts) }));
+        resolve({ fields: Object.fromEntries(fields), files: all.filter(({ content }) => content.length > 0) });
+      })
+      .end(body);
+  }).catch((error) => {
+    throw error instanceof HttpError
+      ? error
+      : new SchemaError('the multipart form is malformed, or a field is not text');
+  });
+}

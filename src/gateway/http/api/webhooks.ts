@@ -1,0 +1,99 @@
+/**
+ * Incoming webhooks (ADR 43). Most senders never retry, so a request is posted even if its sender has hung up. Two requests are merged
+ * only if they have the same Idempotency-Key: equal bodies are two messages.
+ */
+import { safeName } from '../../../chat/attachments';
+import type { PlainCommand } from '../../../chat/commands';
+import type { AckEvent } from '../../../client/session/events';
+import { toDate } from '../../../lib/format';
+import { fitted, readForm, readWebhook } from '../../webhooks/read';
+import { inMemory, storeFile } from '../files';
+import type { PendingRequest } from '../requests';
+import { HttpError, json, type Problem, problem, respond, statusOf } from './answers';
+import type { Caller } from './callers';
+import { type Form, isMultipart, parseForm, queryOf, readBody } from './input';
+import { keyOf } from './operations';
+
+/** The servers take any name of a room for the webhook's own. */
+const OWN_ROOM = 'own';
+const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
+const NO_ROOM: Problem = { code: 'not-in-room', message: 'this address belongs to no room; add a new webhook' };
+
+/** A webhook's token is its address, so a wrong one is 404. */
+export function webhookProblem(why: Problem): Response {
+  return problem(why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why);
+}
+
+/** @param textBytes a longer text is cut @throws HttpError, SchemaError */
+export async function postWebhook(request: PendingRequest, caller: Caller, textBytes: number): Promise<Response> {
+  const { headers } = request.http.incoming;
+  const contentType = headers['content-type'] ?? '';
+  const body = await readBody(request, caller);
+  const form = isMultipart(request) ? await request.wait(parseForm(body, contentType)) : undefined;
+  const files = form?.files ?? [];
+  const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
+  if (typeof text !== 'string') throw new HttpError(text);
+  const key = keyOf(headers, caller);
+  // The boundaries of a form change with each attempt, so its content identifies it.
+  const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
+  const digest = key ? caller.hashOf('body', ...content) : '';
+  const post = (command: PlainCommand, at: number) => {
+    const own = key && { ...key, key: at === 0 ? key.key : caller.hashOf(key.key, String(at)) };
+    return caller.session.post(own ? { type: 'once', ...own, request: digest, command } : command);
+  };
+  const stored: string[] = [];
+  try {
+    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, textBytes) : [say(text)];
+    request.markSubmitted();
+    const outcomes = await Promise.all(commands.map(post));
+    const failed = outcomes.find((one) => one.type === 'error');
+    if (!failed) return confirmation(request, caller, text, outcomes[0] as AckEvent);
+    const isPartlyPosted = outcomes.some(({ type }) => type === 'ack');
+    throw new HttpError(isPartlyPosted ? { code: 'unconfirmed', message: failed.message } : failed);
+  } finally {
+    // Frees the quota of files that got no message. It does nothing to the others.
+    for (const file of stored) void caller.session.post({ type: 'cancel-upload', file });
+  }
+}
+
+function say(text: string): PlainCommand {
+  return { type: 'say', room: '', text, kind: 'message' };
+}
+
+/**
+ * @param stored gets the id of each file that the servers have
+ * @returns a message for each file, the first with the text. If a file is refused, the text alone with a note, so that no alert is lost
+ */
+async function storeFiles(
+  request: PendingRequest,
+  caller: Caller,
+  text: string,
+  files: Form['files'],
+  stored: string[],
+  textBytes: number,
+): Promise<readonly PlainCommand[]> {
+  const names = files.map(({ name }) => safeName(name));
+  try {
+    for (const [at, { content }] of files.entries()) {
+      const file = { room: OWN_ROOM, name: names[at] as string, ...inMemory(content) };
+      stored.push(await storeFile(request, caller.session, file));
+    }
+  } catch (error) {
+    if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
+    return [say(fitted(`${text}\n[files were left out: ${error.message}]`, textBytes))];
+  }
+  return stored.map((file, at) => {
+    return { type: 'share', room: OWN_ROOM, file, name: names[at] as string, text: at === 0 ? text : '' };
+  });
+}
+
+/** Alertmanager wants exactly `ok`. Senders for Discord that pass `wait=true` want a message object of Discord's. */
+function confirmation(request: PendingRequest, { session }: Caller, content: string, { position }: AckEvent): Response {
+  const headers = { 'synod-position': String(position) };
+  if (!/(?:^|&)wait=(?:true|1)(?:&|$)/i.test(queryOf(request))) return respond('ok', 'text/plain', 200, headers);
+  const author = { id: String(session.person), username: session.nick, discriminator: '0000', avatar: null, bot: true };
+  const message = { id: String(position), type: 0, channel_id: '0', author, content };
+  const times = { timestamp: toDate(session.time).toISOString(), edited_timestamp: null };
+  const unused = { attachments: [], embeds: [], mentions: [], mention_roles: [] };
+  return json({ ...message, ...times, ...unused, mention_everyone: false, pinned: false, tts: false }, headers);
+}

@@ -1,0 +1,81 @@
+/** Shares memory and turns among owners, such as addresses or files, so that a greedy owner harms only itself. */
+import { addTo, removeFrom } from '../../lib/multimap';
+
+/** A limit on bytes. When it is exceeded, the owner with the most bytes loses its oldest holder. */
+export class FairBudget<Holder> {
+  private bytes = 0;
+  private readonly owners = new Map<string, { bytes: number; readonly holders: Map<Holder, number> }>();
+
+  /** @param evict has to free the memory of a holder, which is no longer counted */
+  constructor(
+    private readonly maxBytes: number,
+    private readonly evict: (holder: Holder) => void,
+  ) {}
+
+  /** Sets how many bytes a holder has; 0 releases it. May evict any holder, also this one. */
+  set(owner: string, holder: Holder, bytes: number): void {
+    const share = this.owners.get(owner) ?? { bytes: 0, holders: new Map<Holder, number>() };
+    const change = bytes - (share.holders.get(holder) ?? 0);
+    share.bytes += change;
+    this.bytes += change;
+    if (bytes > 0) share.holders.set(holder, bytes);
+    else share.holders.delete(holder);
+    if (share.bytes > 0) this.owners.set(owner, share);
+    else this.owners.delete(owner);
+    while (change > 0 && this.bytes > this.maxBytes) {
+      const [largest, { holders }] = [...this.owners].reduce((a, b) => (b[1].bytes > a[1].bytes ? b : a));
+      const oldest = holders.keys().next().value as Holder;
+      this.set(largest, oldest, 0);
+      this.evict(oldest);
+    }
+  }
+}
+
+/** Runs a few tasks at a time. Groups take turns, and so do the owners within a group. */
+export class FairQueue {
+  private readonly groups = new Map<string, Map<string, Set<() => void>>>();
+
+  constructor(private freeSlots: number) {}
+
+  /** @returns the result of the task, and a function that withdraws it unless it has started */
+  add<Result>(group: string, owner: string, task: () => Promise<Result>): [Promise<Result>, () => void] {
+    const owners = this.groups.get(group) ?? new Map<string, Set<() => void>>();
+    let start = () => {};
+    const result = new Promise<void>((resolve) => {
+      start = resolve;
+    }).then(task);
+    const onDone = () => {
+      this.freeSlots += 1;
+      this.startNext();
+    };
+    result.then(onDone, onDone);
+    addTo(owners, owner, start);
+    this.groups.set(group, owners);
+    this.startNext();
+    const withdraw = () => {
+      removeFrom(owners, owner, start);
+      if (owners.size === 0 && this.groups.get(group) === owners) this.groups.delete(group);
+    };
+    return [result, withdraw];
+  }
+
+  private startNext(): void {
+    if (this.freeSlots === 0 || this.groups.size === 0) return;
+    this.freeSlots -= 1;
+    rotate(this.groups, (owners) =>
+      rotate(owners, (tasks) => {
+        const start = tasks.values().next().value as () => void;
+        tasks.delete(start);
+        start();
+      }),
+    );
+  }
+}
+
+/** Lets `take` remove an item from the first queue, and moves that queue to the end unless it is empty. */
+function rotate<Queue extends { readonly size: number }>(queues: Map<string, Queue>, take: (from: Queue) => void) {
+  const [key, queue] = queues.entries().next().value as [string, Queue];
+  take(queue);
+  queues.delete(key);
+  if (queue.size > 0) queues.set(key, queue);
+}

@@ -1,0 +1,161 @@
+/**
+ * Requests that wait for the cluster. Each gets exactly one response: from its handler, or from a timeout or a shutdown. Every 503
+ * says whether the request may take effect: `unconfirmed` if its command was submitted, else `unavailable`, and then it never is.
+ */
+import type { IncomingMessage } from 'node:http';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import type { Logger } from '../../lib/log';
+import { type Cancel, settledWithin, type Timers } from '../../lib/machine';
+import { SchemaError } from '../../lib/schema';
+import { HttpError, type Problem, problem, respond, statusOf } from './api/answers';
+import type { Bindings } from './server';
+
+/** How long a request waits for a majority. Proxies and senders give up at 30 s. */
+export const HOLD_MS = 25_000;
+/** How long an upload or a download may make no progress. */
+export const STALL_MS = 120_000;
+/** How long accepted requests may take at a shutdown. */
+export const GRACE_MS = 5000;
+
+export const RESTARTING: Problem = { code: 'unavailable', message: 'this gateway is restarting' };
+export const STALLED: Problem = { code: 'unavailable', message: `the transfer stalled for ${STALL_MS / 1000} s` };
+const NO_MAJORITY: Problem = { code: 'unavailable', message: `too few servers answered within ${HOLD_MS / 1000} s` };
+const HUNG_UP: Problem = { code: 'unavailable', message: 'the client has hung up' };
+const NOT_DONE = 'nothing was done, so try again';
+const MAYBE_DONE = 'the request may take effect or not; with an Idempotency-Key it can safely be sent again';
+
+/** Makes the response for a problem. */
+type Format = (why: Problem) => Response;
+/** @returns undefined: it has written to `http.outgoing` itself @throws HttpError, or SchemaError for 400 */
+type Handler = (request: PendingRequest) => Promise<Response | undefined>;
+
+export class PendingRequest {
+  /** Whether the request has a command that was handed to the cluster. */
+  isSubmitted = false;
+  /** Whether it never ends by itself, so that a shutdown need not wait for it. */
+  isEndless = false;
+  isAnswered = false;
+  private abortedBy: HttpError | undefined;
+  private interrupt: ((error: HttpError) => void) | undefined;
+  private cancelTimeout: Cancel | undefined;
+
+  constructor(
+    readonly http: Bindings,
+    private readonly timers: Timers,
+    private readonly format: Format,
+    private readonly send: (response: Response) => void,
+  ) {}
+
+  /** Aborts the request after so long. Replaces the previous timeout. */
+  setTimeout(ms = HOLD_MS, why = NO_MAJORITY): void {
+    this.clearTimeout();
+    if (!this.isAnswered) this.cancelTimeout = this.timers.after(ms, () => this.abort(why));
+  }
+
+  clearTimeout(): void {
+    this.cancelTimeout?.();
+  }
+
+  abortOnHangUp(): void {
+    if (this.http.outgoing.destroyed) this.abort(HUNG_UP);
+    else this.http.outgoing.on('close', () => this.abort(HUNG_UP));
+  }
+
+  /** Awaits one step of the handler. @throws HttpError as soon as the request is aborted */
+  wait<Result>(step: Promise<Result>): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      this.interrupt = reject;
+      if (this.abortedBy) reject(this.abortedBy);
+      step.then(resolve, reject);
+    });
+  }
+
+  /** Call this right before a command is posted. @throws HttpError if the client was told that nothing is done */
+  markSubmitted(): void {
+    if (this.abortedBy) throw this.abortedBy;
+    this.isSubmitted = true;
+  }
+
+  /** Answers with a problem, unless there is a response already. The handler stops at its present or next `wait`. */
+  abort(why: Problem): void {
+    if (this.isAnswered) return;
+    this.abortedBy = new HttpError(why);
+    this.interrupt?.(this.abortedBy);
+    this.answer(refusalOf(this.http.incoming, why, this.isSubmitted, this.format));
+  }
+
+  answer(response: Response | undefined): void {
+    if (this.isAnswered) return;
+    this.isAnswered = true;
+    this.clearTimeout();
+    const { incoming, outgoing } = this.http;
+    // The rest of the body is discarded, so that a client which is still sending gets to read the response.
+    if (!incoming.readableEnded) incoming.removeAllListeners('data').removeAllListeners('readable').resume();
+    this.send(response && !outgoing.headersSent ? response : RESPONSE_ALREADY_SENT);
+  }
+}
+
+export class Requests {
+  isClosing = false;
+  /** The requests whose handlers still run. A handler outlives its response while its command has no outcome. */
+  private readonly running = new Set<PendingRequest>();
+  private onIdle = () => {};
+
+  constructor(
+    private readonly timers: Timers,
+    private readonly log: Logger,
+  ) {}
+
+  get size(): number {
+    return this.running.size;
+  }
+
+  run(http: Bindings, handler: Handler, format: Format = problem): Promise<Response> {
+    return new Promise((send) => void this.serve(new PendingRequest(http, this.timers, format, send), handler));
+  }
+
+  private async serve(request: PendingRequest, handler: Handler): Promise<void> {
+    this.running.add(request);
+    try {
+      request.answer(await handler(request));
+    } catch (error) {
+      request.abort(this.problemOf(error, request));
+    }
+    this.running.delete(request);
+    if (this.running.size === 0) this.onIdle();
+  }
+
+  /** Resolves when every request has its response, after `GRACE_MS` at the latest. */
+  async close(): Promise<void> {
+    this.isClosing = true;
+    const idle = new Promise<void>((resolve) => {
+      this.onIdle = resolve;
+    });
+    for (const request of this.running) {
+      if (!request.http.outgoing.headersSent) request.http.outgoing.setHeader('connection', 'close');
+      if (request.isEndless) request.abort(RESTARTING);
+    }
+    if (this.running.size > 0) await settledWithin(GRACE_MS, idle, { timers: this.timers });
+    for (const request of this.running) request.abort(RESTARTING);
+    // Hono writes the responses later in this turn of the event loop.
+    await new Promise<void>((resolve) => this.timers.soon(resolve));
+  }
+
+  private problemOf(error: unknown, { isSubmitted }: PendingRequest): Problem {
+    if (error instanceof HttpError) return error;
+    if (error instanceof SchemaError) return { code: 'bad-request', message: error.message };
+    this.log.error(`a request failed: ${(error as Error).stack}`);
+    return { code: isSubmitted ? 'unconfirmed' : 'gateway-fault', message: 'this gateway has a fault; see its log' };
+  }
+}
+
+/** The response to a request that has failed. */
+export function refusalOf({ headers }: IncomingMessage, why: Problem, isSubmitted = false, format: Format = problem) {
+  const status = statusOf(why.code);
+  // An EventSource gives up for good at any status but 200. After an empty stream it reconnects.
+  const isReconnecting = headers.accept === 'text/event-stream' && headers['last-event-id'] !== undefined;
+  if (isReconnecting && (status === 429 || status === 503)) return respond(`: ${why.code}\n`, 'text/event-stream');
+  if (status !== 503) return format(why);
+  const [code, advice] = isSubmitted ? ['unconfirmed', MAYBE_DONE] : ['unavailable', NOT_DONE];
+  return format({ code, message: `${why.message}; ${advice}` });
+}

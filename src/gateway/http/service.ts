@@ -1,0 +1,50 @@
+/** The Hono app with all HTTP routes of a gateway: the API, webhooks, files and the web app. */
+import { Hono } from 'hono';
+import type { Logger } from '../../lib/log';
+import { settledWithin } from '../../lib/machine';
+import type { ClusterLink } from '../cluster-link';
+import { Callers } from './api/callers';
+import { apiRoutes } from './api/service';
+import { type FileOptions, fileRoutes } from './files';
+import { pageFiles } from './page-files';
+import { RESTARTING, Requests, refusalOf } from './requests';
+import type { Bindings, HttpHandler } from './server';
+
+/** How long a shutdown waits for the servers to confirm that the sessions have ended. */
+const CLOSE_SESSIONS_MS = 1000;
+
+export class HttpService {
+  readonly requests: Requests;
+  readonly callers: Callers;
+  private readonly app: Hono<{ Bindings: Bindings }>;
+
+  constructor(
+    private readonly link: ClusterLink,
+    options: FileOptions,
+    log: Logger,
+  ) {
+    this.requests = new Requests(link.machine.timers, log);
+    this.callers = new Callers(link);
+    this.app = new Hono<{ Bindings: Bindings }>()
+      .route('/', apiRoutes(link, this.requests, this.callers, options.url))
+      .route('/', fileRoutes(link, this.requests, options))
+      .route('/', pageFiles)
+      .notFound((context) => context.text('There is no such page.\n', 404))
+      .onError((error, context) => {
+        log.error(`a request failed: ${error.stack}`);
+        return context.text('This gateway has a fault.\n', 500);
+      });
+  }
+
+  readonly handle: HttpHandler = (request, http) => {
+    if (!this.requests.isClosing) return this.app.fetch(request, http);
+    http.outgoing.setHeader('connection', 'close');
+    return refusalOf(http.incoming, RESTARTING);
+  };
+
+  /** Refuses new requests, ends event streams, and answers all accepted requests. Takes at most 6 s. */
+  async close(): Promise<void> {
+    await this.requests.close();
+    await settledWithin(CLOSE_SESSIONS_MS, this.callers.close(), this.link.machine);
+  }
+}

@@ -1,0 +1,27 @@
+/** Decodes the bytes of a body as text. Pure. */
+
+/** Why a body cannot be read: 400 or 415, with a sentence for its sender. */
+export interface Unreadable {
+  readonly code: 'bad-request' | 'unsupported-type';
+  readonly message: string;
+}
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
+const BYTE_ORDER_MARKS: Readonly<Record<string, string>> = { '255,254': 'utf-16le', '254,255': 'utf-16be' };
+
+/** The character set is that of a byte order mark, or else that of `contentType`, or else UTF-8. */
+export function decodeText(bytes: Uint8Array, contentType: string): string | Unreadable {
+  const declared = /;\s*charset="?([^\s";]{1,40})/i.exec(contentType)?.[1] ?? 'utf-8';
+  const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? declared.toLowerCase();
+  try {
+    const decoder = charset === 'utf-8' ? UTF8 : new TextDecoder(charset, { fatal: true });
+    // Without `stream`, some versions of Node decode windows-1252 as Latin-1, and lose the euro sign.
+    const text = decoder === UTF8 ? UTF8.decode(bytes) : decoder.decode(bytes, { stream: true }) + decoder.decode();
+    // Binary data and undeclared UTF-16 can be valid UTF-8.
+    if (!/\0.?\0/s.test(text)) return text;
+  } catch (error) {
+    if ((error as { code?: string }).code === 'ERR_ENCODING_NOT_SUPPORTED')
+      return { code: 'unsupported-type', message: `the charset ${charset} is unknown; send UTF-8` };
+  }
+  return { code: 'bad-request', message: `the body is not text in ${charset}; name its charset in Content-Type` };
+}
