@@ -62,7 +62,7 @@ export function oneHostFiles(url: string, webPort: number): Readonly<Record<stri
 function caddyfileOf({ host, pathname }: URL, webPort: number): string {
   const toGateway = [
     `reverse_proxy 127.0.0.1:${webPort} {`,
-    '\t# Holds requests while the gateway restarts. A 502 would lose an alert, and end an EventSource for good.',
+    '\t# Holds requests while the gateway restarts. A 502 would end an EventSource for good.',
     '\tlb_try_duration 30s',
     '}',
   ];

@@ -468,6 +468,7 @@ describe('bad input', () => {
         [415, hook('x', { headers: { 'content-encoding': 'zstd' } })],
         [415, hook('<a/>', { headers: { 'content-type': 'text/xml' } })],
         [413, hook(gzipSync(large), { headers: { 'content-encoding': 'gzip' } })],
+        [413, hook(formOf(Object.fromEntries(Array.from({ length: 65 }, (_, at) => [at, 'x']))))],
         [413, hook(large)],
         [413, hook('', { body: new Blob([large]).stream(), duplex: 'half' })],
       ] as const;

@@ -1,4 +1,5 @@
 /** Reads what a request carries: its query, its body, and the parts of a multipart form. */
+import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Busboy } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
@@ -12,11 +13,16 @@ import { valuesOf } from './operations';
 const MAX_BODY_BYTES = 1024 * 1024;
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
+const SLICE_BYTES = 16 * 1024;
 /** A longer body is read only when its token is known to be valid. A shorter one is read at once, as its sender may hang up. */
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
 export const BODY_MS = 30_000;
 const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
+const FORM_TOO_LARGE: Problem = {
+  code: 'too-large',
+  message: `a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`,
+};
 
 export interface Form {
   readonly fields: Readonly<Record<string, string>>;
@@ -116,35 +122,32 @@ function decompress(body: Buffer, encoding: string, maxOutputLength: number): Bu
 }
 
 /** Parses a multipart form. Values of a repeated field become lines of one text. @throws HttpError 413, SchemaError */
-export function parseForm(body: Buffer, contentType: string): Promise<Form> {
+export async function parseForm(body: Buffer, contentType: string): Promise<Form> {
   const fields = new Map<string, string>();
   const files: { readonly name: string; readonly parts: Buffer[] }[] = [];
-  return new Promise<Form>((resolve, reject) => {
-    const message = `a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`;
-    const onLimit = () => reject(new HttpError({ code: 'too-large', message }));
+  try {
     const isPartAFile = (field = '', _type?: string, name?: string) => name !== undefined && field !== 'payload_json';
-    new Busboy({ headers: { 'content-type': contentType }, limits: FORM_LIMITS, isPartAFile })
-      .on('field', (name = '', value, _, isTruncated) => {
-        if (isTruncated) onLimit();
-        if (/[\0\ufffd]/.test(value)) reject(new Error('not text'));
-        fields.set(name, fields.has(name) ? `${fields.get(name)}\n${value}` : value);
-      })
-      .on('file', (_, stream, name) => {
-        const parts: Buffer[] = [];
-        files.push({ name, parts });
-        stream.on('data', (part) => parts.push(part)).on('error', reject);
-      })
-      .on('partsLimit', onLimit)
-      .on('filesLimit', onLimit)
-      .on('error', reject)
-      .on('finish', () => {
-        const all = files.map(({ name, parts }) => ({ name, content: Buffer.concat(parts) }));
-        resolve({ fields: Object.fromEntries(fields), files: all.filter(({ content }) => content.length > 0) });
-      })
-      .end(body);
-  }).catch((error) => {
-    throw error instanceof HttpError
-      ? error
-      : new SchemaError('the multipart form is malformed, or a field is not text');
-  });
+    const parser = new Busboy({ headers: { 'content-type': contentType }, limits: FORM_LIMITS, isPartAFile });
+    const stop = (why: Error) => void parser.destroy(why);
+    const onLimit = () => stop(new HttpError(FORM_TOO_LARGE));
+    parser.on('partsLimit', onLimit).on('filesLimit', onLimit);
+    parser.on('field', (name = '', value, _, isTruncated) => {
+      if (isTruncated) onLimit();
+      if (/[\0\ufffd]/.test(value)) stop(new Error('not text'));
+      fields.set(name, fields.has(name) ? `${fields.get(name)}\n${value}` : value);
+    });
+    parser.on('file', (_, stream, name) => {
+      const parts: Buffer[] = [];
+      files.push({ name, parts });
+      stream.on('data', (part) => parts.push(part)).on('error', stop);
+    });
+    // In slices, because the parser can be stopped only between two writes.
+    const sliceAt = (_: unknown, at: number) => body.subarray(at * SLICE_BYTES, (at + 1) * SLICE_BYTES);
+    await pipeline(Array.from({ length: Math.ceil(body.length / SLICE_BYTES) }, sliceAt), parser);
+  } catch (error) {
+    if (error instanceof HttpError) throw error;
+    throw new SchemaError('the multipart form is malformed, or a field is not text');
+  }
+  const all = files.map(({ name, parts }) => ({ name, content: Buffer.concat(parts) }));
+  return { fields: Object.fromEntries(fields), files: all.filter(({ content }) => content.length > 0) };
 }
