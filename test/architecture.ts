@@ -120,7 +120,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     gateway: 'all',
     client: ['session/', 'commands/'],
-    chat: ['attachments', 'commands', 'limits', 'people', 'queries'],
+    chat: ['attachments', 'commands', 'kinds', 'limits', 'people', 'queries'],
     keys: ['token'],
     'gateway/webhooks': 'all',
     wire: ['client', 'frames'],

@@ -126,7 +126,7 @@ export type ClientRequest = Of<typeof ClientRequest>;
 // ---- How the servers agree ----------------------------------------------------------------------------------------
 
 /** What the answering server can have seen of a round, in the usual order. Each step names a server. */
-const StepKind = oneOf([
+export const StepKind = oneOf([
   /** The answering server received the first command of this round that came from its own clients. */
   'taken',
   /** It proposed that command. Paxos forwards it to the leader if that is another server. */
@@ -176,7 +176,7 @@ const Agreement = record({
 export type Agreement = Of<typeof Agreement>;
 
 /** A summary of one server, as far as the answering server knows. */
-const ServerGlance = record({
+export const ServerGlance = record({
   id: ServerId,
   /**
    * For servers other than the answering one, only some of these states can be told apart. `silent`: nothing was heard from the

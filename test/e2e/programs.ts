@@ -20,6 +20,7 @@ const INSTALLED = {
   alertmanager: findProgram('alertmanager'),
   apprise: findProgram('apprise'),
   schemathesis: findProgram('schemathesis'),
+  'openapi-python-client': findProgram('openapi-python-client'),
   chromium: CHROMIUM,
   'a checkout of gamja in $GAMJA': process.env.GAMJA,
 };

@@ -2,6 +2,8 @@
 import type { Fields, Schema } from '../../../lib/schema';
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
+/** The fields of an object. Those that are JSON Schema already are required. */
+export type Properties = Readonly<Record<string, Schema<unknown> | JsonSchema>>;
 
 /** What an `optional` holds; undefined: this is none. */
 function optionalIn({ holds }: Schema<unknown>): Schema<unknown> | undefined {
@@ -14,13 +16,16 @@ export function isRequired(schema: Schema<unknown>): boolean {
 }
 
 export function jsonSchemaOf(schema: Schema<unknown>): JsonSchema {
-  return { ...shapeOf(optionalIn(schema) ?? schema), ...('fallback' in schema && { default: schema.fallback }) };
+  return { ...shapeOf(schema), ...('fallback' in schema && { default: schema.fallback }) };
 }
 
-function shapeOf({ holds }: Schema<unknown>): JsonSchema {
+function shapeOf(schema: Schema<unknown>): JsonSchema {
+  const inner = optionalIn(schema);
+  if (inner) return shapeOf(inner);
+  const { holds } = schema;
   switch (holds.kind) {
     case 'count':
-      return { type: 'integer', minimum: holds.least, maximum: holds.most };
+      return { type: 'integer', format: 'int64', minimum: holds.least, maximum: holds.most };
     case 'text':
       return { type: 'string', pattern: holds.pattern?.source, maxLength: holds.most };
     case 'flag':
@@ -28,7 +33,7 @@ function shapeOf({ holds }: Schema<unknown>): JsonSchema {
     case 'one of':
       return { type: 'string', enum: holds.names };
     case 'list':
-      return { type: 'array', items: jsonSchemaOf(holds.item) };
+      return arrayOf(jsonSchemaOf(holds.item));
     case 'record':
       return objectOf(holds.fields);
     case 'converted':
@@ -39,12 +44,29 @@ function shapeOf({ holds }: Schema<unknown>): JsonSchema {
   }
 }
 
-/** @param more fields that are JSON Schema already, and are required */
-export function objectOf(fields: Fields, more: Readonly<Record<string, JsonSchema>> = {}): JsonSchema {
-  const entries = Object.entries(fields);
+export function objectOf(properties: Properties): JsonSchema {
+  const entries = Object.entries(properties);
   return {
     type: 'object',
-    properties: { ...Object.fromEntries(entries.map(([name, one]) => [name, jsonSchemaOf(one)])), ...more },
-    required: [...entries.flatMap(([name, one]) => (isRequired(one) ? [name] : [])), ...Object.keys(more)],
+    properties: Object.fromEntries(entries.map(([name, one]) => [name, isSchema(one) ? jsonSchemaOf(one) : one])),
+    required: entries.flatMap(([name, one]) => (!isSchema(one) || isRequired(one) ? [name] : [])),
   };
+}
+
+function isSchema(property: Properties[string]): property is Schema<unknown> {
+  return 'holds' in property;
+}
+
+export function arrayOf(items: JsonSchema): JsonSchema {
+  return { type: 'array', items };
+}
+
+/** Refers to one of the named schemas of the OpenAPI document. */
+export function ref(name: string): { readonly $ref: string } {
+  return { $ref: `#/components/schemas/${name}` };
+}
+
+/** The fields of a record; none for any other schema. */
+export function fieldsOf({ holds }: Schema<unknown>): Fields {
+  return holds.kind === 'record' ? holds.fields : {};
 }

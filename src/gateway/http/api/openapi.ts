@@ -1,8 +1,9 @@
 /** The OpenAPI document of the API, made from the table of operations. */
 import { count, type Fields, text } from '../../../lib/schema';
 import { VERSION } from '../../../lib/version';
-import { isRequired, type JsonSchema, jsonSchemaOf, objectOf } from './json-schema';
-import { EVENT, EVENTS_FIELDS, KEY_PATTERN, OPERATIONS, type Operation, UPLOAD_FIELDS } from './operations';
+import { isRequired, type JsonSchema, jsonSchemaOf, objectOf, ref } from './json-schema';
+import { EVENTS_FIELDS, KEY_PATTERN, OPERATIONS, type Operation, UPLOAD_FIELDS } from './operations';
+import { NAMED_SCHEMAS, PROBLEM } from './results';
 
 const KEY = {
   name: 'Idempotency-Key',
@@ -39,12 +40,14 @@ export function openApiDocument(): object {
     post: {
       operationId: 'post-upload',
       summary: 'post a file in a room, or to @nick',
-      parameters: inQuery(UPLOAD_FIELDS),
-      requestBody: { required: true, content: { 'application/octet-stream': {} } },
+      parameters: [...inQuery(UPLOAD_FIELDS), KEY],
+      requestBody: {
+        required: true,
+        content: { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } },
+      },
       responses: responses('application/json', objectOf({ position: count, url: text })),
     },
   };
-  const problem = objectOf({ title: text, status: count, detail: text, code: text });
   return {
     openapi: '3.1.0',
     info: { title: 'Synod', version: VERSION, description: 'docs/BOTS.md of the package explains it.' },
@@ -54,12 +57,12 @@ export function openApiDocument(): object {
     paths,
     components: {
       securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
-      schemas: { Event: objectOf(EVENT) },
+      schemas: { ...NAMED_SCHEMAS, Problem: jsonSchemaOf(PROBLEM) },
       responses: {
         Problem: {
           description:
             'RFC 9457. 429 and 503 have Retry-After. After 503 with the code unconfirmed, it may still be carried out.',
-          content: { 'application/problem+json': { schema: problem } },
+          content: { 'application/problem+json': { schema: ref('Problem') } },
         },
       },
     },
@@ -67,7 +70,7 @@ export function openApiDocument(): object {
 }
 
 function describe({ method, name, summary, fields, more, takesKey, result }: Operation): object {
-  const schema = { ...objectOf(fields, more), additionalProperties: false };
+  const schema = { ...objectOf({ ...fields, ...more }), additionalProperties: false };
   return {
     operationId: `${method.toLowerCase()}-${name}`,
     summary,

@@ -9,7 +9,6 @@ import { QUERIES } from '../../../chat/queries';
 import { type Action, invite, post } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
-import { findCommand } from '../../../client/commands/table';
 import type { AckEvent, ErrorEvent } from '../../../client/session/events';
 import {
   count,
@@ -17,6 +16,7 @@ import {
   flag,
   fromJson,
   listOf,
+  oneOf,
   optional,
   record,
   SchemaError,
@@ -30,6 +30,7 @@ import { badRequest, detailsOf, type Problem } from './answers';
 import type { Caller } from './callers';
 import type { Request } from './exchange';
 import { type JsonSchema, objectOf } from './json-schema';
+import { PROBLEM, RESULTS } from './results';
 
 type Values = Readonly<Record<string, unknown>>;
 type Outcome = AckEvent | ErrorEvent;
@@ -85,8 +86,7 @@ function actionOf(form: Pick<JsonForm, 'action'>, values: Values): Action {
   return form.action(values, typeof values.room === 'string' ? values.room : '');
 }
 
-function commandOf(form: Pick<JsonForm, 'action'>, values: Values): PlainCommand {
-  const action = actionOf(form, values);
+function commandOf(action: Action): PlainCommand {
   if (action.type !== 'command') throw new SchemaError('room has to name a room');
   return action.command as PlainCommand;
 }
@@ -97,15 +97,36 @@ function commandOf(form: Pick<JsonForm, 'action'>, values: Values): PlainCommand
 const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
 const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 
+/** By the type of a command. */
+const SUMMARIES: Readonly<Record<string, string>> = {
+  post: 'post a message in a room, or to @nick; target is the index of a message that it answers',
+  read: 'mark a room as read up to a message',
+  join: 'join a room; a missing one is created, unless create is false',
+  leave: 'leave a room',
+  topic: 'set the topic of a room; an empty text removes it',
+  away: 'mark yourself away; an empty text marks you as back',
+  nick: 'change your nick',
+  react: 'react to a message; index 0 is the last one, and on: false removes the reaction',
+  edit: 'replace the text of your own message',
+  delete: 'delete a message, and erase it from all servers',
+  level: 'choose which messages of a room notify you',
+  retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
+  invite: 'invite somebody into a room',
+  lock: 'take a lock, or wait in line for it; with leaseMs the claim ends unless it is renewed',
+  renew: 'restart the time of a lease',
+  unlock: 'release a lock, or stop waiting for it',
+};
+
 /** @param then adds to the result, which has the `position` of the command in the log */
 function command(
   form: JsonForm,
-  summary = findCommand(form.type)?.help ?? `the command ${form.type} of the chat`,
   added: Fields = {},
   then?: (caller: Caller, values: Values, position: number) => Promise<object | Problem>,
 ): Operation {
   const run: Operation['run'] = async (call, values) => {
-    const outcome = await call.post(commandOf(form, values));
+    const action = actionOf(form, values);
+    if (action.type === 'problem') return { code: 'bad-input', message: action.message };
+    const outcome = await call.post(commandOf(action));
     if (outcome.type === 'error') return outcome;
     const { position } = outcome;
     const more = (await then?.(call.caller, values, position)) ?? {};
@@ -115,7 +136,7 @@ function command(
   return {
     method: 'POST',
     name,
-    summary,
+    summary: SUMMARIES[name] ?? `the command ${name} of the chat`,
     fields,
     takesKey: true,
     result: objectOf({ position: count, ...added }),
@@ -154,10 +175,6 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
 }
 
 const CLAIM = { holds: flag, fence: count };
-const WITH_CLAIM: Readonly<Record<string, string>> = {
-  lock: 'take a lock, or wait in line for it; with leaseMs the claim ends unless it is renewed',
-  renew: 'begin the time of a lease anew',
-};
 
 const READ: JsonForm = {
   type: 'read',
@@ -166,17 +183,12 @@ const READ: JsonForm = {
 };
 
 const COMMANDS = [
-  command(
-    POST,
-    'post a line in a room, or to @nick; target is the index of a line that it answers',
-    { index: optional(count) },
-    indexOf,
-  ),
-  command(READ, 'say that you have read a room up to a line'),
+  command(POST, { index: optional(count) }, indexOf),
+  ...[READ, formOf('retain'), formOf('invite')].map((form) => command(form)),
   ...PUBLIC_COMMANDS.map(({ type }) =>
-    type in WITH_CLAIM
-      ? command(formOf(type), WITH_CLAIM[type], CLAIM, claimOf)
-      : command(formOf(type), undefined, {}, type === 'unlock' ? forgetClaim : undefined),
+    type === 'lock' || type === 'renew'
+      ? command(formOf(type), CLAIM, claimOf)
+      : command(formOf(type), {}, type === 'unlock' ? forgetClaim : undefined),
   ),
 ];
 
@@ -199,7 +211,7 @@ function answerOf(given: unknown): AnswerCommand {
   const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
   if (!form)
     throw new SchemaError(`the type of an answer has to be one of ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`);
-  return commandOf(form, valuesOf(form.fields, given, { type: true })) as AnswerCommand;
+  return commandOf(actionOf(form, valuesOf(form.fields, given, { type: true }))) as AnswerCommand;
 }
 
 const ADVANCE: Operation = {
@@ -213,13 +225,13 @@ const ADVANCE: Operation = {
       maxItems: MAX_ANSWERS,
       items: {
         oneOf: ANSWER_FORMS.map(({ type, fields }) => ({
-          ...objectOf(fields, { type: { const: type } }),
+          ...objectOf({ type: oneOf([type]), ...fields }),
           additionalProperties: false,
         })),
       },
     },
   },
-  result: objectOf({ refused: optional(record({ title: text, status: count, detail: text, code: text })) }),
+  result: objectOf({ refused: optional(PROBLEM) }),
   async run({ caller }, { answers, ...step }) {
     if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
       throw new SchemaError(`answers has to be a list of at most ${MAX_ANSWERS}`);
@@ -270,11 +282,7 @@ const INVITATIONS = [
 
 // ---- Questions ----------------------------------------------------------------------------------------------------
 
-/** A line or another event, as in `--json`. It has more fields than these. */
-export const EVENT = { type: text, position: count, room: text, index: count, nick: text, text, time: count };
-const LINES = listOf(record(EVENT));
-
-function question(type: string, summary: string, result: Fields, needed: Fields = {}): Operation {
+function question(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
   const form = formOf(type);
   const run: Operation['run'] = async ({ caller }, values) => {
     const action = actionOf(form, values);
@@ -284,35 +292,48 @@ function question(type: string, summary: string, result: Fields, needed: Fields 
     const { type: _, id, ...rest } = answer;
     return { result: rest };
   };
-  return { method: 'GET', name: type, summary, fields: { ...form.fields, ...needed }, result: objectOf(result), run };
+  return {
+    method: 'GET',
+    name: type,
+    summary,
+    fields: { ...form.fields, ...needed },
+    result: objectOf(RESULTS[type]),
+    run,
+  };
 }
 
 const QUESTIONS = [
-  question('history', 'lines before an index, or the latest ones', { lines: LINES, more: flag }, ROOM),
-  question('thread', 'a line with all that it answers, and all answers to it', { lines: LINES, more: flag }, ROOM),
-  question('search', 'lines with these words, in one room or in all', { lines: LINES, before: count }),
-  question('inbox', 'mentions of you, and unread conversations', { lines: LINES }),
-  question('place', 'the first line at or after a time', { index: count }, ROOM),
-  question('why', 'how the servers agreed on a line', { position: count, round: count }, ROOM),
-  question('cluster', 'how the servers are', { server: count, leader: count }),
+  question('history', 'messages and room events before an index, or the latest ones', ROOM),
+  question('thread', 'a message with all that it answers, and all replies to it', ROOM),
+  question('search', 'messages with these words, in one room or in all'),
+  question('inbox', 'mentions of you, and unread conversations'),
+  question('place', 'the first message at or after a time', ROOM),
+  question('why', 'how the servers agreed on a message', ROOM),
+  question('cluster', 'the state of the servers'),
 ];
 
-const QUERY_OPERATIONS = Array.from(
-  QUERIES.values(),
-  ({ what, row }): Operation => ({
+const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row }): Operation => {
+  // Every query takes `name`. Where `--json` has a better word for it, such as `room` or `nick`, that works too.
+  const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
+  const names = subject === 'name' ? subject : `${subject} (or name)`;
+  return {
     method: 'GET',
     name: what,
-    summary: `the query ${what} of the chat; name is the room, person or thing that is asked about`,
-    fields: { name: withDefault(text, '') },
+    summary: `the query ${what} of the chat; ${names} says what is asked about`,
+    fields: { [subject]: optional(text), name: optional(text) },
     result: objectOf({ rows: listOf(record(row)) }),
-    async run({ caller }, { name }) {
-      const answer = await caller.session.ask({ type: 'query', what, name: name as string });
+    async run({ caller }, values) {
+      const answer = await caller.session.ask({
+        type: 'query',
+        what,
+        name: String(values[subject] ?? values.name ?? ''),
+      });
       if (answer.type === 'error') return answer;
       // The session has an event of its own for read markers.
       return { result: { rows: answer.rows ?? (answer as { markers?: unknown }).markers } };
     },
-  }),
-);
+  };
+});
 
 const ME: Operation = {
   method: 'GET',

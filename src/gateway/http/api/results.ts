@@ -1,0 +1,125 @@
+/**
+ * The JSON that the API returns, for the OpenAPI document. The details of events come from the features. The other fields are those
+ * of client/session/events.ts, and the compiler fails if one is missing here.
+ */
+import { Attachment } from '../../../chat/attachments';
+import { KINDS } from '../../../chat/kinds';
+import type * as events from '../../../client/session/events';
+import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
+import { ServerGlance, StepKind } from '../../../wire/client';
+import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
+
+/** A description of each field of an event, except the omitted ones. */
+type Describes<Event, Omitted extends string = 'type' | 'id'> = Record<
+  Exclude<keyof Event, Omitted>,
+  Properties[string]
+>;
+
+const KIND_LIST = [...KINDS.values()];
+const ROOM_EVENT_KINDS = KIND_LIST.filter(({ line }) => !line);
+
+const COMMON = {
+  position: count,
+  room: text,
+  index: count,
+  nick: text,
+  author: optional(count),
+  text,
+  time: count,
+  session: text,
+  target: optional(count),
+  conversation: optional(count),
+  nickNow: optional(text),
+};
+
+const MESSAGE: Describes<events.FoundLine & events.InboxEvent['lines'][number], never> = {
+  type: oneOf(['message']),
+  ...COMMON,
+  round: count,
+  seq: count,
+  action: optional(flag),
+  notice: optional(flag),
+  bot: optional(flag),
+  earlier: optional(flag),
+  edited: optional(flag),
+  deleted: optional(flag),
+  invitation: optional(text),
+  tags: optional(text),
+  file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
+  replies: optional(listOf(count)),
+  reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
+  matches: optional(listOf(listOf(count))),
+  unread: optional(flag),
+};
+
+const ROOM_EVENT: Describes<events.RoomEvent, 'before'> = {
+  type: oneOf(['presence']),
+  event: oneOf(ROOM_EVENT_KINDS.map(({ kind }) => kind)),
+  ...COMMON,
+  again: optional(flag),
+  ...Object.fromEntries(
+    ROOM_EVENT_KINDS.flatMap(({ details }) => Object.entries(details)).map(([name, one]) => [name, optional(one)]),
+  ),
+};
+
+/** The schemas that `ref` can name. */
+export const NAMED_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
+  Message: {
+    description: 'Only the results of a search have `matches`, and only those of the inbox have `unread`.',
+    ...objectOf(MESSAGE),
+  },
+  RoomEvent: {
+    description: `The details depend on \`event\`. ${ROOM_EVENT_KINDS.flatMap(({ kind, details }) => {
+      const names = Object.keys(details).join(', ');
+      return names ? `${kind}: ${names}.` : [];
+    }).join(' ')}`,
+    ...objectOf(ROOM_EVENT),
+  },
+  Event: {
+    oneOf: [ref('Message'), ref('RoomEvent')],
+    discriminator: { propertyName: 'type', mapping: { message: ref('Message').$ref, presence: ref('RoomEvent').$ref } },
+  },
+};
+
+export const PROBLEM = record({ title: text, status: count, detail: text, code: text });
+
+const MESSAGES = arrayOf(ref('Message'));
+
+/** The result of each request that the session answers with an event. */
+export const RESULTS = {
+  history: { room: text, lines: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
+  thread: { room: text, lines: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,
+  search: {
+    room: text,
+    text,
+    lines: MESSAGES,
+    before: count,
+    indexed: optional(count),
+  } satisfies Describes<events.FoundEvent>,
+  inbox: {
+    conversations: listOf(record({ room: text, unread: count })),
+    lines: MESSAGES,
+  } satisfies Describes<events.InboxEvent>,
+  place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
+  why: {
+    room: text,
+    position: count,
+    round: count,
+    time: count,
+    ballot: text,
+    leader: count,
+    accepted: listOf(count),
+    servers: count,
+    server: count,
+    repeats: count,
+    steps: arrayOf(objectOf({ what: StepKind, server: count, time: { type: 'number', format: 'double' } })),
+    resends: optional(count),
+    afterMs: optional(count),
+  } satisfies Describes<events.WhyEvent>,
+  cluster: {
+    server: count,
+    leader: count,
+    ballot: text,
+    servers: listOf(ServerGlance),
+  } satisfies Describes<events.ClusterEvent>,
+};

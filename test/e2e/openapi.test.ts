@@ -1,0 +1,130 @@
+/** The OpenAPI document against a real gateway: it has every field of every response, and a client generated from it works. */
+import { execFile } from 'node:child_process';
+import { realpathSync } from 'node:fs';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { z } from 'zod';
+import { findProgram } from '../../bench/lib/browser';
+import { freePorts } from '../../bench/lib/ports';
+import { until } from '../transport/until';
+import { Cluster } from './cluster';
+import type { JsonClient } from './json-client';
+import { testWith } from './programs';
+
+// biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
+type Json = any;
+
+let cluster: Cluster;
+let alice: JsonClient;
+let url: string;
+let document: Json;
+
+beforeAll(async () => {
+  cluster = await Cluster.start({ servers: 1 });
+  const port = await freePorts(1);
+  url = `http://127.0.0.1:${port}`;
+  alice = cluster.client('alice');
+  await Promise.all([cluster.startGateway('--web-port', String(port)), alice.joined()]);
+  document = await (await fetch(`${url}/api/openapi.json`)).json();
+});
+afterAll(() => cluster.stop());
+
+/** The schema with its references resolved, and with objects that refuse fields which it does not list. */
+function strict(schema: Json): Json {
+  return JSON.parse(JSON.stringify(schema), (_, part) => {
+    if (part?.$ref) return strict(document.components.schemas[path.basename(part.$ref)]);
+    return part?.type === 'object' ? { ...part, additionalProperties: false } : part;
+  });
+}
+
+function expectDescribed(what: string, schema: Json, value: unknown): void {
+  const { error } = z.fromJSONSchema(strict(schema)).safeParse(value);
+  expect(error && { what, value, issues: error.issues }).toBeUndefined();
+}
+
+/** @returns a function that calls an operation, and expects a result that the document describes */
+function callerOf(token: string) {
+  return async (name: string, fields: Json = {}, file?: string): Promise<Json> => {
+    const { get, post } = document.paths[`/api/${name}`];
+    const query = get || file ? `?${new URLSearchParams(fields)}` : '';
+    const response = await fetch(`${url}/api/${name}${query}`, {
+      headers: { authorization: `Bearer ${token}` },
+      ...(post && { method: 'POST', body: file ?? JSON.stringify(fields) }),
+    });
+    const result = await response.json();
+    expect(response.ok || { name, result }).toBe(true);
+    expectDescribed(name, (get ?? post).responses[200].content['application/json'].schema, result);
+    return result;
+  };
+}
+
+test('real results and events have the fields and types that the document says', async () => {
+  const call = callerOf(String((await alice.command('/devices token')).token));
+  const room = 'ops';
+  await call('join', { room });
+  const { token } = await call('add-bot', { nick: 'deployer', room });
+  const bot = callerOf(token);
+  const stream = await fetch(`${url}/api/events`, { headers: { authorization: `Bearer ${token}` } });
+
+  const { index } = await call('post', { room, text: 'deploy' });
+  await call('nick', { nick: 'alicia' });
+  await bot('post', { room, text: '@alicia deploy is done', notice: true, target: index });
+  await bot('post', { room: '@alicia', text: 'waves', action: true });
+  await bot('upload', { room, name: 'deploy.log' }, 'all is well');
+  await bot('react', { room, index, emoji: '👍' });
+  await call('edit', { room, index, text: 'deploy now' });
+  await call('delete', { room, index: (await call('post', { room, text: 'oops' })).index });
+  await call('retain', { room, keep: '30d' });
+  await call('set-rule', { room, rule: 'free-topic' });
+  await bot('lock', { room, name: 'staging' });
+  await call('lock', { room, name: 'staging' });
+  await bot('unlock', { name: 'staging' });
+  await call('add-hook', { room, nick: 'alerts' });
+  await call('add-consumer', { name: 'main' });
+  const [{ position }] = (await call('consumers')).rows;
+  await call('topic', { room, text: 'releases' });
+  const answers = [{ type: 'post', room: 'elsewhere', text: 'x' }];
+  expect(await call('advance', { consumer: 'main', from: position, to: position + 1, answers })).toHaveProperty(
+    'refused',
+  );
+  await call('topic', { room, text: 'the end' });
+
+  expect((await call('names', { room })).rows).toEqual((await call('names', { name: room })).rows);
+  expect((await call('whois', { nick: 'deployer' })).rows).toMatchObject([{ name: 'deployer' }]);
+  for (const [name, fields] of Object.entries({
+    history: { room },
+    thread: { room, index },
+    search: { text: 'deploy' },
+    inbox: {},
+  }))
+    await until(`${name} has messages`, async () => (await call(name, fields)).lines.length > 0);
+  await call('history', { room: '@deployer' });
+  await call('why', { room, index });
+  await call('place', { room, time: 0 });
+  for (const name of ['me', 'cluster', 'rooms', 'people', 'locks', 'devices', 'bots', 'unread']) await call(name);
+
+  let received = '';
+  for await (const chunk of stream.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    received += chunk;
+    if (/the end.*\n\n/.test(received)) break;
+  }
+  const events = Array.from(received.matchAll(/^data: (.*"room".*)$/gm), ([, data]) => JSON.parse(data ?? ''));
+  expect(events.length).toBeGreaterThan(10);
+  for (const event of events) expectDescribed('events', document.components.schemas.Event, event);
+});
+
+testWith(['openapi-python-client'], 'a generated client posts, uploads and reads', async () => {
+  const { folder } = cluster;
+  const run = promisify(execFile);
+  const generator = findProgram('openapi-python-client') as string;
+  const config = `--config=${path.join(__dirname, 'generated-client.yml')}`;
+  const options = [`--url=${url}/api/openapi.json`, '--meta=none', '--fail-on-warning', config];
+  await run(generator, ['generate', ...options], { cwd: folder });
+  await alice.command('/join builds');
+  const token = await alice.add('bot', 'builder', 'builds');
+  // The generator's own Python has the packages that its clients need.
+  const python = path.join(path.dirname(realpathSync(generator)), 'python3');
+  const env = { ...process.env, PYTHONPATH: folder };
+  const { stdout } = await run(python, [path.join(__dirname, 'generated-client.py'), url, token, 'builds'], { env });
+  expect(stdout).toBe('deployed True True build.log 3 True\n');
+});
