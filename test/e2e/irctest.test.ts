@@ -1,0 +1,41 @@
+/** CI has no irctest. This runs the part of its controller that depends on our code and command line, so that it cannot break unnoticed. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import path from 'node:path';
+import { freePorts } from '../../bench/lib/ports';
+import { IrcClient } from './irc-client';
+import { testWith } from './programs';
+
+/** Starts a gateway as the controller does, and stops everything when its input ends. */
+const SCRIPT = `
+import sys
+from synod_cluster import Cluster
+cluster, port = Cluster(), int(sys.argv[1])
+try:
+    cluster.processes.append(cluster.gateway("127.0.0.1", port, "open-sesame", None, port + 1))
+    sys.stdout.write("started\\n")
+    sys.stdout.flush()
+    sys.stdin.read()
+finally:
+    cluster.stop()
+`;
+
+testWith(['python3'], 'the controller for irctest starts a gateway at which its admin can log in', async () => {
+  const port = await freePorts(7);
+  const env = {
+    ...process.env,
+    PYTHONPATH: path.resolve(__dirname, '../irctest'),
+    GATEWAY_SYNOD: path.resolve(__dirname, '../..'),
+    GATEWAY_PORTS: `${port + 2}-${port + 6}`,
+  };
+  const python = spawn('python3', ['-B', '-c', SCRIPT, String(port)], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const exited = once(python, 'exit');
+  try {
+    expect(String(await Promise.race([once(python.stdout, 'data'), exited]))).toBe('started\n');
+    const guest = await new IrcClient('guest', ['PASS open-sesame']).enter(port);
+    expect(await guest.does('OPER operuser operpassword')).toEqual([expect.stringMatching(/^:My.Little.Server 381 /)]);
+  } finally {
+    python.stdin.destroy();
+    await exited;
+  }
+});
