@@ -40,15 +40,7 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
 async function openGateway(cluster: BenchCluster): Promise<string> {
   const port = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
-  cluster.start('gateway', [
-    gatewayCommandOf(cluster.bin),
-    '--identity',
-    `${cluster.file}.pem`,
-    '--port',
-    '0',
-    '--web-port',
-    String(port),
-  ]);
+  cluster.start('gateway', [gatewayCommandOf(cluster.bin), '--port', '0', '--web-port', String(port)]);
   while (!(await fetch(url, { method: 'HEAD' }).catch(() => false))) await sleep(LOOK_MS);
   return url;
 }

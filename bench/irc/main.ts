@@ -22,7 +22,7 @@ endWith(run());
 async function run(): Promise<void> {
   const cluster = await BenchCluster.start({ servers: 3, storage: 'disk' });
   const port = await freePorts(1);
-  const gateway = cluster.start('gateway', ['gateway', '--shared', '--port', String(port)]);
+  const gateway = cluster.start('gateway', ['gateway', '--port', String(port)]);
   try {
     const say = await ircPair(port);
     await compareLatency(cluster, say);

@@ -54,7 +54,7 @@ async function run(): Promise<void> {
   await cluster.serve();
   const port = await freePorts(1);
   const flags = ['--config', file, '--identity', `${file}.pem`];
-  cluster.start('gateway', ['gateway', '--identity', `${file}.pem`, '--port', '0', '--web-port', String(port)]);
+  cluster.start('gateway', ['gateway', '--port', '0', '--web-port', String(port)]);
   try {
     const writer = cluster.client('writer', () => {});
     let lines = 0;

@@ -59,7 +59,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     for (let id = 1; id <= SERVERS; id += 1) run('server', '--id', String(id));
     const webPort = basePort + PORTS - 1;
     // Shared, as other users of this machine could otherwise be this one.
-    if (mode === 'window') run('gateway', '--shared', '--port', '0', '--web-port', String(webPort));
+    if (mode === 'window') run('gateway', '--port', '0', '--web-port', String(webPort));
     await log.close();
     const link = mode === 'window' ? inviteBrowser(config, webPort, nick) : undefined;
     return await chat({ ...flags, config }, { greeting: greetingOf(folder, link), isTemporary: true });

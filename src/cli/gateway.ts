@@ -1,9 +1,9 @@
 /** `synod gateway`: lets in IRC clients, browsers and programs. It is one process, and keeps nothing that a restart could lose. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isLocalRequest, isLoopback } from '../gateway/addresses';
+import { isLoopback } from '../gateway/addresses';
 import { Connections } from '../gateway/connections';
 import type { HttpHandler } from '../gateway/http/server';
-import { ircOverWebSocket, listenForIrc } from '../gateway/irc/sockets';
+import { IRC_OVER_WEBSOCKET, listenForIrc } from '../gateway/irc/sockets';
 import type { Listener, OnClient, Place } from '../gateway/listen';
 import { GatewayTls } from '../gateway/tls';
 import { EXIT, ExitError } from '../lib/exit';
@@ -14,20 +14,17 @@ import { ownName } from '../lib/processes';
 import { Certificates } from '../monitor/certificates';
 import { gatewayHealth, gatewayMetrics } from '../monitor/metrics';
 import { configOf } from './context';
-import { connectGateway, register } from './gateway-cluster';
-import type { IdentityFlags } from './identity';
+import { connectGateway } from './gateway-cluster';
 import { keygen } from './keygen';
 import { untilSignal } from './lifetime';
 import { isBelowRun, type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
 import { type TargetFlags, targetOf } from './target';
 
-export interface GatewayFlags extends TargetFlags, IdentityFlags, MonitorFlags {
+export interface GatewayFlags extends Omit<TargetFlags, 'insecure'>, MonitorFlags {
   readonly host: string;
   readonly port: number;
   readonly name?: string;
-  /** For everybody, instead of only for the people of this machine. */
-  readonly shared?: boolean;
   readonly tlsCert?: string;
   readonly tlsKey?: string;
   /** A port on all interfaces for IRC with TLS. The certificate is then only for this one. */
@@ -35,13 +32,8 @@ export interface GatewayFlags extends TargetFlags, IdentityFlags, MonitorFlags {
   readonly webPort?: number;
   /** The addresses and ranges of proxies that are believed, separated by commas. */
   readonly proxy?: string;
-  readonly passwordFile?: string;
   readonly secret?: string;
-  /** The name of an account that gets a password, instead of opening the gateway. */
-  readonly register?: string;
   readonly keygen?: boolean;
-  /** The code with which the password joins somebody who has another device. */
-  readonly join?: string;
 }
 
 const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
@@ -52,8 +44,6 @@ const SHUTDOWN_MS = 7000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
 export async function gateway(flags: GatewayFlags): Promise<number> {
-  if (flags.register !== undefined) return register(flags, flags.register);
-  if (flags.join !== undefined) throw new ExitError(EXIT.usage, '--join: say with --register NAME who gets a password');
   checkPlace(flags);
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
@@ -65,7 +55,7 @@ export async function gateway(flags: GatewayFlags): Promise<number> {
     const watch = await monitor('gateway', flags, log);
     const { url, protocols, hasBalancer, onRequest, close } = await connectGateway(target, flags, log);
     const connections = new Connections(protocols, thisMachine.timers);
-    const listeners = await listen(flags, tls, (socket) => connections.accept(socket), { url, onRequest }, log);
+    const listeners = await listen(flags, tls, (socket) => connections.accept(socket), onRequest, log);
     if (flags.proxy !== undefined) certificates.watchProxy(url);
     if (flags.webPort && !isBelowRun())
       log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
@@ -103,23 +93,21 @@ function tlsOf(
 }
 
 async function listen(
-  { host, port, shared, tlsPort, webPort, passwordFile, proxy }: GatewayFlags,
+  { host, port, tlsPort, webPort, proxy }: GatewayFlags,
   tls: GatewayTls | undefined,
   onClient: OnClient,
-  { url, onRequest }: { readonly url: string; readonly onRequest: HttpHandler | undefined },
+  onRequest: HttpHandler | undefined,
   log: Logger,
 ): Promise<readonly Listener[]> {
   const place = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
   const warn = (text: string) => log.warn(text);
   const forIrc = (where: Place) => listenForIrc(where, onClient, warn);
-  const hasProxy = !isLocalRequest({ host: new URL(url).host });
-  const overWebSocket = ircOverWebSocket(shared === true || passwordFile !== undefined, hasProxy);
   const forWeb = async (where: Place) =>
     (await import('../gateway/http/server')).listenForWeb(
       where,
       onClient,
       warn,
-      overWebSocket,
+      IRC_OVER_WEBSOCKET,
       onRequest as HttpHandler,
     );
   const irc = await whenFree(place, log, forIrc);
@@ -153,8 +141,8 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
   }
 }
 
-/** @throws ExitError if the flags do not fit together, or if strangers could come in as somebody else, or read passwords on their way */
-function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
+/** @throws ExitError if the flags do not fit together, or if strangers could read passwords on their way */
+function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
     throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))
@@ -162,21 +150,11 @@ function checkPlace({ host, port, webPort, name, shared, tlsCert, tlsKey, tlsPor
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
     throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: use both of them');
   }
-  if (
-    tlsPort !== undefined &&
-    (tlsCert === undefined || !shared || (tlsPort !== 0 && [port, webPort].includes(tlsPort)))
-  )
-    throw new ExitError(
-      EXIT.usage,
-      `--tls-port ${tlsPort}: needs a port of its own, --shared, --tls-cert and --tls-key`,
-    );
+  if (tlsPort !== undefined && (tlsCert === undefined || (tlsPort !== 0 && [port, webPort].includes(tlsPort))))
+    throw new ExitError(EXIT.usage, `--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
   if (proxy !== undefined && !proxy.split(',').every(isNetwork))
     throw new ExitError(EXIT.usage, `--proxy ${proxy}: allowed: ${A_NETWORK}; several with commas`);
-  if (proxy !== undefined && !shared)
-    throw new ExitError(EXIT.usage, `--proxy ${proxy}: anybody behind it could be you; add --shared`);
   if (isLoopback(host)) return;
-  if (!shared)
-    throw new ExitError(EXIT.usage, `--host ${host}: anybody there could be you; add --shared, or leave out --host`);
   if (proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {
     const advice = tlsCert === undefined ? 'add --tls-cert and --tls-key' : 'leave out --tls-port';
     throw new ExitError(

@@ -31,10 +31,10 @@ export function gatewayFor(url: string, basePort: number, freePort: number) {
   if (!PLAIN_URL.test(href)) throw refuse('allowed: a name, a port and a plain path, like https://example.org/chat');
   if ((own >= basePort && own < freePort) || own === port || (own === webPort && hasProxy(url)))
     throw refuse(`the cluster needs port ${own} itself; take another one, or move the cluster with --base-port`);
-  if (hasProxy(url)) return { shared: true, port, webPort, proxies: ['127.0.0.1'] };
+  if (hasProxy(url)) return { port, webPort, proxies: ['127.0.0.1'] };
   if (pathname !== '/' || !['localhost', '127.0.0.1'].includes(hostname))
     throw refuse('without https, allowed: an address like http://localhost:6680');
-  return { shared: true, port, webPort: own };
+  return { port, webPort: own };
 }
 
 /** @throws ExitError */

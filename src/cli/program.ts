@@ -230,14 +230,13 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
-    .option('--identity <file>', IDENTITY)
-    .addOption(insecure())
     .option('--keygen', KEYGEN)
     .option('--host <address>', 'where to listen; :: is everywhere, with IPv4 and IPv6', '127.0.0.1')
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'what the gateway calls itself (default: the name of the cluster and .synod)')
-    .option('--shared', 'for everybody, with a password or as a guest, and not only for you')
+    // Every gateway is shared now. Units and scripts written for 0.2.0 still pass this flag.
+    .addOption(new Option('--shared').hideHelp())
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
     .option('--tls-key <file>', 'the key of the certificate')
     .option(
@@ -246,13 +245,10 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       wholeNumber(0, 65_535),
     )
     .option('--proxy <addresses>', 'believe X-Forwarded-For and the PROXY protocol from these: 127.0.0.1,10.0.0.0/8')
-    .option('--password-file <file>', 'a file with a password that every client has to send')
     .option(
       '--secret <file>',
       'what the gateways of a cluster share (default: irc.secret among the keys of the cluster)',
     )
-    .option('--register <name>', 'give somebody a password for a shared gateway, read from standard input, and exit')
-    .option('--join <code>', 'with --register: for the person whose device gave this code with /devices add')
     .action(async (flags) => onEnd(await (await import('./gateway')).gateway(flags)));
   program
     .command('supervise')

@@ -104,6 +104,7 @@ const port = wholeNumber(1, MAX_PORT).optional();
 /** The options of `synod gateway`, for `synod run`. */
 const door = z.strictObject(
   {
+    /** Has no effect. It is accepted so that files of 0.2.0 load. */
     shared: flag,
     host: z
       .string(AN_INTERFACE)

@@ -62,7 +62,6 @@ export class Guesses {
 
   /**
    * Tries a password when its turn has come.
-   * @param account '' for the password of the gateway
    * @returns `too-many`: it was not tried, because another one waits. Otherwise thousands could wait side by side
    */
   async attempt(account: string, address: string, check: () => Promise<Verdict>): Promise<Verdict | 'too-many'> {

@@ -1,4 +1,4 @@
-/** Where a client connects from, and whether a proxy stands between. */
+/** Where a client connects from. */
 
 /** Where a client is, for counting its tries. With IPv6 that is its /64 network, because it may use any address in there. */
 export function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | undefined }): string {
@@ -11,15 +11,4 @@ export function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: str
 
 export function isLoopback(address: string): boolean {
   return /^(?:127(?:\.\d{1,3}){3}|::1|localhost)$/.test(address);
-}
-
-/** Whether the headers of an HTTP request show neither a page of another site nor a proxy. */
-export function isLocalRequest(headers: {
-  readonly host?: string | undefined;
-  readonly origin?: string | undefined;
-}): boolean {
-  const { host = '', origin = host } = headers;
-  const isLocal = (name: string) => /^(?:https?:\/\/)?(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d+)?$/.test(name);
-  const isProxied = Object.keys(headers).some((name) => /forwarded|^x-real-ip$|^via$/.test(name));
-  return isLocal(host) && isLocal(origin) && !isProxied;
 }

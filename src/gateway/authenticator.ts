@@ -1,9 +1,9 @@
-/** Who comes in through a gateway: the people of this machine, or anybody with a password, and guests. */
+/** Turns what an IRC client presents into the credentials of a session: a password, a token, or only a nick. */
 
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import { keyOfToken, parseToken } from '../keys/token';
-import type { Machine } from '../lib/machine';
+import type { Timers } from '../lib/machine';
 import { newKey } from '../lib/secret-keys';
 import { keyOfPassword } from './accounts';
 import { isLoopback } from './addresses';
@@ -12,55 +12,49 @@ import { isLoopback } from './addresses';
 export interface Credentials {
   /** '': only somebody whom the chat knows gets in. */
   readonly nick: string;
-  /** The secret key (lib/secret-keys.ts); '': that of this machine for this nick, as with `synod chat --nick`. */
+  /** The secret key (lib/secret-keys.ts). */
   readonly key: string;
   readonly guest: boolean;
   /** A password that the chat made is a code as well, and so is a token. */
   readonly code?: string | undefined;
 }
 
-export interface Authenticator {
-  /** For a client that has not logged in. @param address where it connects from */
-  credentialsFor(nick: string, address: string): Credentials;
-  /** The link to a guest was lost. @returns whether they can return: under the same nick, from the same address */
-  onLost(guest: Credentials, address: string): boolean;
-  /** For a client with a password or a token; undefined: this gateway has no accounts. */
-  readonly login?: (name: string, password: string) => Promise<Credentials>;
-}
-
-/** For the people of this machine: whoever connects is its owner. */
-export const PERSONAL_GATEWAY: Authenticator = {
-  credentialsFor: (nick) => ({ nick, key: '', guest: false }),
-  onLost: () => false,
-};
-
-/** How long a guest whose link was lost is expected: as long as the chat keeps them. */
+/** How long an anonymous user whose connection broke can return: as long as the chat keeps them. */
 const RETURN_MS = 60_000;
 
-/** For everybody: with a password, or as a guest. @param secret what all gateways of the cluster share */
-export function sharedGateway(secret: Uint8Array, machine: Machine): Authenticator {
-  const lost = new Map<string, Credentials>();
-  const keyOf = (nick: string, address: string) => `${address} ${fold(nick)}`;
-  return {
-    credentialsFor: (nick, address) => {
-      const back = lost.get(keyOf(nick, address));
-      lost.delete(keyOf(nick, address));
-      return back ?? { nick, key: newKey(), guest: true };
-    },
-    onLost: (guest, address) => {
-      // Behind a proxy that names nobody, everybody has such an address, so it says nothing about who returns.
-      if (isLoopback(address)) return false;
-      const key = keyOf(guest.nick, address);
-      lost.set(key, guest);
-      machine.timers.after(RETURN_MS, () => lost.get(key) === guest && lost.delete(key));
-      return true;
-    },
-    login: async (name, password) => {
-      // Without its prefix, a token cannot be told from a password that somebody chose.
-      const token = password.startsWith('synod_') ? parseToken(password) : undefined;
-      if (token) return { nick: '', key: keyOfToken(token.secret), guest: false, code: token.secret };
-      const code = isMadePassword(password) ? password : undefined;
-      return { nick: '', key: await keyOfPassword(secret, name, password), guest: false, code };
-    },
-  };
+export class Authenticator {
+  /** The anonymous users who can return, by address and nick. */
+  private readonly lost = new Map<string, Credentials>();
+
+  /** @param secret what all gateways of the cluster share */
+  constructor(
+    private readonly secret: Uint8Array,
+    private readonly timers: Timers,
+  ) {}
+
+  async login(name: string, password: string): Promise<Credentials> {
+    // Without its prefix, a token cannot be told from a password that somebody chose.
+    const token = password.startsWith('synod_') ? parseToken(password) : undefined;
+    if (token) return { nick: '', key: keyOfToken(token.secret), guest: false, code: token.secret };
+    const code = isMadePassword(password) ? password : undefined;
+    return { nick: '', key: await keyOfPassword(this.secret, name, password), guest: false, code };
+  }
+
+  /** For a client that has not logged in. The servers decide whether they admit it. */
+  anonymous(nick: string, address: string): Credentials {
+    const key = `${address} ${fold(nick)}`;
+    const back = this.lost.get(key);
+    this.lost.delete(key);
+    return back ?? { nick, key: newKey(), guest: true };
+  }
+
+  /** The connection of an anonymous user broke. @returns whether they can return: under the same nick, from the same address */
+  onLost(user: Credentials, address: string): boolean {
+    // Behind a proxy that names nobody, everybody has such an address, so it says nothing about who returns.
+    if (isLoopback(address)) return false;
+    const key = `${address} ${fold(user.nick)}`;
+    this.lost.set(key, user);
+    this.timers.after(RETURN_MS, () => this.lost.get(key) === user && this.lost.delete(key));
+    return true;
+  }
 }

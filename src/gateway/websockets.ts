@@ -1,5 +1,5 @@
 /** Carries lines over WebSockets, one in each message. */
-import type { IncomingHttpHeaders, IncomingMessage, Server } from 'node:http';
+import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { ClientSocket } from './connections';
@@ -13,7 +13,6 @@ export interface WebSocketProtocol extends Pick<ClientSocket, 'protocol' | 'fare
   readonly binary?: string;
   /** A longer line is dropped, and reported as undefined. */
   readonly lineBytes?: number;
-  mayConnect(headers: IncomingHttpHeaders): boolean;
 }
 
 /** A longer message closes a WebSocket. */
@@ -24,7 +23,10 @@ const PING_MS = 25_000;
 const CR = 0x0d;
 const LF = 0x0a;
 
-/** @param protocolOf says what the client of a request speaks */
+/**
+ * Pages of any site may connect: no cookie or address identifies a client, so they get no more than a stranger does.
+ * @param protocolOf says what the client of a request speaks
+ */
 export function acceptWebSockets(
   server: Server,
   protocolOf: (request: IncomingMessage) => WebSocketProtocol,
@@ -37,7 +39,6 @@ export function acceptWebSockets(
     clientTracking: false,
     allowSynchronousEvents: false,
     maxPayload: MAX_MESSAGE_BYTES,
-    verifyClient: ({ req }: { req: IncomingMessage }) => protocolOf(req).mayConnect(req.headers),
     handleProtocols: (offered, request) =>
       [...offered].find((name) => protocolOf(request).subprotocols.includes(name)) ?? false,
   });

@@ -22,7 +22,7 @@ export function newKey(): string {
   return `${d}.${x}`;
 }
 
-/** Ten times as fast as from the seed alone. A new worker needs thousands at once. */
+/** Ten times as fast as from the seed alone. A gateway needs thousands at once when a crowd reconnects. */
 export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

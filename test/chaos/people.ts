@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
 import { ChatWindow } from '../e2e/chat-window';
+import { ircAccount } from '../e2e/irc-account';
 import { IrcClient } from '../e2e/irc-client';
 import { JsonClient } from '../e2e/json-client';
 import type { Cluster } from './cluster';
@@ -128,10 +128,9 @@ async function withJson(person: Person, { config }: Cluster): Promise<Say> {
  * The echo of a message is its acknowledgement. After a crash of the gateway the client reconnects, skips the replayed messages that
  * it has seen, and sends again those of its own that the replay lacks.
  */
-async function withIrc(person: Person, { gatewayPort }: Cluster): Promise<Say> {
-  // Without a key file the person would be a guest, and be forgotten in a long outage.
-  readOrMakeIdentity(identityFile(person.nick));
-  const client = await new IrcClient(person.nick, ['CAP REQ :echo-message server-time', 'CAP END']).enter(gatewayPort);
+async function withIrc(person: Person, { config, gatewayPort }: Cluster): Promise<Say> {
+  const setup = [`PASS ${await ircAccount(config, person.nick)}`, 'CAP REQ :echo-message server-time', 'CAP END'];
+  const client = await new IrcClient(person.nick, setup).enter(gatewayPort);
   await client.does('JOIN #lobby');
   const seen = new Set<string>();
   let isConnected = true;

@@ -125,7 +125,7 @@ describe('with --url', () => {
   const URL = 'https://chat.example.org';
   const textOf = (out: string, name: string) => readFileSync(path.join(out, name), 'utf8');
 
-  test('one host gets all that it needs, and runs server, balancer and a shared gateway that believes Caddy', async () => {
+  test('one host gets all that it needs, and runs server, balancer and a gateway that believes Caddy', async () => {
     const out = next();
     expect(await init({ url: URL, nick: 'ann', basePort: 7400, out })).toContain(`npx synod run --config ${out}`);
     expect(readdirSync(out).sort().join(' ')).toBe(
@@ -140,7 +140,7 @@ describe('with --url', () => {
     expect(lines.map((line) => line.replace(` --config=${config.file}`, ''))).toEqual([
       'server --id=1 --metrics=9741',
       'balancer --id=1 --metrics=9742',
-      'gateway --shared --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
+      'gateway --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
     ]);
   });
 

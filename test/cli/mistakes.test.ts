@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { makeDemoFolder } from '../../src/cli/demo';
 import { toExitError } from '../../src/cli/errors';
-import { register } from '../../src/cli/gateway-cluster';
+import { secretOf } from '../../src/cli/gateway-cluster';
 import { signerFor } from '../../src/cli/identity';
 import { init } from '../../src/cli/init';
 import { keygen } from '../../src/cli/keygen';
@@ -46,7 +46,7 @@ const useKeys = () => statusKeys(loadConfig(at('cluster.json')), {}, nothing);
 const chatWith = (key: string) => () => targetOf({ key: at(key) });
 const newKey = (holder?: string) => () => keygen({ config, ...(holder && { for: holder }) });
 const initOn = (hosts: string) => () => init({ hosts, basePort: 7400, out: at('new'), identity: at('me.pem') });
-const gateway = (secret: string) => () => register({ config, host: '', port: 0, secret: at(secret) }, 'bob');
+const gateway = (secret: string) => () => secretOf({ config, host: '', port: 0, secret: at(secret) });
 const readLog =
   (id = 1) =>
   () =>

@@ -1,10 +1,11 @@
 /** Two real balancers, which fail in turn. */
 import path from 'node:path';
 import { Cluster, synod } from './cluster';
+import { ircAccount } from './irc-account';
 import { IrcClient } from './irc-client';
 import { checkTranscripts, Load } from './load';
 
-const anna = new IrcClient('anna');
+const anna = new IrcClient('anna', ['PASS anna:sesame']);
 let cluster: Cluster;
 afterAll(() => {
   anna.close();
@@ -17,6 +18,7 @@ test('nothing is lost and nobody leaves when one balancer is killed, and later t
   cluster.startBalancer(1);
   cluster.startServer(1);
   await cluster.untilLogged('balancer', /ready/);
+  await ircAccount(cluster.config, 'anna', 'sesame');
   await anna.enter(await cluster.startGateway());
   await anna.does('JOIN #lobby');
   const load = await Load.start(cluster, 2);

@@ -38,15 +38,13 @@ afterEach(async () => {
 
 interface Settings extends ClusterSettings {
   readonly programs?: readonly 'irssi'[];
-  /** More options for the gateway. */
-  readonly gateway?: readonly string[];
   /** Runs before the gateway starts. */
   readonly prepare?: () => void;
 }
 
 /** A test with a cluster and a gateway of its own. */
 export function testPage(name: string, story: () => Promise<void>, settings: Settings = {}): void {
-  const { programs = [], gateway = [], prepare } = settings;
+  const { programs = [], prepare } = settings;
   testWith(['chromium', ...programs], name, async () => {
     offences = [];
     cluster = await Cluster.create({ servers: 1, ...settings });
@@ -54,10 +52,7 @@ export function testPage(name: string, story: () => Promise<void>, settings: Set
     cluster.startAll();
     prepare?.();
     const web = await freePorts(1);
-    const [irc] = await Promise.all([
-      cluster.startGateway('--web-port', String(web), ...gateway),
-      cluster.untilServing(),
-    ]);
+    const [irc] = await Promise.all([cluster.startGateway('--web-port', String(web)), cluster.untilServing()]);
     ports = { web, irc };
     await story();
   });

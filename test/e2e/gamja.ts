@@ -6,6 +6,7 @@ import path from 'node:path';
 import { launchBrowser } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
 import { ChatWindow } from './chat-window';
+import { ircAccount } from './irc-account';
 import { Conversation, closedLater, irssi, testWithCluster } from './programs';
 
 testWithCluster(
@@ -14,12 +15,13 @@ testWithCluster(
   async (cluster) => {
     const webPort = await freePorts(2);
     const port = await cluster.startGateway('--web-port', String(webPort));
+    const pass = await ircAccount(cluster.config, 'gam');
     const files = closedLater(
       createServer(({ url = '' }, response) => {
         if (url === '/config.json')
           return void response.end(
             JSON.stringify({
-              server: { url: `ws://127.0.0.1:${webPort}`, nick: 'gam', autojoin: '#lobby', autoconnect: true },
+              server: { url: `ws://127.0.0.1:${webPort}`, nick: 'gam', pass, autojoin: '#lobby', autoconnect: true },
             }),
           );
         const type = { '.js': 'javascript', '.css': 'css' }[path.extname(url)] ?? 'html';
@@ -37,7 +39,7 @@ testWithCluster(
     await page.locator('#member-list').getByText('win').waitFor();
     const input = page.locator('#composer input');
     const conversation = new Conversation([
-      closedLater(await irssi(port, cluster.folder, 'irs')),
+      closedLater(await irssi(port, cluster.folder, 'irs', await ircAccount(cluster.config, 'irs'))),
       { nick: 'win', say: (text) => window.say(text), shown: () => window.text },
       {
         nick: 'gam',

@@ -1,7 +1,7 @@
 /** The IRC clients that people have, unchanged, at the gateway of a real cluster. */
-import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
 import { until } from '../transport/until';
 import { synod } from './cluster';
+import { ircAccount } from './irc-account';
 import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from './programs';
 
 testWithCluster(
@@ -9,12 +9,11 @@ testWithCluster(
   'WeeChat, irssi and irc-framework notice nothing when the leader and the balancer die, and miss nothing when the gateway restarts',
   async (cluster) => {
     const port = await cluster.startGateway();
-    // With a key file they have an account, and are no guests.
-    for (const nick of ['wee', 'irs']) readOrMakeIdentity(identityFile(nick));
+    const logIn = (nick: string) => ircAccount(cluster.config, nick);
     const people = [
-      closedLater(await weechat(port, cluster.folder, 'wee')),
-      closedLater(await irssi(port, cluster.folder, 'irs')),
-      closedLater(await ircFramework(port, 'fra')),
+      closedLater(await weechat(port, cluster.folder, 'wee', await logIn('wee'))),
+      closedLater(await irssi(port, cluster.folder, 'irs', await logIn('irs'))),
+      closedLater(await ircFramework(port, 'fra', await logIn('fra'))),
     ];
     const conversation = new Conversation(people);
     const { leader } = await cluster.untilServing();

@@ -1,12 +1,11 @@
 /** IRC clients at the gateways of a real cluster: talking while everything behind and at the gateway fails. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { connect } from 'node:tls';
-import { identityFile, readOrMakeIdentity } from '../../src/keys/identity';
 import { until } from '../transport/until';
 import { Cluster, synod } from './cluster';
+import { ircAccount } from './irc-account';
 import { IrcClient } from './irc-client';
 import { testWith } from './programs';
 
@@ -33,10 +32,9 @@ function client(nick: string, ...setup: readonly string[]): IrcClient {
   return made;
 }
 
-/** Somebody who has a key file on this machine, and so is no guest at its own gateway. */
-function resident(nick: string, ...setup: readonly string[]): IrcClient {
-  readOrMakeIdentity(identityFile(nick));
-  return client(nick, ...setup);
+/** Makes an account, and logs in with it. */
+async function member(port: number, nick: string, ...setup: readonly string[]): Promise<IrcClient> {
+  return client(nick, `PASS ${await ircAccount(cluster.config, nick)}`, ...setup).enter(port);
 }
 
 /** Lets each of them say so many lines, one after the other, while something happens. */
@@ -58,7 +56,7 @@ async function talk(
 test('three clients lose nothing while the leader and the balancer die, and the gateway restarts', async () => {
   const port = await cluster.startGateway();
   const people = await Promise.all(
-    ['anna', 'ben', 'cleo'].map((nick) => resident(nick, 'CAP REQ echo-message', 'CAP END').enter(port)),
+    ['anna', 'ben', 'cleo'].map((nick) => member(port, nick, 'CAP REQ echo-message', 'CAP END')),
   );
   for (const person of people) await person.does('JOIN #office');
   for (const person of people) await person.does();
@@ -102,9 +100,9 @@ test('three clients lose nothing while the leader and the balancer die, and the 
 
 test('whoever returns gets what they missed, once, and nothing else', async () => {
   const port = await cluster.startGateway();
-  const finn = await resident('finn').enter(port);
+  const finn = await member(port, 'finn');
   await finn.does('JOIN #yard', 'PRIVMSG #yard :long ago');
-  const ella = await resident('ella').enter(port);
+  const ella = await member(port, 'ella');
   await ella.does('JOIN #yard', 'JOIN #porch');
   finn.send('PRIVMSG #yard :just now');
   await ella.until(/just now$/);
@@ -129,7 +127,7 @@ test('whoever returns gets what they missed, once, and nothing else', async () =
 
 test('a new nick is told once, in however many rooms somebody is', async () => {
   const port = await cluster.startGateway();
-  const [gina, hugo] = [await resident('gina').enter(port), await resident('hugo').enter(port)];
+  const [gina, hugo] = [await member(port, 'gina'), await member(port, 'hugo')];
   for (const one of [gina, hugo]) await one.does('JOIN #one,#two,#three');
   const told = await gina.does('NICK gigi');
   await hugo.until(/ NICK /);
@@ -138,30 +136,29 @@ test('a new nick is told once, in however many rooms somebody is', async () => {
     if (lines.length > 0 && changes.length > 0)
       expect(changes).toEqual([expect.stringMatching(/^:gina!gina@\w+\.synod NICK gigi$/)]);
   }
-  // The key of this device is found under the new nick, too.
+  // The password still works with the name that it was made for.
   gina.send('QUIT');
   await gina.until(/^\*closed/);
-  const again = await client('gigi').enter(port);
+  const again = await client('gigi', 'PASS gina:sesame').enter(port);
   expect(await again.until(/ JOIN /)).toMatch(/^:gigi!gigi@\w+\.synod JOIN /);
 }, 120_000);
 
-test('a sender with a random nick is only a guest, and leaves no key file', async () => {
+test('a sender with a random nick is only a guest', async () => {
   const port = await cluster.startGateway();
-  const owner = await resident('owner').enter(port);
+  const owner = await member(port, 'owner');
   await owner.does('JOIN #builds');
   const sender = await client('ci-4711').enter(port);
-  sender.send('JOIN #builds', 'PRIVMSG #builds :passed', 'QUIT');
-  await Promise.all([owner.until(/^:ci-4711\S+ PRIVMSG #builds :passed$/), sender.until(/^\*closed/)]);
+  sender.send('JOIN #builds', 'PRIVMSG #builds :passed');
+  await owner.until(/^:ci-4711\S+ PRIVMSG #builds :passed$/);
   expect(await cluster.client('looker').command('/names', 'builds')).toMatchObject({
     rows: [
       { name: 'owner', guest: false },
       { name: 'ci-4711', guest: true },
     ],
   });
-  expect(existsSync(identityFile('ci-4711'))).toBe(false);
 });
 
-test('a web page cannot talk as the owner of the gateway', async () => {
+test('a web page cannot talk through the IRC port', async () => {
   const port = await cluster.startGateway();
   const page = new IrcClient('page', ['POST / HTTP/1.1', 'Host: 127.0.0.1']);
   clients.push(page);
@@ -169,12 +166,9 @@ test('a web page cannot talk as the owner of the gateway', async () => {
   expect(page.lines).toEqual([expect.stringContaining('this is no web server'), '*closed']);
 }, 120_000);
 
-test('at a shared gateway people log in with a password, and guests leave nothing behind', async () => {
-  const port = await cluster.startGateway('--shared');
-  const made = await synod(['gateway', '--config', cluster.config, '--register', 'dora'], 'open sesame\n');
-  expect([made.status, made.stderr]).toEqual([0, 'synod: dora can now log in with this password, as dora\n']);
-  const taken = await synod(['gateway', '--config', cluster.config, '--register', 'dora'], 'another\n');
-  expect([taken.status, taken.stderr]).toEqual([1, expect.stringContaining('belongs to somebody else')]);
+test('people log in with a password, and guests leave nothing behind', async () => {
+  const port = await cluster.startGateway();
+  await ircAccount(cluster.config, 'dora', 'open sesame');
 
   const login = (password: string) => Buffer.from(`\0dora\0${password}`).toString('base64');
   const wrong = await client('dora', 'CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${login('x')}`).enter(port);
@@ -214,7 +208,7 @@ test('at a shared gateway people log in with a password, and guests leave nothin
   const watcher = cluster.client('watcher', '--room', 'yard');
   await watcher.joined('yard');
   await cluster.signal('gateway', 'SIGTERM');
-  const next = await cluster.startGateway('--shared');
+  const next = await cluster.startGateway();
   await dora.enter(next);
   await cluster.restartGateway('SIGKILL', () =>
     synod(['chat', '--plain', '--room', 'yard', '--config', cluster.config], 'after the crash\n'),
@@ -238,7 +232,7 @@ testWith(['openssl'], 'a connection with TLS outlives its certificate', async ()
       { stdio: 'ignore' },
     );
   certify('first');
-  const port = await cluster.startGateway('--shared', '--tls-cert', cert, '--tls-key', key);
+  const port = await cluster.startGateway('--tls-cert', cert, '--tls-key', key);
   const dial = () => connect({ port, host: '127.0.0.1', rejectUnauthorized: false });
   let got = '';
   const socket = dial().on('data', (chunk) => {

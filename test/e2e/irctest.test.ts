@@ -12,7 +12,8 @@ import sys
 from synod_cluster import Cluster
 cluster, port = Cluster(), int(sys.argv[1])
 try:
-    cluster.processes.append(cluster.gateway("127.0.0.1", port, "open-sesame", None, port + 1))
+    cluster.processes.append(cluster.gateway("127.0.0.1", port, None, port + 1))
+    cluster.register("ann", "sesame")
     sys.stdout.write("started\\n")
     sys.stdout.flush()
     sys.stdin.read()
@@ -20,7 +21,7 @@ finally:
     cluster.stop()
 `;
 
-testWith(['python3'], 'the controller for irctest starts a gateway at which its admin can log in', async () => {
+testWith(['python3'], 'the controller for irctest starts a gateway at which its accounts can log in', async () => {
   const port = await freePorts(7);
   const env = {
     ...process.env,
@@ -32,8 +33,8 @@ testWith(['python3'], 'the controller for irctest starts a gateway at which its 
   const exited = once(python, 'exit');
   try {
     expect(String(await Promise.race([once(python.stdout, 'data'), exited]))).toBe('started\n');
-    const guest = await new IrcClient('guest', ['PASS open-sesame']).enter(port);
-    expect(await guest.does('OPER operuser operpassword')).toEqual([expect.stringMatching(/^:My.Little.Server 381 /)]);
+    const ann = await new IrcClient('ann', ['PASS sesame']).enter(port);
+    expect(ann.lines[0]).toMatch(/^:My.Little.Server 900 /);
   } finally {
     python.stdin.destroy();
     await exited;

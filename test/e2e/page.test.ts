@@ -774,7 +774,7 @@ testPage(
       expect([got.includes(told), got.includes('without him')]).toEqual([true, false]);
     }
   },
-  { closed: true, gateway: ['--shared'] },
+  { closed: true },
 );
 
 testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its line', async () => {

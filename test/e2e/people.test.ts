@@ -23,7 +23,7 @@ beforeAll(async () => {
   setAhead = cluster.fastClock(1);
   cluster.startAll();
   ann = cluster.client('ann', '--room', 'lobby', '--room', 'board');
-  [ircPort] = await Promise.all([cluster.startGateway('--shared'), ann.joined('board')]);
+  [ircPort] = await Promise.all([cluster.startGateway(), ann.joined('board')]);
   await does(ann, '/private on', 'board');
 }, 60_000);
 afterAll(async () => {

@@ -63,7 +63,7 @@ export interface Talker {
   close(): unknown;
 }
 
-export async function irssi(port: number, folder: string, nick: string): Promise<Talker> {
+export async function irssi(port: number, folder: string, nick: string, pass: string): Promise<Talker> {
   const home = path.join(folder, nick);
   const log = path.join(home, 'lobby.log');
   mkdirSync(home);
@@ -74,7 +74,7 @@ export async function irssi(port: number, folder: string, nick: string): Promise
     `log open -targets #lobby ${log} ALL`,
     'network add synod',
     'channel add -auto #lobby synod',
-    `connect -network synod 127.0.0.1 ${port}`,
+    `connect -network synod 127.0.0.1 ${port} ${pass}`,
   ];
   writeFileSync(path.join(home, 'startup'), `${startup.join('\n')}\n`);
   const pty = spawnInTerminal('irssi', [`--home=${home}`, '-n', nick], { name: 'xterm' });
@@ -86,13 +86,13 @@ export async function irssi(port: number, folder: string, nick: string): Promise
   });
 }
 
-export async function weechat(port: number, folder: string, nick: string): Promise<Talker> {
+export async function weechat(port: number, folder: string, nick: string, pass: string): Promise<Talker> {
   const home = path.join(folder, nick);
   const commands = [
     '/set logger.file.flush_delay 0',
     '/set irc.server_default.autoreconnect_delay 1',
     '/set irc.server_default.anti_flood_prio_high 0',
-    `/server add synod 127.0.0.1/${port} -notls -nicks=${nick} -autojoin=#lobby`,
+    `/server add synod 127.0.0.1/${port} -notls -nicks=${nick} -password=${pass} -autojoin=#lobby`,
     '/connect synod',
   ];
   const child = spawn('weechat-headless', ['-d', home, '-r', commands.join(';')], { stdio: 'ignore' });
@@ -105,7 +105,7 @@ export async function weechat(port: number, folder: string, nick: string): Promi
 }
 
 /** The library below The Lounge and Kiwi IRC. */
-export async function ircFramework(port: number, nick: string): Promise<Talker> {
+export async function ircFramework(port: number, nick: string, password: string): Promise<Talker> {
   const client = new (require('irc-framework').Client)();
   let shown = '';
   for (const [event, words] of Object.entries({
@@ -119,7 +119,7 @@ export async function ircFramework(port: number, nick: string): Promise<Talker> 
     });
   }
   client.on('registered', () => client.join('#lobby'));
-  client.connect({ host: '127.0.0.1', port, nick, enable_echomessage: true, auto_reconnect: false });
+  client.connect({ host: '127.0.0.1', port, nick, password, enable_echomessage: true, auto_reconnect: false });
   return joined({ nick, say: (text) => client.say('#lobby', text), shown: () => shown, close: () => client.quit() });
 }
 

@@ -49,10 +49,10 @@ testWith(
     };
     const { leader } = await cluster.untilServing();
 
-    // The personal gateway sends, and the shared one serves Bob.
+    // The first gateway sends, and the second one serves Bob.
     await startGateway('first gateway', '--port', String(web + 1));
     await cluster.untilLogged('first gateway', /sends the pushes/);
-    await startGateway('second gateway', '--shared', '--port', String(web + 2), '--web-port', String(web));
+    await startGateway('second gateway', '--port', String(web + 2), '--web-port', String(web));
     const ann = cluster.client('ann');
     await ann.joined();
     const origin = `http://127.0.0.1:${web}`;

@@ -161,5 +161,5 @@ testPage(
     await sees(bob, /olga has removed you/, 'main');
     await says(olga, 'Let them back in');
   },
-  { closed: true, gateway: ['--shared'] },
+  { closed: true },
 );

@@ -7,6 +7,7 @@ import { until } from '../transport/until';
 import { ChatWindow } from './chat-window';
 import { Cluster, synod } from './cluster';
 import { filesWith } from './files';
+import { ircAccount } from './irc-account';
 import { IrcClient } from './irc-client';
 import { closeAll, closedLater } from './programs';
 
@@ -94,7 +95,8 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
   cluster.startAll();
   await cluster.untilServing();
   const port = await cluster.startGateway('--web-port', String(await freePorts(1)));
-  const bob = closedLater(await new IrcClient('bob', ['CAP REQ :batch soju.im/search', 'CAP END']).enter(port));
+  const pass = `PASS ${await ircAccount(cluster.config, 'bob')}`;
+  const bob = closedLater(await new IrcClient('bob', [pass, 'CAP REQ :batch soju.im/search', 'CAP END']).enter(port));
   await bob.does('JOIN #lobby');
   const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'ann', columns: 120 });
   closedLater({ close: () => window.dispose() });

@@ -7,7 +7,7 @@ import { gateway } from '../../src/cli/gateway';
 import { addressOf } from '../../src/gateway/addresses';
 import type { ClientSocket } from '../../src/gateway/connections';
 import { listenForWeb } from '../../src/gateway/http/server';
-import { ircOverWebSocket, listenForIrc } from '../../src/gateway/irc/sockets';
+import { IRC_OVER_WEBSOCKET, listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener } from '../../src/gateway/listen';
 import { GatewayTls } from '../../src/gateway/tls';
 import { EXIT } from '../../src/lib/exit';
@@ -25,8 +25,8 @@ afterEach(async () => {
 });
 
 /** @returns the status of the answer if the gateway refuses */
-async function visit(port: number, origin?: string, headers = {}): Promise<'let in' | number | undefined> {
-  const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', { headers, ...(origin && { origin }) });
+async function visit(port: number, origin: string): Promise<'let in' | number | undefined> {
+  const socket = new WebSocket(`ws://127.0.0.1:${port}`, 'text.ircv3.net', { origin });
   const result = await new Promise<'let in' | number | undefined>((resolve) => {
     socket.on('error', () => {});
     socket.on('open', () => resolve('let in'));
@@ -36,35 +36,12 @@ async function visit(port: number, origin?: string, headers = {}): Promise<'let 
   return result;
 }
 
-test('pages of other web sites are only let in where people have to log in', async () => {
-  listener = await listenForWeb(
-    PLACE,
-    () => SILENT,
-    () => {},
-    ircOverWebSocket(false),
-    () => new Response(),
-  );
-  const { port } = listener;
-  for (const origin of [undefined, 'http://localhost:8080', 'https://127.0.0.1', 'http://[::1]:3000']) {
-    expect([origin, await visit(port, origin)]).toEqual([origin, 'let in']);
-  }
-  for (const origin of [
-    'https://example.org',
-    'http://localhost.example.org',
-    'http://127.0.0.1.example.org',
-    'null',
-  ]) {
-    expect([origin, await visit(port, origin)]).toEqual([origin, 401]);
-  }
-  for (const headers of [{ host: 'chat.example.org' }, { 'x-forwarded-for': '192.0.2.1' }])
-    expect(await visit(port, undefined, headers)).toBe(401);
-  expect(ircOverWebSocket(false, true).mayConnect({ host: 'localhost' })).toBe(false);
-  await listener.close();
+test('an IRC client on another web site may connect', async () => {
   listener = await listenForWeb(
     PLACE,
     () => SILENT,
     warn,
-    ircOverWebSocket(true),
+    IRC_OVER_WEBSOCKET,
     () => new Response(),
   );
   expect(await visit(listener.port, 'https://example.org')).toBe('let in');
@@ -100,7 +77,7 @@ test('a port for WebSockets that is in use is an error like any other', async ()
       { ...PLACE, port: listener.port },
       () => SILENT,
       warn,
-      ircOverWebSocket(false),
+      IRC_OVER_WEBSOCKET,
       () => new Response(),
     ),
   ).rejects.toMatchObject({ code: 'EADDRINUSE' });
@@ -164,12 +141,11 @@ test.each([__filename, `${__filename}.missing`, devNull])('a bad certificate is 
 
 test.each([
   [{ webPort: 6667 }, 'IRC clients have this port'],
-  [{ proxy: '127.0.0.1' }, 'anybody behind it could be you'],
-  [{ shared: true, proxy: 'caddy' }, 'an IP address or a range'],
-  [{ shared: true, proxy: '10.0.0.0/33' }, 'an IP address or a range'],
-  [{ shared: true, host: '::' }, 'passwords would travel unencrypted'],
-  [{ shared: true, host: '::', tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, 'passwords would travel unencrypted'],
-  [{ tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, '--shared'],
+  [{ proxy: 'caddy' }, 'an IP address or a range'],
+  [{ proxy: '10.0.0.0/33' }, 'an IP address or a range'],
+  [{ host: '::' }, 'passwords would travel unencrypted'],
+  [{ host: '::', tlsPort: 6697, tlsCert: 'c', tlsKey: 'k' }, 'passwords would travel unencrypted'],
+  [{ tlsPort: 6697 }, '--tls-cert'],
 ])('a gateway does not open with %j', async (flags, words) => {
   const message = expect.stringContaining(words);
   await expect(gateway({ ...PLACE, port: 6667, ...flags })).rejects.toMatchObject({ status: EXIT.usage, message });

@@ -8,12 +8,12 @@ import type { Command } from '../../src/chat/commands';
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client } from '../../src/client/session/client';
 import { keyOfPassword } from '../../src/gateway/accounts';
-import { sharedGateway } from '../../src/gateway/authenticator';
+import { Authenticator } from '../../src/gateway/authenticator';
 import { Connections } from '../../src/gateway/connections';
 import { pageService } from '../../src/gateway/http/page-link';
 import { HttpService } from '../../src/gateway/http/service';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
-import { ircOverWebSocket } from '../../src/gateway/irc/sockets';
+import { IRC_OVER_WEBSOCKET } from '../../src/gateway/irc/sockets';
 import { GatewayLink } from '../../src/gateway/link';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
@@ -45,8 +45,6 @@ export class TestGateway {
   /** The keys with which people come in for the first time, by nick. */
   readonly keys = new Map<string, string>();
   http!: HttpService;
-  /** Takes effect at the next `restart`. */
-  password = '';
   /** Whether whoever does not log in is a guest. This cluster takes none. */
   asksForGuests = false;
   private kill = () => {};
@@ -96,7 +94,7 @@ export class TestGateway {
     const handlers = this.connections.accept({
       address: '192.0.2.1',
       protocol: 'irc',
-      farewell: ircOverWebSocket(false).farewell,
+      farewell: IRC_OVER_WEBSOCKET.farewell,
       send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
       pause: nothing,
       resume: nothing,
@@ -191,8 +189,8 @@ export class TestGateway {
       network: 'test',
       names: limits.chat,
       textBytes: limits.client.textBytes,
-      password: this.password,
-      keeper: sharedGateway(Buffer.alloc(32), machine),
+      pushes: { vapid: 'vapid', isInUse: true },
+      authenticator: new Authenticator(Buffer.alloc(32), machine.timers),
       connect: ({ nick, key, guest, code = '' }, hooks) => {
         const client = new Client({
           ...fixed,

@@ -2,7 +2,6 @@
 test/e2e/irctest.test.ts can run it.
 """
 from concurrent.futures import ThreadPoolExecutor, wait
-import functools
 import json
 import os
 from pathlib import Path
@@ -18,20 +17,18 @@ SERVERS = int(os.environ.get("GATEWAY_SERVERS", "1"))
 STORAGE = os.environ.get("GATEWAY_STORAGE", "memory")
 BIN = ["node", str(SYNOD / "src" / "bin.js")]
 
-# The tests log in as this operator. Its key follows from its password and the secret of the gateway.
-SECRET = "ab" * 32
-OPERATOR_KEY = """
-const { keyOfPassword } = require(process.argv[1] + '/dist/gateway/accounts');
-const { signerOfKey } = require(process.argv[1] + '/dist/lib/secret-keys');
-keyOfPassword(Buffer.from(process.argv[2], 'hex'), 'operuser', 'operpassword')
-  .then(signerOfKey)
-  .then(({ key }) => console.log(Buffer.from(key).toString('base64url')));
+# Makes a person whose only device is a password that the test has chosen. Synod itself only makes random ones.
+REGISTER = """
+const [synod, keys, nick, password] = process.argv.slice(1);
+const secret = require(synod + '/dist/keys/gateway-secret').readGatewaySecret(keys + '/irc.secret');
+require(synod + '/dist/gateway/accounts').keyOfPassword(secret, nick, password).then(async (pair) => {
+  const [d, x] = pair.split('.');
+  const key = require('crypto').createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
+  const identity = `${keys}/${x}.pem`;
+  require('fs').writeFileSync(identity, key.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
+  await (await require(synod + '/dist/library').connect({ key: keys + '/client.key', nick, identity })).close();
+});
 """
-
-
-@functools.cache
-def operator_key() -> str:
-    return subprocess.check_output(["node", "-e", OPERATOR_KEY, str(SYNOD), SECRET], text=True).strip()
 
 
 def free_base_port(count: int) -> int:
@@ -64,7 +61,6 @@ class Cluster:
     def __init__(self) -> None:
         self.folder = Path(tempfile.mkdtemp(prefix="synod-irctest-"))
         self.config = self.folder / "c" / "cluster.json"
-        self.secret = self.folder / "secret"
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("SYNOD_")}
         self.environment = {**inherited, **{f"XDG_{k}_HOME": str(self.folder / k) for k in ("DATA", "CONFIG", "STATE")}}
         self.processes: List[subprocess.Popen] = []
@@ -72,37 +68,30 @@ class Cluster:
 
     def start(self) -> None:
         base = str(free_base_port(2 + 2 * SERVERS))
-        self.secret.write_text(SECRET + "\n")
-        self.secret.chmod(0o600)
-        init = ["init", "--open", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent), "--operator", operator_key()]
+        init = ["init", "--open", "--servers", str(SERVERS), "--storage", STORAGE, "--base-port", base, "--out", str(self.config.parent)]
         subprocess.run(BIN + init, env=self.environment, check=True, stdout=subprocess.DEVNULL)
         config = json.loads(self.config.read_text())
         config.setdefault("people", {})["guests"] = True
         self.config.write_text(json.dumps(config))
         for part in [["balancer"], *(["server", "--id", str(i + 1)] for i in range(SERVERS))]:
             self.processes.append(self.run([*part, "--config", str(self.config)]))
-        self.register("operuser", "operpassword")
+        # Waits until the cluster serves, so that no test has to.
+        self.register("first", "first")
 
-    def gateway(self, host: str, port: int, password: Optional[str], tls: Optional[Tuple[Path, Path]], web_port: Optional[int]) -> subprocess.Popen:
+    def gateway(self, host: str, port: int, tls: Optional[Tuple[Path, Path]], web_port: Optional[int]) -> subprocess.Popen:
         """Starts a gateway, which the caller has to end. `tls`: certificate and key. Raises what kept the cluster from starting."""
         self.started.result()
         # Some tests want the server to call itself My.Little.Server.
-        command = ["gateway", "--shared", "--name", "My.Little.Server", *self.flags(), "--host", host, "--port", str(port)]
-        if password:
-            (self.folder / "password").write_text(password)
-            command += ["--password-file", str(self.folder / "password")]
+        command = ["gateway", "--name", "My.Little.Server", "--config", str(self.config), "--host", host, "--port", str(port)]
         if tls:
             command += ["--tls-cert", str(tls[0]), "--tls-key", str(tls[1])]
         if web_port:
             command += ["--web-port", str(web_port)]
         return self.run(command)
 
-    def flags(self) -> List[str]:
-        return ["--config", str(self.config), "--secret", str(self.secret)]
-
     def register(self, name: str, password: str) -> None:
-        command = ["gateway", *self.flags(), "--register", name]
-        subprocess.run(BIN + command, env=self.environment, check=True, timeout=30, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, input=f"{password}\n".encode())
+        command = ["node", "-e", REGISTER, str(SYNOD), str(self.config.parent / "keys"), name, password]
+        subprocess.run(command, env=self.environment, check=True, timeout=30)
 
     def run(self, command: List[str]) -> subprocess.Popen:
         log = open(self.folder / f"{command[0]}.log", "ab")

@@ -8,7 +8,7 @@ import atexit
 import os
 from typing import Any, Optional, Set, Type
 
-from irctest.basecontrollers import BaseServerController, DirectoryBasedController
+from irctest.basecontrollers import BaseServerController, DirectoryBasedController, NotImplementedByController
 from irctest.specifications import Capabilities, OptionalBehaviors
 from synod_cluster import Cluster
 
@@ -56,6 +56,8 @@ class SynodController(BaseServerController, DirectoryBasedController):
         websocket_hostname: Optional[str],
         websocket_port: Optional[int],
     ) -> None:
+        if password is not None:
+            raise NotImplementedByController("a password of the server")
         self.create_config()
         self.hostname, self.port = hostname, port
         self.cluster = type(self).spare or Cluster()
@@ -63,7 +65,7 @@ class SynodController(BaseServerController, DirectoryBasedController):
         if ssl:
             self.gen_ssl()
         tls = (self.pem_path, self.key_path) if ssl else None
-        self.proc = self.cluster.gateway(hostname, port, password, tls, websocket_port)
+        self.proc = self.cluster.gateway(hostname, port, tls, websocket_port)
 
     def registerUser(self, case: Any, username: str, password: Optional[str] = None) -> None:
         assert self.cluster

@@ -18,8 +18,6 @@ export interface IdentityOptions {
   readonly signer: DeviceKey;
   /** Signs with another key, if the device belongs to somebody with another nick than the one that was asked for. */
   readonly otherSigner?: () => Signer;
-  /** Whether that key is kept nowhere. Then a new person with it is only a guest. */
-  readonly isOtherPassing?: boolean;
   /** The person with that other key has another nick from now on. */
   readonly onOtherNick?: (before: string, after: string) => void;
   /** Whether the person must have the nick that is asked for. */
@@ -98,11 +96,7 @@ export class Identity {
 
   /** Whether the person is forgotten soon after leaving. */
   get isGuest(): boolean {
-    return this.options.guest === true || this.isPassing;
-  }
-
-  private get isPassing(): boolean {
-    return this.options.isOtherPassing === true && this.signer !== this.options.signer;
+    return this.options.guest === true;
   }
 
   /** Whether the log has this session, as far as is known. */
@@ -130,7 +124,7 @@ export class Identity {
       nick,
       named: isNew && named,
       guest,
-      visit: this.isPassing ? 'passer-by' : this.options.visit,
+      visit: this.options.visit,
       ...seen,
       birth,
       resume,

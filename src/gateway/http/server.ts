@@ -25,8 +25,7 @@ interface Connection {
   hasMember: boolean;
 }
 
-/** Any site may connect, because the web app logs in with a key that other sites cannot use. */
-const PAGE: WebSocketProtocol = { protocol: 'page', subprotocols: ['synod'], mayConnect: () => true };
+const PAGE: WebSocketProtocol = { protocol: 'page', subprotocols: ['synod'] };
 /** How long a request may take to arrive. Node's five minutes are too short for a large file from a phone. */
 const REQUEST_MS = 3_600_000;
 /** A connection with more unanswered requests is closed. */

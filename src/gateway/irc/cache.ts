@@ -18,8 +18,6 @@ export interface Profile {
   readonly account: string;
   /** Whether WHOIS hides rooms from people who are not in them (user mode `i`). */
   readonly isInvisible: boolean;
-  /** Whether their client has the powers of an operator (OPER). */
-  readonly isOperator: boolean;
   /** Whether their client says that it is a bot (user mode `B`). The chat's own bots need not. */
   readonly isBot: boolean;
 }
@@ -82,7 +80,7 @@ export class GatewayCache {
     const known = this.profiles.get(author);
     if (known) return known;
     const account = this.isGuest.get(author) === false ? nick : '';
-    return { user: userName(nick), realName: nick, account, isInvisible: false, isOperator: false, isBot: false };
+    return { user: userName(nick), realName: nick, account, isInvisible: false, isBot: false };
   }
 
   setGuest({ author }: Who, isGuest: boolean): void {

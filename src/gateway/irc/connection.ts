@@ -68,13 +68,10 @@ export interface Gateway {
   readonly names: ChatLimits;
   /** When the gateway was opened, milliseconds since the epoch. */
   readonly since: number;
-  /** What every client has to send with PASS; '' for nothing. */
-  readonly password: string;
   /** Where clients upload files, before their token; undefined: this gateway has no web port. */
   readonly uploadUrl?: string;
-  /** undefined: this gateway does not have the gateways' secret. */
-  readonly pushes?: Pick<PushSender, 'vapid' | 'isInUse'> | undefined;
-  readonly keeper: Authenticator;
+  readonly pushes: Pick<PushSender, 'vapid' | 'isInUse'>;
+  readonly authenticator: Authenticator;
   readonly guesses: Guesses;
   readonly turnstile: Turnstile;
   readonly connect: Connect;
@@ -140,8 +137,6 @@ export class Connection implements Handler, Recipient {
   invalidNick = '';
   user = '';
   realName = '';
-  /** Whether it has sent the password of the gateway. */
-  hasPassword = false;
   /** The secret in the address to which it uploads files; '' until it is told one. */
   uploadToken = '';
   /** What it has sent with PASS to log in, until that is tried. */
@@ -157,8 +152,6 @@ export class Connection implements Handler, Recipient {
   account = '';
   /** The session of somebody who has logged in, or who is in. */
   chat: GatewaySession | undefined;
-  /** The session of an account that is an operator of the cluster, with which the client may remove people from any room. */
-  powers: GatewaySession | undefined;
   /** Joins that the client has asked for, by folded room: the replies go with them. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
   /** Parts of the answer of a client that is logging in; undefined: it is not. */
@@ -385,7 +378,7 @@ export class Connection implements Handler, Recipient {
 
   /** The person has written or read something by hand. Whatever a client sends by itself does not count. */
   onActive(): void {
-    if (this.gateway.pushes?.isInUse !== false) this.session.active();
+    if (this.gateway.pushes.isInUse) this.session.active();
   }
 
   /** Resolves when all posts have an outcome. */
@@ -432,11 +425,6 @@ export class Connection implements Handler, Recipient {
   async enterIfReady(): Promise<void> {
     const { gateway, wantedNick, invalidNick, user } = this;
     if (this.stage !== 'new' || this.isNegotiating || (wantedNick || invalidNick) === '' || user === '') return;
-    if (gateway.password !== '' && !this.hasPassword) {
-      if (this.loginsAhead > 0) return;
-      this.write(this.numeric(ERR.PASSWDMISMATCH, 'The password is wrong or missing: send it with PASS'));
-      return this.end('wrong password');
-    }
     if (this.account === '' && this.password !== '') await logInByPass(this);
     if (this.isGone) return;
     this.password = '';
@@ -450,7 +438,8 @@ export class Connection implements Handler, Recipient {
     if (this.isGone) return;
     const { gateway, wantedNick, address } = this;
     // An opening that was sent twice may be refused first and accepted later. Then the nick is this client's own.
-    if (!this.chat && this.tried?.nick !== wantedNick) this.tried = gateway.keeper.credentialsFor(wantedNick, address);
+    if (!this.chat && this.tried?.nick !== wantedNick)
+      this.tried = gateway.authenticator.anonymous(wantedNick, address);
     this.chat ??= this.openSession(this.tried as Credentials);
     const opened = await this.opening(this.chat);
     // The client may have gone meanwhile.
@@ -570,13 +559,12 @@ export class Connection implements Handler, Recipient {
 
   private setProfile(): void {
     this.enrol();
-    const { account, realName, nick, user } = this;
+    const { account, realName, user } = this;
     this.cache.setProfile(this.me, {
       user: userName(user),
       realName,
-      account: account || (this.session.credentials.guest ? '' : nick),
+      account,
       isInvisible: false,
-      isOperator: false,
       isBot: false,
     });
   }
@@ -592,7 +580,7 @@ export class Connection implements Handler, Recipient {
     if (this.loginsAhead > 0) return;
     const nick = this.wantedNick || this.invalidNick;
     this.wantedNick = this.invalidNick = '';
-    const advised = this.gateway.keeper.login && this.account === '' ? `${message}; ${HOW_TO_LOG_IN}` : message;
+    const advised = this.account === '' ? `${message}; ${HOW_TO_LOG_IN}` : message;
     if (code === 'nick-in-use') return this.write(this.numeric(ERR.NICKNAMEINUSE, nick, advised));
     if (code === 'bad-nick') return this.write(this.numeric(ERR.ERRONEUSNICKNAME, nick, message));
     this.write(this.numeric(ERR.YOUREBANNEDCREEP, advised));
@@ -938,7 +926,7 @@ export class Connection implements Handler, Recipient {
   /** The link is gone. A guest keeps their place if they can return. */
   private lose(reason: string): void {
     const { chat, nick, isIn, gateway, address } = this;
-    if (!isIn || !chat?.credentials.guest || !gateway.keeper.onLost({ ...chat.credentials, nick }, address))
+    if (!isIn || !chat?.credentials.guest || !gateway.authenticator.onLost({ ...chat.credentials, nick }, address))
       return this.end(reason);
     this.leave(reason);
     void this.endSession(() => settledWithin(GOODBYE_MS, chat.marked, gateway.machine).then(() => chat.drop()));
@@ -982,7 +970,6 @@ export class Connection implements Handler, Recipient {
     this.write({ source: this.server, command: 'ERROR', params: [`Closing link: ${reason}`] });
     this.stage = 'gone';
     this.output.close();
-    void this.powers?.close();
     this.gateway.connections.delete(this);
   }
 

@@ -1,7 +1,6 @@
 /** How lines of IRC travel: over TCP or TLS, and over WebSockets (IRCv3, with and without a subprotocol). */
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { isLocalRequest } from '../addresses';
 import { closeSoon, type Listener, listen, Newcomers, type OnClient, type Place } from '../listen';
 import { Senders } from '../senders';
 import type { WebSocketProtocol } from '../websockets';
@@ -24,20 +23,13 @@ export async function listenForIrc(place: Place, onClient: OnClient, warn: (text
   return listen(server, place, warn, newcomers, senders);
 }
 
-/**
- * @param isGuarded whether clients have to log in. If not, only this machine may connect: browsers let any page try
- * @param hasProxy whether the page is reached from elsewhere. A proxy may leave no trace in a request
- */
-export function ircOverWebSocket(isGuarded: boolean, hasProxy = false): WebSocketProtocol {
-  return {
-    protocol: 'irc',
-    subprotocols: [BINARY, TEXT],
-    binary: BINARY,
-    lineBytes: MAX_BYTES,
-    mayConnect: (headers) => isGuarded || (isLocalRequest(headers) && !hasProxy),
-    farewell,
-  };
-}
+export const IRC_OVER_WEBSOCKET: WebSocketProtocol = {
+  protocol: 'irc',
+  subprotocols: [BINARY, TEXT],
+  binary: BINARY,
+  lineBytes: MAX_BYTES,
+  farewell,
+};
 
 function farewell(reason: string): string {
   return `ERROR :Closing link: ${reason}`;
@@ -143,7 +135,7 @@ function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers, senders
   });
 }
 
-/** Not with the header of a proxy that the gateway was not told of: it would take a stranger for this machine. Closes the connection then. */
+/** Not with the header of a proxy that the gateway was not told of: all its clients would share one address. Closes the connection then. */
 function beginsIrc(line: Uint8Array | undefined, socket: Socket, senders: Senders): boolean {
   if (!line || !Buffer.from(line).toString('latin1').startsWith('PROXY ')) return true;
   senders.onUnknownProxy(socket);

@@ -10,7 +10,7 @@ import { BODY_MS } from '../../../src/gateway/http/api/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
 import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
-import { ircOverWebSocket } from '../../../src/gateway/irc/sockets';
+import { IRC_OVER_WEBSOCKET } from '../../../src/gateway/irc/sockets';
 import { until } from '../../transport/until';
 import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
 
@@ -24,7 +24,7 @@ async function listening(gateway: TestGateway) {
     { host: '127.0.0.1', port: 0, proxies: ['127.0.0.1'] },
     (socket) => gateway.connections.accept(socket),
     () => {},
-    ircOverWebSocket(false),
+    IRC_OVER_WEBSOCKET,
     (request, http) => gateway.http.handle(request, http),
   );
   return { port, close, url: `http://127.0.0.1:${port}` };

@@ -245,18 +245,6 @@ describe('a login', () => {
       expect(withText(await gateway.client().does('NICK stranger', user), ' 465 ')).toContain('PASS name:password');
     }));
 
-  test('needs the password of the gateway, too', () =>
-    withGateway(async (gateway, enter) => {
-      await register(gateway, enter('bob'));
-      gateway.password = 'gate';
-      gateway.restart();
-      const own = `bob${runs}:sesame`;
-      const firsts = [];
-      for (const lines of [[`PASS gate:${own}`], ['PASS gate', `PASS ${own}`], [`PASS ${own}`]])
-        firsts.push(commandsIn(await gateway.client().does(...lines, `NICK bob${runs}`, user))[0]);
-      expect(firsts).toEqual(['900', '900', '464']);
-    }));
-
   test('with a wrong PASS makes nobody a guest, and is slowed down', () =>
     withGateway(async (gateway) => {
       const guess = () => gateway.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);

@@ -192,12 +192,11 @@ test('long tags are not repeated with each part of a text', () =>
     expect(ann.lines.join().match(/\+short|\+long/g)).toEqual(['+short', '+short', '+short', '+long']);
   }));
 
-test('guesses at the password of the gateway are slowed down', () =>
+test('guesses at a password are slowed down', () =>
   withGateway(async (gateway, enter) => {
-    gateway.password = 'sesame';
-    gateway.restart();
+    await register(gateway, enter('bob'));
     const guessers = Array.from({ length: 10 }, () => gateway.client());
-    for (const guesser of guessers) guesser.send('PASS barley', ...enter('eve'));
+    for (const guesser of guessers) guesser.send('PASS barley', ...enter('bob'));
     await until(
       'all but one are refused',
       () => guessers.filter(({ lines }) => lines.join().includes(' 464 ')).length === 9,
@@ -205,10 +204,10 @@ test('guesses at the password of the gateway are slowed down', () =>
     await gateway.ring(1000);
     await Promise.all(guessers.map((guesser) => guesser.gets(' 464 ')));
     expect(guessers.filter(({ lines }) => lines.join().includes('Too many tries'))).toHaveLength(4);
-    const ann = gateway.client();
-    ann.send('PASS sesame', ...enter('ann'));
+    const bob = gateway.client();
+    bob.send('PASS sesame', ...enter('bob'));
     await gateway.ring(2000);
-    await ann.gets(' 001 ');
+    await bob.gets(' 001 ');
   }));
 
 test('long lists come whole, in several replies', () =>

@@ -97,7 +97,7 @@ function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
     `CHATHISTORY=${MAX_LINES}`,
     'MSGREFTYPES=msgid,timestamp',
     ...(gateway.uploadUrl ? [`soju.im/FILEHOST=${gateway.uploadUrl}${uploadToken}`] : []),
-    ...(gateway.pushes ? [`VAPID=${gateway.pushes.vapid}`] : []),
+    `VAPID=${gateway.pushes.vapid}`,
   ];
 }
 
@@ -118,11 +118,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   const newcomers = [...gateway.connections].filter(({ isIn }) => !isIn).length;
   const say = (code: string, ...params: string[]) => reply.send(connection.numeric(code, ...params));
   say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
-  say(
-    RPL.LUSEROP,
-    String(rows.filter((row) => row.operator || cache.profileOf(whoOf(row)).isOperator).length),
-    'operators online',
-  );
+  say(RPL.LUSEROP, String(rows.filter((row) => row.operator).length), 'operators online');
   say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
   say(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
   say(RPL.LUSERME, `I have ${total} clients and 1 servers`);

@@ -3,7 +3,6 @@
 import { badNick, fold, nickName } from '../../../chat/names';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { answerLines, invitationLines } from '../../../client/text/events';
-import type { Authenticator } from '../../authenticator';
 import type { GatewaySession } from '../../cluster-link';
 import { hostOf, userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
@@ -24,15 +23,9 @@ export const HOW_TO_LOG_IN = 'if you have a password, log in with SASL or with P
 export const LOGIN_COMMANDS: Commands = {
   CAP: { help: 'CAP LS|LIST|REQ|END: agree on what both sides can do', early: true, least: 1, run: capabilities },
   AUTHENTICATE: { help: 'AUTHENTICATE PLAIN: log in with a password', early: true, least: 1, run: authenticate },
-  PASS: {
-    help: 'PASS [name:]password: log in; if the gateway has a password, put that and a colon first',
-    early: true,
-    least: 1,
-    run: pass,
-  },
+  PASS: { help: 'PASS [name:]password: log in', early: true, least: 1, run: pass },
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
-  OPER: { help: 'OPER name password: use the powers of an operator of the cluster', least: 2, run: operator },
   DEVICES: {
     help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
     run: devices,
@@ -47,7 +40,7 @@ export const LOGIN_COMMANDS: Commands = {
 
 async function capabilities(connection: Connection, { params: [verb = '', list = ''], reply }: Call): Promise<void> {
   const { gateway, capabilities: active } = connection;
-  const known = capabilitiesOf(gateway.textBytes, gateway.keeper.login !== undefined, gateway.pushes !== undefined);
+  const known = capabilitiesOf(gateway.textBytes);
   const answer = (...params: string[]) =>
     reply.send({ source: gateway.name, command: 'CAP', params: [connection.nick || '*', ...params] });
   switch (verb.toUpperCase()) {
@@ -82,11 +75,11 @@ async function capabilities(connection: Connection, { params: [verb = '', list =
 
 async function nick(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
   if (wanted === '') return reply.send(connection.numeric(ERR.NONICKNAMEGIVEN, 'No nick given'));
-  const { names: limits, keeper } = connection.gateway;
+  const limits = connection.gateway.names;
   const name = nickName(wanted, limits);
   const word = wanted.replace(/^:| /g, '_');
   // Whoever logs in has a nick anyway, and some programs give up at a refusal before their login.
-  if (!connection.isIn && (name !== undefined || keeper.login)) {
+  if (!connection.isIn) {
     connection.wantedNick = name ?? '';
     connection.invalidNick = name === undefined ? word : '';
     return connection.enterIfReady();
@@ -128,45 +121,31 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
 
 // ---- PASS ---------------------------------------------------------------------------------------------------------
 
-/** The password of the gateway comes first. That of a person follows it after a colon, or in another PASS. */
+/** The password is tried when the client has sent its nick, too. */
 async function pass(connection: Connection, { params, reply }: Call): Promise<void> {
-  const { gateway, address } = connection;
   if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
-  const { login } = gateway.keeper;
-  let rest = params.join(' ');
-  if (gateway.password !== '' && !(login && connection.hasPassword && rest !== gateway.password)) {
-    const isRight = rest === gateway.password || rest.startsWith(`${gateway.password}:`);
-    const verdict = await gateway.guesses.attempt('', address, async () => (isRight ? 'right' : 'wrong'));
-    if (verdict === 'too-many') return refuseLogin(connection, TOO_MANY);
-    connection.hasPassword = isRight;
-    rest = isRight ? rest.slice(gateway.password.length + 1) : '';
-  }
-  if (login) connection.password = rest;
+  connection.password = params.join(' ');
   return connection.enterIfReady();
 }
 
 /** Logs in with `name:password`, or with the password of the nick. Ends the connection if that fails: nobody wants to be a guest then. */
 export async function logInByPass(connection: Connection): Promise<void> {
-  const { password, wantedNick, user, gateway } = connection;
-  const { login } = gateway.keeper;
-  if (!login) return;
+  const { password, wantedNick, user } = connection;
   const own = wantedNick || user;
   const [, named, rest = ''] = /^([^:]+):(.+)$/s.exec(password) ?? [];
   let name = named ?? own;
-  let session = await openAccount(connection, login, name, named === undefined ? password : rest);
+  let session = await openAccount(connection, name, named === undefined ? password : rest);
   // The colon may be part of the password.
   if (session === WRONG && fold(name) !== fold(own)) {
     name = own;
-    session = await openAccount(connection, login, name, password);
+    session = await openAccount(connection, name, password);
   }
-  if (typeof session === 'string') return refuseLogin(connection, session);
+  if (typeof session === 'string') {
+    connection.write(connection.numeric(ERR.PASSWDMISMATCH, session));
+    return connection.end(session === TOO_MANY ? 'too many tries' : 'wrong password');
+  }
   if (connection.isGone) return void session.close();
   await connection.logIn(session, name, () => connection.write(loggedIn(connection)));
-}
-
-function refuseLogin(connection: Connection, why: string): void {
-  connection.write(connection.numeric(ERR.PASSWDMISMATCH, why));
-  connection.end(why === TOO_MANY ? 'too many tries' : 'wrong password');
 }
 
 function loggedIn(connection: Connection): Answer {
@@ -178,9 +157,8 @@ function loggedIn(connection: Connection): Answer {
 // ---- SASL ---------------------------------------------------------------------------------------------------------
 
 async function authenticate(connection: Connection, { params: [part = ''], reply }: Call): Promise<void> {
-  const { login } = connection.gateway.keeper;
   const answer = (code: string, text: string) => reply.send(connection.numeric(code, text));
-  if (!login || !connection.capabilities.has('sasl')) return answer(ERR.SASLFAIL, 'Passwords are not in use here');
+  if (!connection.capabilities.has('sasl')) return answer(ERR.SASLFAIL, 'Ask for the capability sasl first');
   if (part === '*') {
     connection.saslParts = undefined;
     return answer(ERR.SASLABORTED, 'Login stopped');
@@ -204,7 +182,7 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
     return;
   }
   const { name = '', password = '' } = readPlain(parts.join('')) ?? {};
-  const session = name === '' ? 'That is no name and password' : await openAccount(connection, login, name, password);
+  const session = name === '' ? 'That is no name and password' : await openAccount(connection, name, password);
   connection.saslParts = undefined;
   if (typeof session === 'string') return answer(ERR.SASLFAIL, session);
   if (connection.isGone) return void session.close();
@@ -218,18 +196,13 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
 }
 
 /** @returns the session, or why there is none */
-async function openAccount(
-  connection: Connection,
-  login: NonNullable<Authenticator['login']>,
-  name: string,
-  password: string,
-): Promise<GatewaySession | string> {
+async function openAccount(connection: Connection, name: string, password: string): Promise<GatewaySession | string> {
   // Wrong passwords are counted by name, so it must not be any text.
   if (nickName(name, connection.gateway.names) === undefined) return WRONG;
   let opened: GatewaySession | undefined;
   const verdict = await connection.gateway.guesses.attempt(fold(name), connection.address, async () => {
     if (connection.isGone) return 'not-tried';
-    const credentials = await login(name, password);
+    const credentials = await connection.gateway.authenticator.login(name, password);
     const session = connection.openSession(credentials);
     if ((await connection.opening(session)).type !== 'welcome') return 'wrong';
     // Others see the name as the account, and such a password works with any.
@@ -241,24 +214,6 @@ async function openAccount(
     return 'right';
   });
   return opened ?? (verdict === 'too-many' ? TOO_MANY : WRONG);
-}
-
-/** Whoever knows the password of an operator of the cluster has their powers in this client. */
-async function operator(connection: Connection, { params: [name = '', password = ''], reply }: Call): Promise<void> {
-  const { cache, me, gateway } = connection;
-  const { login } = gateway.keeper;
-  const session = login ? await openAccount(connection, login, name, password) : WRONG;
-  if (typeof session === 'string') return reply.send(connection.numeric(ERR.PASSWDMISMATCH, session));
-  if (connection.isGone) return void session.close();
-  const self = await session.query('whois', session.nick);
-  if (!self?.[0]?.operator) {
-    void session.close();
-    return reply.send(connection.numeric(ERR.NOOPERHOST, `${name} is no operator of this cluster`));
-  }
-  void connection.powers?.close();
-  connection.powers = session;
-  cache.setProfile(me, { isOperator: true });
-  reply.send(connection.numeric(RPL.YOUREOPER, 'You may remove people from any room now'));
 }
 
 /** `authzid NUL name NUL password` in base64 (RFC 4616); undefined: it is none, or somebody else's name is asked for. */

@@ -59,8 +59,8 @@ type Described = Readonly<
 function describe(connection: Connection, row: PersonRow, room: string | undefined): Described {
   const { name, online, away, operator } = row;
   const { cache, server, capabilities } = connection;
-  const { user, account, realName, isOperator, isBot } = cache.profileOf(whoOf(row));
-  const isOfCluster = isOperator || (room === undefined && operator);
+  const { user, account, realName, isBot } = cache.profileOf(whoOf(row));
+  const isOfCluster = room === undefined && operator;
   const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
   const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`;
   const shown = room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room);
@@ -110,14 +110,14 @@ function describeFully(connection: Connection, row: RowOf<'whois'>): readonly An
   const who = whoOf(row);
   const { nick } = who;
   connection.cache.setGuest(who, row.guest);
-  const { user, account, realName, isInvisible, isOperator, isBot } = connection.cache.profileOf(who);
+  const { user, account, realName, isInvisible, isBot } = connection.cache.profileOf(who);
   const rooms = row.rooms
     .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
     .map((room) => `${row.operatorOf.includes(room) ? '@' : ''}#${room}`);
   const answers = [connection.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName)];
   answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
   answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
-  if (isOperator || row.operator) answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
+  if (row.operator) answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
   if (row.bot || isBot) answers.push(connection.numeric(RPL.WHOISBOT, nick, 'is a bot'));
   if (!row.online) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
   else if (row.away !== '') answers.push(connection.numeric(RPL.AWAY, nick, row.away));

@@ -21,7 +21,6 @@ async function webPush(connection: Connection, { params, reply }: Call): Promise
     reply.send({ source, command: 'FAIL', params: ['WEBPUSH', code, ...about, why] });
   const isValid = params.length === (verb === 'REGISTER' ? 3 : verb === 'UNREGISTER' ? 2 : -1);
   if (!isValid) return fail('INVALID_PARAMS', 'Use REGISTER endpoint keys, or UNREGISTER endpoint');
-  if (!gateway.pushes) return fail('INTERNAL_ERROR', 'This gateway has no Web Push');
   const [p256dh = '', auth = ''] = ['p256dh', 'auth'].map((name) => parseTags(keys).get(name)?.replace(/=+$/, ''));
   const form = capabilities.has('draft/message-redaction') ? 'irc-redact' : 'irc';
   const outcome = await session.post(

@@ -31,7 +31,6 @@ const USER_MODES: Readonly<Record<string, Partial<Profile>>> = {
   '-i': { isInvisible: false },
   '+B': { isBot: true },
   '-B': { isBot: false },
-  '-o': { isOperator: false },
 };
 
 export const ROOM_COMMANDS: Commands = {
@@ -215,8 +214,7 @@ async function kick(
   for (const [at, who] of targetsIn(connection, reply, people, MAX_ROOMS).entries()) {
     const target = targets[at] ?? targets.at(-1) ?? '';
     const command = { type: 'kick', room: roomIn(target) ?? target, who, text: plain(text) } as const;
-    const own = await connection.session.post(command);
-    const outcome = own.type === 'error' && connection.powers ? await connection.powers.post(command) : own;
+    const outcome = await connection.session.post(command);
     if (outcome.type === 'error') reply.send(await refusedIn(connection, target, who, outcome));
   }
 }
@@ -326,7 +324,7 @@ async function showInvited(connection: Connection, target: string, reply: Call['
   reply.send(connection.numeric(RPL.ENDOFINVEXLIST, target, 'End of invitations; KICK withdraws one'));
 }
 
-/** `i`: WHOIS does not tell strangers in which rooms they are. `B`: a bot, which one of the chat always is. `-o`: lay down the powers that OPER gave. */
+/** `i`: WHOIS does not tell strangers in which rooms they are. `B`: a bot, which one of the chat always is. */
 async function userMode(
   connection: Connection,
   target: string,
@@ -339,8 +337,8 @@ async function userMode(
   }
   const [self] = ((changes ?? 'B').includes('B') && (await connection.session.query('whois', nick))) || [];
   if (changes === undefined) {
-    const { isInvisible, isOperator, isBot } = cache.profileOf(me);
-    const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}${isOperator ? 'o' : ''}`;
+    const { isInvisible, isBot } = cache.profileOf(me);
+    const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}`;
     return reply.send(connection.numeric(RPL.UMODEIS, modes));
   }
   const asked = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
@@ -348,11 +346,6 @@ async function userMode(
   );
   const known = asked.filter((change) => change in USER_MODES && !(self?.bot && change === '-B'));
   for (const change of known) cache.setProfile(me, USER_MODES[change] ?? {});
-  if (known.includes('-o')) {
-    void connection.powers?.close();
-    connection.powers = undefined;
-  }
   if (known.length > 0) reply.send({ source, command: 'MODE', params: [nick, known.join('')] });
-  if (known.length < asked.length)
-    reply.send(connection.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i, -i and +B, and lay down powers with -o'));
+  if (known.length < asked.length) reply.send(connection.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i, -i and +B'));
 }

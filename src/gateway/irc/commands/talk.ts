@@ -150,7 +150,7 @@ async function redact(connection: Connection, { params: [target = '', id = ''], 
 
 function refusedLine(connection: Connection, target: string, error: ErrorEvent): Answer {
   if (error.code === 'not-in-room') return connection.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
-  const mayLogIn = isService(target) && connection.gateway.keeper.login && connection.account === '';
+  const mayLogIn = isService(target) && connection.account === '';
   return refused(connection, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
 }
 

@@ -1,0 +1,26 @@
+/** Accounts for IRC clients, without the detour through a terminal's `/devices password`. */
+import { createPrivateKey } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { loadConfig } from '../../src/config/load';
+import { keyOfPassword } from '../../src/gateway/accounts';
+import { gatewaySecretFile, readGatewaySecret } from '../../src/keys/gateway-secret';
+import { CLIENT, keyFileOf } from '../../src/keys/holders';
+import { connect } from '../../src/library/connect';
+import { PATIENCE_MS } from './constants';
+
+/**
+ * Makes a person in an open cluster, whose only device is a password. They are in no room.
+ * @returns what they log in with, as the parameter of PASS
+ */
+export async function ircAccount(configFile: string, nick: string, password = 'sesame'): Promise<string> {
+  const config = loadConfig(configFile);
+  const [d = '', x = ''] = (await keyOfPassword(readGatewaySecret(gatewaySecretFile(config)), nick, password)).split(
+    '.',
+  );
+  const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
+  const identity = path.join(path.dirname(configFile), `${nick}.pem`);
+  writeFileSync(identity, key.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
+  await (await connect({ key: keyFileOf(config, CLIENT), nick, identity, timeoutMs: PATIENCE_MS })).close();
+  return `${nick}:${password}`;
+}
