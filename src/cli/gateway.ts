@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isLoopback } from '../gateway/addresses';
 import { Connections } from '../gateway/connections';
 import type { HttpHandler } from '../gateway/http/server';
-import { IRC_OVER_WEBSOCKET, listenForIrc } from '../gateway/irc/sockets';
+import { listenForIrc } from '../gateway/irc/sockets';
 import type { Listener, OnClient, Place } from '../gateway/listen';
 import { GatewayTls } from '../gateway/tls';
 import { EXIT, ExitError } from '../lib/exit';
@@ -103,13 +103,7 @@ async function listen(
   const warn = (text: string) => log.warn(text);
   const forIrc = (where: Place) => listenForIrc(where, onClient, warn);
   const forWeb = async (where: Place) =>
-    (await import('../gateway/http/server')).listenForWeb(
-      where,
-      onClient,
-      warn,
-      IRC_OVER_WEBSOCKET,
-      onRequest as HttpHandler,
-    );
+    (await import('../gateway/http/server')).listenForWeb(where, onClient, warn, onRequest as HttpHandler);
   const irc = await whenFree(place, log, forIrc);
   const secure = tlsPort !== undefined && (await whenFree({ ...place, host: '::', port: tlsPort, tls }, log, forIrc));
   const web = webPort !== undefined && (await whenFree({ ...place, port: webPort }, log, forWeb));

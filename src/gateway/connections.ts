@@ -13,8 +13,6 @@ export interface ClientSocket {
   /** Where the client connects from. It is used for rate limits, and shown to nobody. */
   readonly address: string;
   readonly protocol: Protocol;
-  /** Makes the line that tells the client why it is refused, if the protocol has one. */
-  readonly farewell?: ((reason: string) => string) | undefined;
   /** @param lines without their ends @param onWritten the system has taken them; never called if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;
   /** Stops reading from the client, and reads on. */
@@ -28,8 +26,8 @@ export interface ClientSocket {
 
 /** What a client's socket reports. */
 export interface SocketHandlers {
-  /** @param line without its end; undefined: it was too long and is not kept */
-  onLine(line: Uint8Array | undefined): void;
+  /** @param line without its end, a character for each byte */
+  onLine(line: string): void;
   /** Nothing reaches the client any more. Lines that it has sent before may still follow. */
   onDeaf(): void;
   /** @param isClean whether the client closed the connection, after reading all that was sent */
@@ -42,7 +40,7 @@ export interface Handler {
   /** @see ClientSocket.setAdmitted */
   readonly isAdmitted: boolean;
   readonly isGone: boolean;
-  /** @param line a character for each byte; '': it was too long. The handler calls `output.onLineDone` once for each */
+  /** @param line a character for each byte. The handler calls `output.onLineDone` once for each */
   onLine(line: string): void;
   onClose(isClean: boolean): void;
   /** Called every second, but not during `restMs`. */
@@ -58,6 +56,8 @@ export type OpenHandler = (address: string, output: Output) => Handler;
 
 /** The most connections, including closed ones whose last lines still wait. */
 export const MAX_CONNECTIONS = 20_000;
+/** Sockets cut a line of IRC here. That is more than IRC allows with tags (4,608 bytes), so a line that was cut is refused. */
+export const IRC_LINE_BYTES = 4624;
 /** Reading from a client pauses when so many of its lines wait, or after a line of so many bytes. */
 const MAX_PENDING_LINES = 64;
 const LONG_LINE_BYTES = 8192;
@@ -102,14 +102,15 @@ export class Connections {
 
   accept(socket: ClientSocket): SocketHandlers {
     if (this.isClosing || this.size >= MAX_CONNECTIONS) {
-      if (socket.farewell) socket.send([socket.farewell(this.isClosing ? RESTARTING : 'this gateway is full')]);
+      const reason = this.isClosing ? RESTARTING : 'this gateway is full';
+      if (socket.protocol === 'irc') socket.send([`ERROR :Closing link: ${reason}`]);
       socket.close();
       return IGNORED;
     }
     const entry = this.add(socket);
     const { handler } = entry;
     return {
-      onLine: (bytes) => this.onLine(entry, Buffer.from(bytes ?? []).toString('latin1')),
+      onLine: (line) => this.onLine(entry, line),
       onDeaf: () => handler.output.close(),
       onClose: (isClean) => {
         entry.isClosed = true;

@@ -1,8 +1,9 @@
 /** Opens and closes the ports of a gateway, and bounds their connections. */
+import { once } from 'node:events';
 import { type AddressInfo, Server, type Socket } from 'node:net';
 import type { Server as TlsServer } from 'node:tls';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './connections';
-import { peerOf, type Senders } from './senders';
+import { peerOf, Senders } from './senders';
 import type { GatewayTls } from './tls';
 
 /** Where to listen. Port 0: any free one. */
@@ -14,14 +15,6 @@ export interface Place {
   readonly proxies?: readonly string[] | undefined;
 }
 
-export interface Listener {
-  readonly port: number;
-  /** Frees the port for the next gateway. Present connections stay open. */
-  stopAccepting(): void;
-  /** Also closes all connections, after what was written to them is sent. */
-  close(): Promise<void>;
-}
-
 /** Makes what handles a new client. */
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
@@ -30,81 +23,79 @@ const MAX_NEWCOMERS = 4096;
 /** How long a closing socket may take to flush. */
 const FLUSH_MS = 2000;
 
-/** Connections that have not logged in. If there are too many, the oldest one is closed: so silent ones keep nobody out. */
-export class Newcomers {
-  /** By `peerOf`. */
-  private readonly sockets = new Map<string, Socket>();
+export class Listener {
+  readonly senders: Senders;
+  /** The port that is open. */
+  port = 0;
+  private readonly sockets = new Set<Socket>();
+  /** The connections that have not logged in, by `peerOf`. If there are too many, the oldest is closed, so that silent ones keep nobody out. */
+  private readonly newcomers = new Map<string, Socket>();
+  private readonly closed: Promise<void>;
 
-  add(socket: Socket): void {
-    const setAdmitted = this.setterFor(socket);
-    setAdmitted(false);
-    socket.once('close', () => setAdmitted(true));
+  constructor(
+    private readonly server: Server,
+    private readonly place: Place,
+    private readonly warn: (text: string) => void,
+  ) {
+    this.senders = new Senders(place.proxies ?? [], warn);
+    this.closed = new Promise((resolve) => server.once('close', resolve));
+    server.maxConnections = MAX_CONNECTIONS;
+    // The server itself must not read before a PROXY header is taken off.
+    const own = server.listeners('connection');
+    server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+      this.track(socket.setNoDelay().setKeepAlive(true));
+      this.senders.admit(socket, place.tls !== undefined, () => {
+        for (const listener of own) listener.call(server, socket);
+      });
+    });
   }
 
-  private makeRoom(): void {
-    for (const [peer, oldest] of this.sockets) {
-      if (this.sockets.size <= MAX_NEWCOMERS) break;
-      this.sockets.delete(peer);
-      oldest.destroy();
-    }
+  /** @throws the system's error if the port cannot be opened */
+  async open(): Promise<this> {
+    const { server, place } = this;
+    // Without a host Node listens on both families, or on IPv4 alone where there is no IPv6.
+    await once(server.listen(place.port, place.host === '::' ? undefined : place.host, MAX_NEWCOMERS), 'listening');
+    this.port = (server.address() as AddressInfo).port;
+    server.on('error', (error) => this.warn(`a connection failed: ${error.message}`));
+    place.tls?.onRenewed((pems) => (server as TlsServer).setSecureContext(pems));
+    return this;
   }
 
-  /** @returns what takes the connection off the list, or puts it back */
-  setterFor(socket: Socket): ClientSocket['setAdmitted'] {
+  /** @returns the function that takes a connection off the list of newcomers, or puts it back */
+  admissionOf(socket: Socket): ClientSocket['setAdmitted'] {
     const peer = peerOf(socket);
     return (isAdmitted) => {
-      if (isAdmitted || socket.destroyed) this.sockets.delete(peer);
-      else if (!this.sockets.has(peer)) this.sockets.set(peer, socket);
-      this.makeRoom();
+      if (isAdmitted || socket.destroyed) this.newcomers.delete(peer);
+      else if (!this.newcomers.has(peer)) this.newcomers.set(peer, socket);
+      if (this.newcomers.size <= MAX_NEWCOMERS) return;
+      const [oldestPeer, oldest] = this.newcomers.entries().next().value as [string, Socket];
+      this.newcomers.delete(oldestPeer);
+      oldest.destroy();
     };
   }
-}
 
-/** @throws the system's error if the port cannot be opened */
-export async function listen(
-  server: Server,
-  { host, port, tls }: Place,
-  warn: (text: string) => void,
-  newcomers: Newcomers,
-  senders: Senders,
-): Promise<Listener> {
-  server.maxConnections = MAX_CONNECTIONS;
-  const sockets = new Set<Socket>();
-  // The server itself must not read before a PROXY header is taken off.
-  const own = server.listeners('connection');
-  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
-    socket.setNoDelay().setKeepAlive(true);
-    newcomers.add(socket);
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
-    senders.admit(socket, tls !== undefined, () => {
-      for (const listener of own) listener.call(server, socket);
+  /** Frees the port for the next gateway. Present connections stay open. */
+  stopAccepting(): void {
+    // Not `server.close`, which for HTTP also destroys connections that seem idle but may have a request on its way.
+    if (this.server.listening) Server.prototype.close.call(this.server);
+  }
+
+  /** Also closes all connections, after what was written to them is sent. */
+  close(): Promise<void> {
+    this.stopAccepting();
+    for (const socket of this.sockets) closeSoon(socket);
+    return this.closed;
+  }
+
+  private track(socket: Socket): void {
+    const setAdmitted = this.admissionOf(socket);
+    setAdmitted(false);
+    this.sockets.add(socket);
+    socket.once('close', () => {
+      setAdmitted(true);
+      this.sockets.delete(socket);
     });
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    // Without a host Node listens on both families, or on IPv4 alone where there is no IPv6.
-    server.listen(port, host === '::' ? undefined : host, MAX_NEWCOMERS, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
-  server.on('error', (error) => warn(`a connection failed: ${error.message}`));
-  // A failed handshake is the client's problem.
-  server.on('tlsClientError', () => {});
-  tls?.onRenewed((pems) => (server as TlsServer).setSecureContext(pems));
-  const closed = new Promise<void>((resolve) => server.once('close', resolve));
-  // Not `server.close`, which for HTTP also destroys connections that seem idle but may have a request on its way.
-  const stopAccepting = () => void (server.listening && Server.prototype.close.call(server));
-  return {
-    port: (server.address() as AddressInfo).port,
-    stopAccepting,
-    close: () => {
-      stopAccepting();
-      for (const socket of sockets) closeSoon(socket);
-      return closed;
-    },
-  };
+  }
 }
 
 /** Closes after everything is sent, or soon in any case. */

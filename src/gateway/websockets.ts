@@ -1,68 +1,38 @@
 /** Carries lines over WebSockets, one in each message. */
 import type { IncomingMessage, Server } from 'node:http';
-import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { ClientSocket } from './connections';
-import { closeSoon, type Newcomers, type OnClient } from './listen';
-import type { Senders } from './senders';
+import { IRC_LINE_BYTES } from './connections';
+import { closeSoon, type Listener, type OnClient } from './listen';
 
-/** What a kind of client needs of its WebSocket. */
-export interface WebSocketProtocol extends Pick<ClientSocket, 'protocol' | 'farewell'> {
-  readonly subprotocols: readonly string[];
-  /** The subprotocol that has binary messages. */
-  readonly binary?: string;
-  /** A longer line is dropped, and reported as undefined. */
-  readonly lineBytes?: number;
-}
-
+/** The subprotocols. A client that names none speaks IRC as text. */
+const WEB_APP = 'synod';
+const BINARY_IRC = 'binary.ircv3.net';
+const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];
 /** A longer message closes a WebSocket. */
 const MAX_MESSAGE_BYTES = 96 * 1024;
 /** Proxies close a connection that is silent for a minute. */
 const PING_MS = 25_000;
 
-const CR = 0x0d;
-const LF = 0x0a;
-
-/**
- * Pages of any site may connect: no cookie or address identifies a client, so they get no more than a stranger does.
- * @param protocolOf says what the client of a request speaks
- */
-export function acceptWebSockets(
-  server: Server,
-  protocolOf: (request: IncomingMessage) => WebSocketProtocol,
-  onClient: OnClient,
-  newcomers: Newcomers,
-  senders: Senders,
-): void {
+/** Pages of any site may connect: no cookie or address identifies a client, so they get no more than a stranger does. */
+export function acceptWebSockets(server: Server, listener: Listener, onClient: OnClient): void {
   const sockets = new WebSocketServer({
     noServer: true,
     clientTracking: false,
     allowSynchronousEvents: false,
     maxPayload: MAX_MESSAGE_BYTES,
-    handleProtocols: (offered, request) =>
-      [...offered].find((name) => protocolOf(request).subprotocols.includes(name)) ?? false,
+    handleProtocols: (offered) => [...offered].find((name) => SUBPROTOCOLS.includes(name)) ?? false,
   });
-  server.on('upgrade', (request, tcp, head) => {
-    const address = senders.addressOf(request.socket, request.headers);
-    sockets.handleUpgrade(request, tcp, head, (socket) =>
-      serve(socket, request.socket, address, protocolOf(request), onClient, newcomers),
-    );
-  });
+  server.on('upgrade', (request, tcp, head) =>
+    sockets.handleUpgrade(request, tcp, head, (socket) => serve(socket, request, listener, onClient)),
+  );
 }
 
-function serve(
-  socket: WebSocket,
-  tcp: Socket,
-  address: string,
-  { protocol, farewell, binary, lineBytes = MAX_MESSAGE_BYTES }: WebSocketProtocol,
-  onClient: OnClient,
-  newcomers: Newcomers,
-): void {
-  const options = { binary: socket.protocol === binary };
+function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, listener: Listener, onClient: OnClient) {
+  const protocol = socket.protocol === WEB_APP ? 'page' : 'irc';
+  const options = { binary: socket.protocol === BINARY_IRC };
   const handlers = onClient({
-    address,
+    address: listener.senders.addressOf(tcp, headers),
     protocol,
-    farewell,
     send: (lines, onWritten) => {
       const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();
       tcp.cork();
@@ -70,7 +40,7 @@ function serve(
         socket.send(line, options, at === lines.length - 1 ? onLast : undefined);
       tcp.uncork();
     },
-    setAdmitted: newcomers.setterFor(tcp),
+    setAdmitted: listener.admissionOf(tcp),
     pause: () => socket.pause(),
     resume: () => socket.resume(),
     close: () => {
@@ -79,10 +49,10 @@ function serve(
     },
   });
   socket.on('message', (data: Buffer) => {
+    const text = data.toString('latin1', 0, protocol === 'irc' ? IRC_LINE_BYTES : undefined);
     // Some clients end the line all the same.
-    const end = data.indexOf(LF) < 0 ? data.length : data.indexOf(LF);
-    const line = data.subarray(0, data[end - 1] === CR ? end - 1 : end);
-    if (line.length > 0) handlers.onLine(line.length > lineBytes ? undefined : line);
+    const [line] = text.split(/\r?\n|\r$/, 1);
+    if (line) handlers.onLine(line);
   });
   socket.on('error', () => {});
   const pinging = setInterval(() => socket.bufferedAmount === 0 && socket.ping(), PING_MS);

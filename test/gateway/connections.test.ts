@@ -38,7 +38,7 @@ test('a connection at rest has one timer, and gets no tick until it is due', () 
 test('a line of the client wakes it, and so does a line for it that may wait', () => {
   const { handlers, outputs, ticksIn } = withSleeper();
   ticksIn(1000);
-  handlers.onLine(Buffer.from('PONG x'));
+  handlers.onLine('PONG x');
   expect(ticksIn(1000)).toBe(1);
   outputs[0]?.send('JOIN', true);
   expect(ticksIn(1000)).toBe(1);
@@ -52,7 +52,7 @@ test('reading pauses while many lines wait, until half of them are done', () => 
     ticksIn(100);
     return pausesAndResumes();
   };
-  for (let sent = 0; sent < 64; sent += 1) handlers.onLine(Buffer.from('LIST'));
+  for (let sent = 0; sent < 64; sent += 1) handlers.onLine('LIST');
   expect([finish(31), finish(1)]).toEqual([
     [1, 0],
     [1, 1],

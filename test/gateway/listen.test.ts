@@ -7,7 +7,7 @@ import { gateway } from '../../src/cli/gateway';
 import { addressOf } from '../../src/gateway/addresses';
 import type { ClientSocket } from '../../src/gateway/connections';
 import { listenForWeb } from '../../src/gateway/http/server';
-import { IRC_OVER_WEBSOCKET, listenForIrc } from '../../src/gateway/irc/sockets';
+import { listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener } from '../../src/gateway/listen';
 import { GatewayTls } from '../../src/gateway/tls';
 import { EXIT } from '../../src/lib/exit';
@@ -41,7 +41,6 @@ test('an IRC client on another web site may connect', async () => {
     PLACE,
     () => SILENT,
     warn,
-    IRC_OVER_WEBSOCKET,
     () => new Response(),
   );
   expect(await visit(listener.port, 'https://example.org')).toBe('let in');
@@ -77,7 +76,6 @@ test('a port for WebSockets that is in use is an error like any other', async ()
       { ...PLACE, port: listener.port },
       () => SILENT,
       warn,
-      IRC_OVER_WEBSOCKET,
       () => new Response(),
     ),
   ).rejects.toMatchObject({ code: 'EADDRINUSE' });
@@ -90,7 +88,7 @@ test('a pause holds from the next line on, and loses none', async () => {
     PLACE,
     (socket) => {
       resume = socket.resume;
-      return { ...SILENT, onLine: (line) => lines.push(String(line)) === 1 && socket.pause() };
+      return { ...SILENT, onLine: (line) => lines.push(line) === 1 && socket.pause() };
     },
     warn,
   );
@@ -112,7 +110,7 @@ test('a sender that closes without reading loses no line, though writes to it fa
     (socket) => {
       held = socket;
       return {
-        onLine: (line) => lines.push(String(line)) === 1 && socket.pause(),
+        onLine: (line) => lines.push(line) === 1 && socket.pause(),
         onDeaf: () => ends.push('deaf'),
         onClose: (isClean) => ends.push(`${lines.length} lines, clean: ${isClean}`),
       };

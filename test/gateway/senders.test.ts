@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import fc from 'fast-check';
 import { type HttpHandler, listenForWeb } from '../../src/gateway/http/server';
-import { IRC_OVER_WEBSOCKET, listenForIrc } from '../../src/gateway/irc/sockets';
+import { listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener, OnClient } from '../../src/gateway/listen';
 import { readProxyHeader } from '../../src/gateway/proxy-header';
 import { Senders } from '../../src/gateway/senders';
@@ -94,7 +94,7 @@ describe('with real sockets', () => {
   let listener: Listener;
   let [seen, warned] = [[] as string[], [] as string[]];
   const onClient: OnClient = ({ address }) => ({
-    onLine: (line) => seen.push(`${address} ${String(line).slice(0, 6)}`),
+    onLine: (line) => seen.push(`${address} ${line.slice(0, 6)}`),
     onDeaf: () => {},
     onClose: () => {},
   });
@@ -107,7 +107,7 @@ describe('with real sockets', () => {
     const [place, warn] = [{ host: '127.0.0.1', port: 0, proxies }, (text: string) => void warned.push(text)];
     listener = await (kind === 'irc'
       ? listenForIrc(place, onClient, warn)
-      : listenForWeb(place, onClient, warn, IRC_OVER_WEBSOCKET, onRequest));
+      : listenForWeb(place, onClient, warn, onRequest));
   };
   const send = (...parts: readonly (string | Buffer)[]) =>
     connect(listener.port, '127.0.0.1')

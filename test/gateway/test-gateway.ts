@@ -13,7 +13,6 @@ import { Connections } from '../../src/gateway/connections';
 import { pageService } from '../../src/gateway/http/page-link';
 import { HttpService } from '../../src/gateway/http/service';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
-import { IRC_OVER_WEBSOCKET } from '../../src/gateway/irc/sockets';
 import { GatewayLink } from '../../src/gateway/link';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
@@ -94,7 +93,6 @@ export class TestGateway {
     const handlers = this.connections.accept({
       address: '192.0.2.1',
       protocol: 'irc',
-      farewell: IRC_OVER_WEBSOCKET.farewell,
       send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
       pause: nothing,
       resume: nothing,
@@ -102,7 +100,7 @@ export class TestGateway {
       close: () => void lines.push('*closed'),
     });
     const send = (...sent: readonly string[]) => {
-      for (const line of sent) handlers.onLine(Buffer.from(line, 'latin1'));
+      for (const line of sent) handlers.onLine(line);
     };
     const gets = (text: string) => until(text, () => lines.some((line) => line.includes(text)));
     const texts = () => lines.flatMap((line) => / PRIVMSG \S+ :(?:\[.*\] )?(.*)/.exec(line)?.[1] ?? []);

@@ -3,9 +3,9 @@ import { createServer as createHttpServer, type IncomingMessage, type ServerResp
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
-import { type Listener, listen, Newcomers, type OnClient, type Place } from '../listen';
-import { KEEP_ALIVE_MS, Senders } from '../senders';
-import { acceptWebSockets, type WebSocketProtocol } from '../websockets';
+import { Listener, type OnClient, type Place } from '../listen';
+import { KEEP_ALIVE_MS } from '../senders';
+import { acceptWebSockets } from '../websockets';
 import { FairBudget } from './fairness';
 
 /** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */
@@ -25,7 +25,6 @@ interface Connection {
   hasMember: boolean;
 }
 
-const PAGE: WebSocketProtocol = { protocol: 'page', subprotocols: ['synod'] };
 /** How long a request may take to arrive. Node's five minutes are too short for a large file from a phone. */
 const REQUEST_MS = 3_600_000;
 /** A connection with more unanswered requests is closed. */
@@ -45,36 +44,30 @@ const HEADERS = Object.entries({
   'cache-control': 'no-cache',
 });
 
-/**
- * @param others the protocol of WebSockets that are not the web app's
- * @throws the system's error if the port cannot be opened
- */
+/** @throws the system's error if the port cannot be opened */
 export async function listenForWeb(
   place: Place,
   onClient: OnClient,
   warn: (text: string) => void,
-  others: WebSocketProtocol,
   handler: HttpHandler,
 ): Promise<Listener> {
   const timeouts = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS };
   const server = place.tls ? createHttpsServer({ ...timeouts, ...place.tls.pems }) : createHttpServer(timeouts);
-  const newcomers = new Newcomers();
-  const senders = new Senders(place.proxies ?? [], warn);
-  const onRequest = listenerFor(handler, newcomers, senders);
+  const listener = new Listener(server, place, warn);
+  const onRequest = requestListener(handler, listener);
   server.on('request', onRequest).on('checkContinue', onRequest);
-  const protocolOf = ({ headers }: IncomingMessage) =>
-    PAGE.subprotocols.includes(headers['sec-websocket-protocol'] ?? '') ? PAGE : others;
-  acceptWebSockets(server, protocolOf, onClient, newcomers, senders);
-  return listen(server, place, warn, newcomers, senders);
+  acceptWebSockets(server, listener, onClient);
+  return listener.open();
 }
 
-function listenerFor(handler: HttpHandler, newcomers: Newcomers, senders: Senders) {
+function requestListener(handler: HttpHandler, listener: Listener) {
+  const { senders } = listener;
   const connections = new WeakMap<Socket, Connection>();
   const unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
   const connectionOf = (socket: Socket) => {
     const known = connections.get(socket);
     if (known) return known;
-    const connection: Connection = { open: new Set(), setAdmitted: newcomers.setterFor(socket), hasMember: false };
+    const connection: Connection = { open: new Set(), setAdmitted: listener.admissionOf(socket), hasMember: false };
     connections.set(socket, connection);
     // Of pipelined responses, Node closes only the one that is being sent.
     socket.once('close', () => {

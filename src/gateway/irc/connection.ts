@@ -300,7 +300,7 @@ export class Connection implements Handler, Recipient {
 
   // ---- What the client sends --------------------------------------------------------------------------------------
 
-  /** @param line a character for each byte; '': it was too long */
+  /** @param line a character for each byte */
   onLine(line: string): void {
     this.heardMs = this.gateway.machine.clock.monotonicMs();
     const [, token] = (this.isIn && this.jobs === 0 && PONG_LINE.exec(line)) || [];
@@ -345,7 +345,7 @@ export class Connection implements Handler, Recipient {
     // Other clients would take these bytes for the end of a line.
     const isBroken = line.includes(0) || line.includes(0x0d);
     const reply = this.newReply((this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
-    if (line.length === 0 || isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
+    if (isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
     else if (isBroken)
       reply.send(this.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored'));
     else if (!message) return;

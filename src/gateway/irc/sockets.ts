@@ -1,98 +1,64 @@
-/** How lines of IRC travel: over TCP or TLS, and over WebSockets (IRCv3, with and without a subprotocol). */
+/** Carries lines of IRC over TCP or TLS. */
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { closeSoon, type Listener, listen, Newcomers, type OnClient, type Place } from '../listen';
-import { Senders } from '../senders';
-import type { WebSocketProtocol } from '../websockets';
-import { LINE_BYTES, TAG_BYTES } from './message';
-
-/** The longest line with its tags, and some space for clients that end lines with more than CR LF. */
-const MAX_BYTES = TAG_BYTES + LINE_BYTES + 16;
-const BINARY = 'binary.ircv3.net';
-const TEXT = 'text.ircv3.net';
-
-const CR = 0x0d;
-const LF = 0x0a;
+import { IRC_LINE_BYTES } from '../connections';
+import { closeSoon, Listener, type OnClient, type Place } from '../listen';
+import type { Senders } from '../senders';
 
 /** @throws the system's error if the port cannot be opened */
-export async function listenForIrc(place: Place, onClient: OnClient, warn: (text: string) => void): Promise<Listener> {
-  const newcomers = new Newcomers();
-  const senders = new Senders(place.proxies ?? [], warn);
-  const accept = (socket: Socket) => serve(socket, onClient, newcomers, senders);
-  const server = place.tls ? createTlsServer(place.tls.pems, accept) : createServer(accept);
-  return listen(server, place, warn, newcomers, senders);
+export function listenForIrc(place: Place, onClient: OnClient, warn: (text: string) => void): Promise<Listener> {
+  const accept = (socket: Socket) => serve(socket, listener, onClient);
+  const listener = new Listener(
+    place.tls ? createTlsServer(place.tls.pems, accept) : createServer(accept),
+    place,
+    warn,
+  );
+  return listener.open();
 }
 
-export const IRC_OVER_WEBSOCKET: WebSocketProtocol = {
-  protocol: 'irc',
-  subprotocols: [BINARY, TEXT],
-  binary: BINARY,
-  lineBytes: MAX_BYTES,
-  farewell,
-};
-
-function farewell(reason: string): string {
-  return `ERROR :Closing link: ${reason}`;
-}
-
-/** Splits what arrives into lines. A line that is too long is dropped, and reported as undefined. */
+/** Reads a stream line by line, and no further than its lines are asked for. Of a very long line only the beginning is kept. */
 export class LineReader {
-  private parts: Uint8Array[] = [];
-  private bytes = 0;
+  private line = '';
+  /** What is left of the last chunk. */
+  private rest: Buffer | null = null;
 
-  constructor(private readonly onLine: (line: Uint8Array | undefined) => void) {}
+  constructor(private readonly stream: Pick<Socket, 'read' | 'readableLength'>) {}
 
-  /** @returns how many bytes were read: fewer than all if `isPaused` says so after a line */
-  push(chunk: Uint8Array, isPaused = () => false): number {
-    let start = 0;
-    for (let end = chunk.indexOf(LF); end >= 0; end = chunk.indexOf(LF, start)) {
-      this.add(chunk.subarray(start, end));
-      this.endLine();
-      start = end + 1;
-      if (isPaused()) return start;
+  get hasUnread(): boolean {
+    return this.rest !== null || this.stream.readableLength > 0;
+  }
+
+  /** @returns the next line without its end, a character for each byte; undefined: it has not arrived yet */
+  next(): string | undefined {
+    for (let chunk = this.rest ?? this.stream.read(); chunk !== null; chunk = this.rest ?? this.stream.read()) {
+      const end = chunk.indexOf('\n');
+      const kept = Math.min(end < 0 ? chunk.length : end, IRC_LINE_BYTES - this.line.length);
+      this.line += chunk.toString('latin1', 0, kept);
+      this.rest = end >= 0 && end + 1 < chunk.length ? chunk.subarray(end + 1) : null;
+      if (end < 0) continue;
+      const line = this.line.replace(/\r$/, '');
+      this.line = '';
+      // Empty lines are allowed, and mean nothing.
+      if (line !== '') return line;
     }
-    this.add(chunk.subarray(start));
-    return chunk.length;
-  }
-
-  private add(part: Uint8Array): void {
-    if (part.length === 0) return;
-    this.bytes += part.length;
-    // Copied, because a view would keep the whole chunk in memory.
-    if (this.bytes <= MAX_BYTES) this.parts.push(Buffer.from(part));
-    else this.parts = [];
-  }
-
-  private endLine(): void {
-    const [line, isTooLong] = [Buffer.concat(this.parts), this.bytes > MAX_BYTES];
-    this.parts = [];
-    this.bytes = 0;
-    const end = line.at(-1) === CR ? line.length - 1 : line.length;
-    if (isTooLong) this.onLine(undefined);
-    // Empty lines are allowed, and mean nothing.
-    else if (end > 0) this.onLine(line.subarray(0, end));
+    return undefined;
   }
 }
 
 /** A sender may write its lines and close without reading. All that has arrived is handed on, and only then that it has closed. */
-function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers, senders: Senders): void {
+function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   let [isPaused, isDeaf, isClean] = [false, false, false];
   let stage: 'open' | 'closed' | 'done' = 'open';
-  /** What was read from the socket, and comes after a pause. */
-  let rest: Uint8Array | null = null;
   let speaksIrc: boolean | undefined;
-  const reader = new LineReader((line) => {
-    speaksIrc ??= beginsIrc(line, socket, senders);
-    if (speaksIrc) handlers.onLine(line);
-  });
+  const reader = new LineReader(socket);
   const readOn = () => {
     while (!isPaused && stage !== 'done') {
-      const chunk: Uint8Array | null = rest ?? socket.read();
-      if (chunk === null) break;
-      const read = reader.push(chunk, () => isPaused);
-      rest = read < chunk.length ? chunk.subarray(read) : null;
+      const line = reader.next();
+      if (line === undefined) break;
+      speaksIrc ??= beginsIrc(line, socket, listener.senders);
+      if (speaksIrc) handlers.onLine(line);
     }
-    if (stage !== 'closed' || rest !== null || socket.readableLength > 0) return;
+    if (stage !== 'closed' || reader.hasUnread) return;
     stage = 'done';
     handlers.onClose(isClean && !isDeaf);
   };
@@ -102,15 +68,14 @@ function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers, senders
   };
   readOnAfterFailedWrites(socket, onDeaf);
   const handlers = onClient({
-    address: senders.addressOf(socket),
+    address: listener.senders.addressOf(socket),
     protocol: 'irc',
-    farewell,
     send: (lines, onWritten) => {
       // A socket that is destroyed reports no error for what it did not write.
       if (socket.writable && !isDeaf)
         socket.write(`${lines.join('\r\n')}\r\n`, (error) => error || socket.destroyed || isDeaf || onWritten?.());
     },
-    setAdmitted: newcomers.setterFor(socket),
+    setAdmitted: listener.admissionOf(socket),
     pause: () => {
       isPaused = true;
     },
@@ -136,10 +101,10 @@ function serve(socket: Socket, onClient: OnClient, newcomers: Newcomers, senders
 }
 
 /** Not with the header of a proxy that the gateway was not told of: all its clients would share one address. Closes the connection then. */
-function beginsIrc(line: Uint8Array | undefined, socket: Socket, senders: Senders): boolean {
-  if (!line || !Buffer.from(line).toString('latin1').startsWith('PROXY ')) return true;
+function beginsIrc(line: string, socket: Socket, senders: Senders): boolean {
+  if (!line.startsWith('PROXY ')) return true;
   senders.onUnknownProxy(socket);
-  if (socket.writable) socket.write(`${farewell('this gateway was not told of your proxy')}\r\n`);
+  if (socket.writable) socket.write('ERROR :Closing link: this gateway was not told of your proxy\r\n');
   closeSoon(socket);
   return false;
 }

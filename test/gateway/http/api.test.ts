@@ -10,7 +10,6 @@ import { BODY_MS } from '../../../src/gateway/http/api/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
 import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
-import { IRC_OVER_WEBSOCKET } from '../../../src/gateway/irc/sockets';
 import { until } from '../../transport/until';
 import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
 
@@ -20,14 +19,14 @@ type Json = any;
 const MIB = 1024 * 1024;
 
 async function listening(gateway: TestGateway) {
-  const { port, close } = await listenForWeb(
+  const listener = await listenForWeb(
     { host: '127.0.0.1', port: 0, proxies: ['127.0.0.1'] },
     (socket) => gateway.connections.accept(socket),
     () => {},
-    IRC_OVER_WEBSOCKET,
     (request, http) => gateway.http.handle(request, http),
   );
-  return { port, close, url: `http://127.0.0.1:${port}` };
+  const { port } = listener;
+  return { port, close: () => listener.close(), url: `http://127.0.0.1:${port}` };
 }
 
 function formOf(fields: Readonly<Record<string, string | File>>): FormData {

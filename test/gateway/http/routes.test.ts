@@ -9,7 +9,6 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { ClusterLink } from '../../../src/gateway/cluster-link';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { HttpService } from '../../../src/gateway/http/service';
-import { IRC_OVER_WEBSOCKET } from '../../../src/gateway/irc/sockets';
 import type { Listener } from '../../../src/gateway/listen';
 import type { Logger } from '../../../src/lib/log';
 import { thisMachine } from '../../../src/lib/machine';
@@ -35,7 +34,7 @@ beforeAll(async () => {
   const log = { error: (text: string) => void errors.push(text) } as Logger;
   const service = new HttpService(link, { url: '', sessionOf: unexpected }, log);
   const place = { host: '127.0.0.1', port: 0 };
-  listener = await listenForWeb(place, unexpected, unexpected, IRC_OVER_WEBSOCKET, (request, http) => {
+  listener = await listenForWeb(place, unexpected, unexpected, (request, http) => {
     const who = /large\/(.*)/.exec(request.url)?.[1];
     if (!who) return service.handle(request, http);
     if (who === 'member') http.admit();

@@ -1,6 +1,15 @@
 /** Lines of IRC as they are read and written, whatever they contain. */
+import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
-import { formatMessage, LINE_BYTES, parseMessage, parseTags, shorten } from '../../../src/gateway/irc/message';
+import { IRC_LINE_BYTES } from '../../../src/gateway/connections';
+import {
+  formatMessage,
+  LINE_BYTES,
+  parseMessage,
+  parseTags,
+  shorten,
+  TAG_BYTES,
+} from '../../../src/gateway/irc/message';
 import { LineReader } from '../../../src/gateway/irc/sockets';
 import { clientTags } from '../../../src/gateway/irc/tag-messages';
 
@@ -57,10 +66,15 @@ test('no line is longer than IRC allows, and no character is cut in half', () =>
 });
 
 /** The lines that arrive if the bytes come in these pieces. */
-function linesOf(pieces: readonly Uint8Array[]): readonly (string | undefined)[] {
-  const lines: (string | undefined)[] = [];
-  const reader = new LineReader((line) => lines.push(line && Buffer.from(line).toString()));
-  for (const piece of pieces) reader.push(piece);
+function linesOf(pieces: readonly Uint8Array[]): readonly string[] {
+  const lines: string[] = [];
+  const stream = new PassThrough();
+  const reader = new LineReader(stream);
+  for (const piece of pieces) {
+    stream.write(piece);
+    for (let line = reader.next(); line !== undefined; line = reader.next())
+      lines.push(Buffer.from(line, 'latin1').toString());
+  }
   return lines;
 }
 
@@ -80,9 +94,14 @@ test('lines are the same however their bytes arrive', () => {
   );
 });
 
-test('a line that never ends takes no memory, and is reported once it does', () => {
+test('a line that never ends takes little memory, and is still too long after it is cut', () => {
   const long = Buffer.alloc(100_000, 'x');
-  expect(linesOf([Buffer.from('a\r\n'), long, long, Buffer.from('\r\nb\r\n')])).toEqual(['a', undefined, 'b']);
+  expect(linesOf([Buffer.from('a\r\n'), long, long, Buffer.from('\r\nb\r\n')])).toEqual([
+    'a',
+    'x'.repeat(IRC_LINE_BYTES),
+    'b',
+  ]);
+  expect(IRC_LINE_BYTES).toBeGreaterThan(TAG_BYTES + LINE_BYTES);
 });
 
 test('neither a text nor the name of a tag can forge a line', () => {
