@@ -6,7 +6,6 @@
  */
 
 import type { Command } from '../../chat/commands';
-import type { ChatLimits } from '../../chat/limits';
 import { isForAllHere } from '../../chat/mentions';
 import { badNick, conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type {
@@ -19,18 +18,13 @@ import type {
 } from '../../client/session/events';
 import { answerLines, erasedText, outageText } from '../../client/text/events';
 import { RecentLines } from '../../client/text/recent';
-import type { Logger } from '../../lib/log';
-import { type Machine, settledWithin } from '../../lib/machine';
+import { settledWithin } from '../../lib/machine';
 import { addTo, removeFrom } from '../../lib/multimap';
-import type { Random } from '../../lib/prng';
-import type { Guesses } from '../accounts';
-import type { Authenticator, Credentials } from '../authenticator';
-import { type Connect, GatewaySession } from '../cluster-link';
+import type { Credentials } from '../authenticator';
+import { GatewaySession } from '../cluster-link';
 import { type Handler, RESTARTING } from '../connections';
 import type { Output } from '../output';
-import type { PushSender } from '../push/sender';
-import type { Turnstile } from '../turnstile';
-import { type GatewayCache, userName, type Who } from './cache';
+import type { GatewayCache, Who } from './cache';
 import { showWelcome } from './commands/gateway';
 import { missedAnswers } from './commands/history';
 import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
@@ -52,38 +46,9 @@ import {
   timeText,
 } from './relay';
 import { Reply } from './reply';
-import { isAlikeForAll, type SharedLines } from './shared-lines';
+import type { Gateway } from './service';
+import { isAlikeForAll } from './shared-lines';
 import { tagsOf } from './tag-messages';
-import { joinWithin } from './text';
-
-/** What all connections share. */
-export interface Gateway {
-  /** The name of the server that the gateway shows to its clients. */
-  readonly name: string;
-  /** The name of the cluster. */
-  readonly network: string;
-  /** The longest message, in bytes. */
-  readonly textBytes: number;
-  /** The limits for names. */
-  readonly names: ChatLimits;
-  /** When the gateway was opened, milliseconds since the epoch. */
-  readonly since: number;
-  /** Where clients upload files, before their token; undefined: this gateway has no web port. */
-  readonly uploadUrl?: string;
-  readonly pushes: Pick<PushSender, 'vapid' | 'isInUse'>;
-  readonly authenticator: Authenticator;
-  readonly guesses: Guesses;
-  readonly turnstile: Turnstile;
-  readonly connect: Connect;
-  readonly cache: GatewayCache;
-  readonly connections: Set<Connection>;
-  /** Those that are in, by the number of their person. */
-  readonly byPerson: Map<number, Set<Connection>>;
-  readonly sharedLines: SharedLines;
-  readonly machine: Machine;
-  readonly random: Random;
-  readonly log: Logger;
-}
 
 /** How many posts of a client may be without an outcome. */
 const MAX_POSTS = 64;
@@ -109,9 +74,6 @@ const LOGIN_LINE = /^(?:@\S* +)?(?:PASS|CAP +(?:LS|REQ))\b/i;
 /** The token of the PING that a client gets when the gateway shuts down. */
 const LAST_PING = 'restart';
 const PONG_LINE = /^PONG :?(\w+)$/;
-
-const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const LENIENT = new TextDecoder('utf-8', { ignoreBOM: true });
 
 interface Expected {
   readonly what: string;
@@ -155,7 +117,7 @@ export class Connection implements Handler, Recipient {
   /** Joins that the client has asked for, by folded room: the replies go with them. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
   /** Parts of the answer of a client that is logging in; undefined: it is not. */
-  saslParts: readonly string[] | undefined;
+  saslParts: string[] | undefined;
   /** The text of several lines that the client is sending. */
   openBatch: OpenBatch | undefined;
   /** Changes of the nick, and tags, that this client has posted and that it has not seen in the log yet. */
@@ -192,6 +154,8 @@ export class Connection implements Handler, Recipient {
   /** The last away text that the client was told, with the nick. */
   private toldAway = '';
   readonly receipts: Receipts;
+  /** For replies that answer no command. */
+  readonly unlabeled: Reply = new Reply(this);
 
   constructor(
     readonly gateway: Gateway,
@@ -273,29 +237,9 @@ export class Connection implements Handler, Recipient {
     return this.capabilities.has(needed ?? 'message-tags');
   }
 
-  /** A reply with a number. Its first parameter is the nick. */
-  numeric(command: string, ...params: readonly string[]): Answer {
-    return { source: this.server, command, params: [this.nick || '*', ...params] };
-  }
-
-  /** As many replies as a list needs, which is their last parameter. None for an empty list. */
-  numerics(command: string, params: readonly string[], list: readonly string[], separator = ' '): readonly Answer[] {
-    const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage(this.numeric(command, ...params, '')));
-    return joinWithin(list, separator, bytes).map((part) => this.numeric(command, ...params, part));
-  }
-
-  /** @param label '' for none */
-  newReply(label: string): Reply {
-    return new Reply(
-      label,
-      this.server,
-      (answer) => this.write(answer),
-      () => this.newBatch(),
-    );
-  }
-
-  notice(text: string): void {
-    this.write({ source: this.server, command: 'NOTICE', params: [this.nick || '*', text] });
+  /** Sends a NOTICE for each text. */
+  notice(...texts: readonly string[]): void {
+    for (const text of texts) this.write({ source: this.server, command: 'NOTICE', params: [this.nick || '*', text] });
   }
 
   // ---- What the client sends --------------------------------------------------------------------------------------
@@ -332,39 +276,37 @@ export class Connection implements Handler, Recipient {
         if (!this.isGone) await job();
       } catch (error) {
         this.gateway.log.error(`a command failed: ${error instanceof Error ? (error.stack ?? error.message) : error}`);
-        this.write(this.numeric(ERR.UNKNOWNERROR, '*', 'This server has a fault: the command was not carried out'));
+        this.unlabeled.numeric(ERR.UNKNOWNERROR, '*', 'This server has a fault: the command was not carried out');
       }
       if (this.closedMs !== undefined) this.closedMs = this.gateway.machine.clock.monotonicMs();
       this.jobs -= 1;
     });
   }
 
-  private async handle(line: Uint8Array): Promise<void> {
-    const text = decode(line);
-    const message = parseMessage(text ?? LENIENT.decode(line));
+  private async handle(line: Buffer): Promise<void> {
+    const text = line.toString();
+    const isUtf8 = Buffer.from(text).equals(line);
+    const message = parseMessage(text);
     // Other clients would take these bytes for the end of a line.
     const isBroken = line.includes(0) || line.includes(0x0d);
-    const reply = this.newReply((this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
-    if (isTooLong(line)) reply.send(this.numeric(ERR.INPUTTOOLONG, 'The line is too long'));
-    else if (isBroken)
-      reply.send(this.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored'));
+    const reply = new Reply(this, (this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
+    if (isTooLong(line)) reply.numeric(ERR.INPUTTOOLONG, 'The line is too long');
+    else if (isBroken) reply.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored');
     else if (!message) return;
     // Old programs send the real name in the encoding of their machine. That must not keep them out.
-    else if (text === undefined && message.command !== 'USER') {
-      const why = 'The line is not valid UTF-8, and was ignored';
-      reply.send({ source: this.server, command: 'FAIL', params: [message.command, 'INVALID_UTF8', why] });
-    } else {
+    else if (!isUtf8 && message.command !== 'USER')
+      reply.fail(message.command, 'INVALID_UTF8', 'The line is not valid UTF-8, and was ignored');
+    else {
       const { command, params, tags } = message;
       const entry = findCommand(command);
       // A browser posts such lines for any web page that asks it to. The page can make the first one too long to get here.
       if (!this.isIn && !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/')))
         return this.end('this is no web server');
       if (!this.isIn && command === 'JOIN' && params[0] === '') this.isIrssi = true;
-      if (!entry) reply.send(this.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command'));
-      else if (!this.isIn && !entry.early)
-        reply.send(this.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER'));
+      if (!entry) reply.numeric(ERR.UNKNOWNCOMMAND, command, 'Unknown command');
+      else if (!this.isIn && !entry.early) reply.numeric(ERR.NOTREGISTERED, 'Say who you are first: NICK and USER');
       else if (params.length < (entry.least ?? 0)) {
-        reply.send(this.numeric(ERR.NEEDMOREPARAMS, command, 'Not enough parameters'));
+        reply.numeric(ERR.NEEDMOREPARAMS, command, 'Not enough parameters');
       } else {
         // Only posts may follow each other before the first has an outcome.
         if (!entry.posts || this.posts.size >= MAX_POSTS) await this.settled();
@@ -382,7 +324,7 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Resolves when all posts have an outcome. */
-  async settled(): Promise<void> {
+  private async settled(): Promise<void> {
     await Promise.all(this.posts.values());
   }
 
@@ -464,7 +406,7 @@ export class Connection implements Handler, Recipient {
 
   /** Tells the client who is in these rooms, and what it has missed anywhere. */
   private async showRooms(rooms: readonly string[]): Promise<void> {
-    for (const room of rooms) await showRoom(this, room, (answer) => this.write(answer));
+    for (const room of rooms) await showRoom(this, room);
     if (this.held.size > 0) await this.markElsewhere();
     for (const [room, events] of this.held) {
       if (isGroup(room)) await this.enterGroup(room);
@@ -550,23 +492,13 @@ export class Connection implements Handler, Recipient {
     this.session.watch([...this.monitored.values()]);
   }
 
-  /** Lists the connection under its present person. */
-  private enrol(): void {
+  /** Lists the connection under its present person, and notes what the client has said about them. */
+  private setProfile(): void {
     removeFrom(this.gateway.byPerson, this.person, this);
     this.person = this.me.author ?? 0;
     addTo(this.gateway.byPerson, this.person, this);
-  }
-
-  private setProfile(): void {
-    this.enrol();
     const { account, realName, user } = this;
-    this.cache.setProfile(this.me, {
-      user: userName(user),
-      realName,
-      account,
-      isInvisible: false,
-      isBot: false,
-    });
+    this.cache.setProfile(this.me, { user, realName, account, isInvisible: false, isBot: false });
   }
 
   get isGone(): boolean {
@@ -581,9 +513,9 @@ export class Connection implements Handler, Recipient {
     const nick = this.wantedNick || this.invalidNick;
     this.wantedNick = this.invalidNick = '';
     const advised = this.account === '' ? `${message}; ${HOW_TO_LOG_IN}` : message;
-    if (code === 'nick-in-use') return this.write(this.numeric(ERR.NICKNAMEINUSE, nick, advised));
-    if (code === 'bad-nick') return this.write(this.numeric(ERR.ERRONEUSNICKNAME, nick, message));
-    this.write(this.numeric(ERR.YOUREBANNEDCREEP, advised));
+    if (code === 'nick-in-use') return this.unlabeled.numeric(ERR.NICKNAMEINUSE, nick, advised);
+    if (code === 'bad-nick') return this.unlabeled.numeric(ERR.ERRONEUSNICKNAME, nick, message);
+    this.unlabeled.numeric(ERR.YOUREBANNEDCREEP, advised);
     this.end(message);
   }
 
@@ -613,7 +545,7 @@ export class Connection implements Handler, Recipient {
   async enterGroup(room: string): Promise<void> {
     if (this.rooms.has(fold(room))) return;
     this.enterRoom(room, this.session.time, true);
-    await showRoom(this, room, (answer) => this.write(answer));
+    await showRoom(this, room);
   }
 
   /** Closes that channel. @returns false if the client does not have it */
@@ -642,14 +574,14 @@ export class Connection implements Handler, Recipient {
     switch (event.type) {
       case 'message':
         // An own message comes this way if it was not posted by PRIVMSG, as that of an invitation.
-        return event.session === this.session.id ? this.echo(event, this.newReply('')) : this.tell(event);
+        return event.session === this.session.id ? this.echo(event, this.unlabeled) : this.tell(event);
       case 'presence':
         return this.onPresence(event);
       case 'typing':
         if (isOfTwo(event.room) || this.rooms.has(fold(event.room))) this.write(lineOfTyping(event, this));
         return;
       case 'answer':
-        if (event.what === 'absent') for (const line of answerLines(event)) this.notice(line);
+        if (event.what === 'absent') this.notice(...answerLines(event));
         return;
       case 'erased':
         return this.notice(erasedText(event));
@@ -757,9 +689,7 @@ export class Connection implements Handler, Recipient {
     const expected = this.takeExpected(event);
     const isEcho = expected?.what === 'tags';
     if (!isEcho || this.capabilities.has('echo-message')) {
-      for (const answer of answers)
-        if (expected) expected.reply.send(answer);
-        else this.write(answer);
+      for (const answer of answers) (expected?.reply ?? this.unlabeled).send(answer);
     }
     if (isEcho && fold(room) === fold(`@${this.nick}`)) for (const answer of answers) this.write(answer);
     expected?.onSeen();
@@ -785,14 +715,14 @@ export class Connection implements Handler, Recipient {
     this.write({ source: this.source, command: 'PART', params: [`#${room}`, `it is now called #${name}`] });
     if (this.rooms.has(fold(name))) return;
     this.enterRoom(name, time, false);
-    void showRoom(this, name, (answer) => this.write(answer));
+    void showRoom(this, name);
   }
 
   /** The client joins a room, or another device of the person does. */
   private onOwnJoin({ room, time, session }: RoomEvent): void {
     const isAwaited = this.joining.has(fold(room));
     this.enterRoom(room, time, isAwaited || session === this.session.id);
-    if (!isAwaited) void showRoom(this, room, (answer) => this.write(answer));
+    if (!isAwaited) void showRoom(this, room);
   }
 
   /** Somebody came, went, or marked themselves away. */
@@ -828,11 +758,11 @@ export class Connection implements Handler, Recipient {
 
   private tellHere(who: Who): void {
     this.online.add(fold(who.nick));
-    this.write(this.numeric(RPL.MONONLINE, this.cache.sourceOf(who)));
+    this.unlabeled.numeric(RPL.MONONLINE, this.cache.sourceOf(who));
   }
 
   private tellGone(nick: string): void {
-    if (this.online.delete(fold(nick))) this.write(this.numeric(RPL.MONOFFLINE, nick));
+    if (this.online.delete(fold(nick))) this.unlabeled.numeric(RPL.MONOFFLINE, nick);
   }
 
   private onMajority(hasMajority: boolean, reason: string): void {
@@ -976,14 +906,6 @@ export class Connection implements Handler, Recipient {
   private onSessionEnded(): void {
     // Otherwise it was never open, or the client is leaving.
     if (this.isIn && !this.isLeaving) this.end('the session in the chat has ended');
-  }
-}
-
-function decode(line: Uint8Array): string | undefined {
-  try {
-    return DECODER.decode(line);
-  } catch {
-    return undefined;
   }
 }
 

@@ -4,7 +4,7 @@ import type { ChatSession } from '../../client/session/chat-session';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { tagsOf } from './tag-messages';
 
-type Line = MessageEvent | RoomEvent;
+export type Line = MessageEvent | RoomEvent;
 
 /** The most lines that a server sends at once. */
 const PAGE_LINES = 500;
@@ -26,18 +26,18 @@ export async function readLines(
   session: ChatSession,
   room: string,
   { after, before = 0, limit }: Range,
-): Promise<{ readonly lines: readonly Line[]; readonly more: boolean; readonly isRefused: boolean }> {
+): Promise<{ readonly lines: readonly Line[]; readonly more: boolean }> {
   let lines: readonly Line[] = [];
   let end = before;
   for (;;) {
     const wanted = Math.min(PAGE_LINES, limit - countOf(lines));
     const page = await session.ask({ type: 'history', room, before: end, limit: wanted });
-    if (page.type === 'error') return { lines, more: false, isRefused: true };
+    if (page.type === 'error') return { lines, more: false };
     const fresh = page.lines.filter(({ index }) => index > after);
     lines = [...fresh, ...lines];
     const first = page.lines.find(({ type }) => type === 'message');
     const isRead = !page.more || first === undefined || first.index <= after + 1;
-    if (isRead || countOf(lines) >= limit) return { lines, more: !isRead, isRefused: false };
+    if (isRead || countOf(lines) >= limit) return { lines, more: !isRead };
     end = first.index;
   }
 }

@@ -2,7 +2,16 @@
  * The answers to one command. If the client has labeled it, it can tell which they are: a single answer has the label, several are in
  * a batch, and if there are none, an ACK says so (IRCv3 labeled responses).
  */
-import type { Answer, Tags } from './message';
+import { type Answer, formatMessage, LINE_BYTES } from './message';
+import { joinWithin } from './text';
+
+/** What a reply needs of its connection. */
+interface Client {
+  readonly server: string;
+  readonly nick: string;
+  write(answer: Answer): void;
+  newBatch(): string;
+}
 
 export class Reply {
   private first: Answer | undefined;
@@ -10,17 +19,31 @@ export class Reply {
   private batch = '';
   private isOver = false;
 
-  /** @param label '' for none @param write sends an answer now @param newBatch makes the name of a batch */
+  /** @param label '' for none: then each answer is written at once */
   constructor(
-    readonly label: string,
-    private readonly server: string,
-    private readonly write: (answer: Answer) => void,
-    private readonly newBatch: () => string,
+    private readonly client: Client,
+    private readonly label = '',
   ) {}
 
+  /** Sends a numeric reply. The nick is added as its first parameter. */
+  numeric(command: string, ...params: readonly string[]): void {
+    this.send(this.numericOf(command, params));
+  }
+
+  /** Sends as many numeric replies as a list needs, which is their last parameter. None for an empty list. */
+  list(command: string, params: readonly string[], items: readonly string[], separator = ' '): void {
+    const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage(this.numericOf(command, [...params, ''])));
+    for (const part of joinWithin(items, separator, bytes)) this.numeric(command, ...params, part);
+  }
+
+  /** Sends an IRCv3 standard reply. @param params its context, and then its description */
+  fail(command: string, code: string, ...params: readonly string[]): void {
+    this.send({ source: this.client.server, command: 'FAIL', params: [command, code, ...params] });
+  }
+
   send(answer: Answer): void {
-    if (this.label === '' || this.isOver) return this.write(answer);
-    if (this.batch !== '') return this.write(tagged(answer, 'batch', this.batch));
+    if (this.label === '' || this.isOver) return this.client.write(answer);
+    if (this.batch !== '') return this.client.write(tagged(answer, 'batch', this.batch));
     if (!this.first) {
       this.first = answer;
       return;
@@ -38,15 +61,16 @@ export class Reply {
       return;
     }
     this.isOver = true;
-    this.write(tagged(first, 'label', this.label));
-    for (const answer of rest) this.write(answer);
+    this.client.write(tagged(first, 'label', this.label));
+    for (const answer of rest) this.client.write(answer);
   }
 
   /** Several answers will come. The first ones are sent at once, and not only when the last one is known. */
   begin(): void {
     if (this.label === '' || this.batch !== '' || this.isOver) return;
-    this.batch = this.newBatch();
-    this.write(this.batchLine(`+${this.batch}`, 'labeled-response'));
+    this.batch = this.client.newBatch();
+    const start = { source: this.client.server, command: 'BATCH', params: [`+${this.batch}`, 'labeled-response'] };
+    this.client.write(tagged(start, 'label', this.label));
     const { first } = this;
     this.first = undefined;
     if (first) this.send(first);
@@ -55,16 +79,19 @@ export class Reply {
   end(): void {
     if (this.label === '' || this.isOver) return;
     this.isOver = true;
-    if (this.batch !== '') this.write({ source: this.server, command: 'BATCH', params: [`-${this.batch}`] });
-    else this.write(tagged(this.first ?? { source: this.server, command: 'ACK', params: [] }, 'label', this.label));
+    if (this.batch !== '')
+      this.client.write({ source: this.client.server, command: 'BATCH', params: [`-${this.batch}`] });
+    else
+      this.client.write(
+        tagged(this.first ?? { source: this.client.server, command: 'ACK', params: [] }, 'label', this.label),
+      );
   }
 
-  private batchLine(name: string, kind: string): Answer {
-    return { tags: new Map([['label', this.label]]), source: this.server, command: 'BATCH', params: [name, kind] };
+  private numericOf(command: string, params: readonly string[]): Answer {
+    return { source: this.client.server, command, params: [this.client.nick || '*', ...params] };
   }
 }
 
-export function tagged(answer: Answer, name: string, value: string): Answer {
-  const tags: Tags = new Map([...(answer.tags ?? []), [name, value]]);
-  return { ...answer, tags };
+function tagged(answer: Answer, name: string, value: string): Answer {
+  return { ...answer, tags: new Map([...(answer.tags ?? []), [name, value]]) };
 }

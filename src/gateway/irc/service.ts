@@ -1,18 +1,50 @@
 /** IRC at a gateway: a `Connection` for each client, and what all of them share. */
 
-import { freshRandom } from '../../lib/machine';
+import type { ChatLimits } from '../../chat/limits';
+import type { Logger } from '../../lib/log';
+import { freshRandom, type Machine } from '../../lib/machine';
+import type { Random } from '../../lib/prng';
 import { Guesses } from '../accounts';
-import type { GatewaySession } from '../cluster-link';
+import type { Authenticator } from '../authenticator';
+import type { Connect, GatewaySession } from '../cluster-link';
 import type { OpenHandler } from '../connections';
+import type { PushSender } from '../push/sender';
 import { Turnstile } from '../turnstile';
 import { GatewayCache } from './cache';
-import { Connection, type Gateway } from './connection';
+import { Connection } from './connection';
 import { SharedLines } from './shared-lines';
 
-export type IrcOptions = Omit<
-  Gateway,
-  'since' | 'random' | 'cache' | 'guesses' | 'turnstile' | 'connections' | 'byPerson' | 'sharedLines'
->;
+export interface IrcOptions {
+  /** The name of the server that the gateway shows to its clients. */
+  readonly name: string;
+  /** The name of the cluster. */
+  readonly network: string;
+  /** The longest message, in bytes. */
+  readonly textBytes: number;
+  /** The limits for names. */
+  readonly names: ChatLimits;
+  /** Where clients upload files, before their token; undefined: this gateway has no web port. */
+  readonly uploadUrl?: string;
+  readonly pushes: Pick<PushSender, 'vapid' | 'isInUse'>;
+  readonly authenticator: Authenticator;
+  readonly connect: Connect;
+  readonly machine: Machine;
+  readonly log: Logger;
+}
+
+/** What all connections share. */
+export interface Gateway extends IrcOptions {
+  /** When the gateway was opened, milliseconds since the epoch. */
+  readonly since: number;
+  readonly guesses: Guesses;
+  readonly turnstile: Turnstile;
+  readonly cache: GatewayCache;
+  readonly connections: Set<Connection>;
+  /** Those that are in, by the number of their person. */
+  readonly byPerson: Map<number, Set<Connection>>;
+  readonly sharedLines: SharedLines;
+  readonly random: Random;
+}
 
 export interface IrcService {
   readonly open: OpenHandler;

@@ -3,7 +3,7 @@
 import { LEVELS } from '../../../chat/levels';
 import { answerLines, inboxLines } from '../../../client/text/events';
 import type { Connection } from '../connection';
-import { type Call, type Commands, refused, roomIn } from './entry';
+import { type Call, type Commands, refuse, roomOrNickIn } from './entry';
 
 export const ATTENTION_COMMANDS: Commands = {
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
@@ -12,7 +12,7 @@ export const ATTENTION_COMMANDS: Commands = {
 
 async function inbox(connection: Connection): Promise<void> {
   const answer = await connection.session.ask({ type: 'inbox' });
-  for (const line of answer.type === 'inbox' ? inboxLines(answer, []) : [answer.message]) connection.notice(line);
+  connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, []) : [answer.message]));
 }
 
 async function level(connection: Connection, { params: [target, word], reply }: Call): Promise<void> {
@@ -20,8 +20,8 @@ async function level(connection: Connection, { params: [target, word], reply }: 
   const chosen = LEVELS.find((one) => one === word?.toLowerCase());
   if (target !== undefined && !chosen) return connection.notice('LEVEL takes a room, and all, mentions or muted');
   const outcome =
-    target && chosen && (await session.post({ type: 'level', room: roomIn(target) ?? `@${target}`, level: chosen }));
-  if (outcome && outcome.type === 'error') return reply.send(refused(connection, outcome, target));
+    target && chosen && (await session.post({ type: 'level', room: roomOrNickIn(target), level: chosen }));
+  if (outcome && outcome.type === 'error') return refuse(reply, outcome, target);
   const rows = (await session.query('levels')) ?? [];
-  for (const line of answerLines({ type: 'answer', what: 'levels', name: '', rows })) connection.notice(line);
+  connection.notice(...answerLines({ type: 'answer', what: 'levels', name: '', rows }));
 }

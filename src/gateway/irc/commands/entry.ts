@@ -1,9 +1,8 @@
 /** What a command of IRC is. */
 
-import type { Refusal } from '../../../chat/events';
 import { conversationName } from '../../../chat/names';
 import type { Connection } from '../connection';
-import type { Answer, Tags } from '../message';
+import type { Tags } from '../message';
 import { ERR } from '../numerics';
 import type { Reply } from '../reply';
 
@@ -48,13 +47,15 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-text': ERR.NOTEXTTOSEND,
 };
 
-/** Why the chat refused a command. @param about what it was about, as the client wrote it */
-export function refused(
-  connection: Connection,
-  { code, message }: Pick<Refusal, 'message'> & { code: string },
-  ...about: string[]
-): Answer {
-  return connection.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
+/** Why the chat refused a command. */
+export interface Refusal {
+  readonly code: string;
+  readonly message: string;
+}
+
+/** @param about what the command was about, as the client wrote it */
+export function refuse(reply: Reply, { code, message }: Refusal, ...about: string[]): void {
+  reply.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
 }
 
 /** The parts of a list with commas. */
@@ -63,10 +64,10 @@ export function listOf(text = ''): readonly string[] {
 }
 
 /** The targets in a list, with a reply for each that is one too many. */
-export function targetsIn(connection: Connection, reply: Reply, text: string, most: number): readonly string[] {
+export function targetsIn(reply: Reply, text: string, most: number): readonly string[] {
   const all = listOf(text);
   for (const target of all.slice(most)) {
-    reply.send(connection.numeric(ERR.TOOMANYTARGETS, target, `Left out: one command can name ${most}`));
+    reply.numeric(ERR.TOOMANYTARGETS, target, `Left out: one command can name ${most}`);
   }
   return all.slice(0, most);
 }
@@ -75,4 +76,9 @@ export function targetsIn(connection: Connection, reply: Reply, text: string, mo
 export function roomIn(target: string): string | undefined {
   if (/^#[^+]+(\+[^+]+)+$/.test(target)) return conversationName(target.slice(1).split('+'));
   return target.startsWith('#') && target.length > 1 ? target.slice(1) : undefined;
+}
+
+/** The chat's name for the target of a message: a room, or the conversation with a nick. */
+export function roomOrNickIn(target: string): string {
+  return roomIn(target) ?? `@${target}`;
 }

@@ -25,7 +25,7 @@ export const GATEWAY_COMMANDS: Commands = {
     early: true,
     run: (connection, { params: [token], reply }) => {
       const { server } = connection;
-      if (token === undefined) reply.send(connection.numeric(ERR.NOORIGIN, 'No token given'));
+      if (token === undefined) reply.numeric(ERR.NOORIGIN, 'No token given');
       else reply.send({ source: server, command: 'PONG', params: [server, token] });
     },
   },
@@ -34,41 +34,39 @@ export const GATEWAY_COMMANDS: Commands = {
     early: true,
     run: (connection, { params }) => connection.onPong(params),
   },
-  MOTD: { help: 'MOTD: the greeting', run: (connection) => showMotd(connection) },
+  MOTD: { help: 'MOTD: the greeting', run: showMotd },
   LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },
   VERSION: {
     help: 'VERSION: what this is',
-    run: (connection, { reply }) => {
-      reply.send(connection.numeric(RPL.VERSION, 'synod', connection.server, 'https://modern.ircdocs.horse'));
-    },
+    run: (connection, { reply }) =>
+      reply.numeric(RPL.VERSION, 'synod', connection.server, 'https://modern.ircdocs.horse'),
   },
   TIME: {
     help: 'TIME: the time here',
     run: (connection, { reply }) => {
       const now = connection.gateway.machine.clock.wallMs();
       const seconds = String(Math.floor(now / 1000));
-      reply.send(connection.numeric(RPL.TIME, connection.server, seconds, '0', toDate(now).toUTCString()));
+      reply.numeric(RPL.TIME, connection.server, seconds, '0', toDate(now).toUTCString());
     },
   },
-  INFO: { help: 'INFO: about this server', run: (...call) => aboutServer(...call) },
+  INFO: { help: 'INFO: about this server', run: aboutServer },
   LINKS: {
     help: 'LINKS: other servers of a network; there are none, because a cluster looks like one',
-    run: (connection, { reply }) => reply.send(connection.numeric(RPL.ENDOFLINKS, '*', 'End of LINKS')),
+    run: (_, { reply }) => reply.numeric(RPL.ENDOFLINKS, '*', 'End of LINKS'),
   },
 };
 
 /** What a client gets once it is in. */
 export function showWelcome(connection: Connection): void {
-  const { gateway, source, server } = connection;
-  const say = (code: string, ...params: string[]) => connection.write(connection.numeric(code, ...params));
-  say(RPL.WELCOME, `Welcome to ${gateway.network}, ${source}`);
-  say(RPL.YOURHOST, `Your host is ${server}, a gateway to the Synod cluster ${gateway.network}`);
-  say(RPL.CREATED, `This gateway was opened ${toDate(gateway.since).toUTCString()}`);
-  say(RPL.MYINFO, server, 'synod', 'Bi', 'imnotv', 'ov');
+  const { gateway, source, server, unlabeled: reply } = connection;
+  reply.numeric(RPL.WELCOME, `Welcome to ${gateway.network}, ${source}`);
+  reply.numeric(RPL.YOURHOST, `Your host is ${server}, a gateway to the Synod cluster ${gateway.network}`);
+  reply.numeric(RPL.CREATED, `This gateway was opened ${toDate(gateway.since).toUTCString()}`);
+  reply.numeric(RPL.MYINFO, server, 'synod', 'Bi', 'imnotv', 'ov');
   if (gateway.uploadUrl) connection.uploadToken ||= hexOf(gateway.machine.randomBytes(16));
   const tokens = supportOf(connection);
   for (let at = 0; at < tokens.length; at += TOKENS) {
-    say(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
+    reply.numeric(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
   }
   showMotd(connection);
 }
@@ -101,11 +99,10 @@ function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
   ];
 }
 
-function showMotd(connection: Connection): void {
-  const say = (code: string, text: string) => connection.write(connection.numeric(code, text));
-  say(RPL.MOTDSTART, `- ${connection.server} -`);
-  for (const line of ABOUT) say(RPL.MOTD, `- ${line}`);
-  say(RPL.ENDOFMOTD, 'End of MOTD');
+function showMotd({ server, unlabeled: reply }: Connection): void {
+  reply.numeric(RPL.MOTDSTART, `- ${server} -`);
+  for (const line of ABOUT) reply.numeric(RPL.MOTD, `- ${line}`);
+  reply.numeric(RPL.ENDOFMOTD, 'End of MOTD');
 }
 
 async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
@@ -116,20 +113,19 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   const most = cache.mostPeople(total);
   const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
   const newcomers = [...gateway.connections].filter(({ isIn }) => !isIn).length;
-  const say = (code: string, ...params: string[]) => reply.send(connection.numeric(code, ...params));
-  say(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
-  say(RPL.LUSEROP, String(rows.filter((row) => row.operator).length), 'operators online');
-  say(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
-  say(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
-  say(RPL.LUSERME, `I have ${total} clients and 1 servers`);
-  say(RPL.LOCALUSERS, String(total), String(most), `Current local users ${total}, max ${most}`);
-  say(RPL.GLOBALUSERS, String(total), String(most), `Current global users ${total}, max ${most}`);
+  reply.numeric(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
+  reply.numeric(RPL.LUSEROP, String(rows.filter((row) => row.operator).length), 'operators online');
+  reply.numeric(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
+  reply.numeric(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
+  reply.numeric(RPL.LUSERME, `I have ${total} clients and 1 servers`);
+  reply.numeric(RPL.LOCALUSERS, String(total), String(most), `Current local users ${total}, max ${most}`);
+  reply.numeric(RPL.GLOBALUSERS, String(total), String(most), `Current global users ${total}, max ${most}`);
 }
 
 async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
   const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
   if (!isMe && !(await connection.session.query('whois', target)))
-    return reply.send(connection.numeric(ERR.NOSUCHSERVER, target ?? '', 'There is no such server'));
-  for (const line of ABOUT) reply.send(connection.numeric(RPL.INFO, line));
-  reply.send(connection.numeric(RPL.ENDOFINFO, 'End of INFO'));
+    return reply.numeric(ERR.NOSUCHSERVER, target ?? '', 'There is no such server');
+  for (const line of ABOUT) reply.numeric(RPL.INFO, line);
+  reply.numeric(RPL.ENDOFINFO, 'End of INFO');
 }

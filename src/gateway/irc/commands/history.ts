@@ -1,17 +1,17 @@
 /** The past: lines of a room or conversation, the search, which conversations there are, and how far the person has read. */
 
 import { fold, isConversation } from '../../../chat/names';
-import type { MessageEvent, RoomEvent } from '../../../client/session/events';
+import type { RoomEvent } from '../../../client/session/events';
 import { RecentLines } from '../../../client/text/recent';
 import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
-import { type Range, readLines } from '../history';
+import { type Line, type Range, readLines } from '../history';
 import { type LogPlace, parseId } from '../ids';
 import { type Answer, parseTags, type Tags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
-import { type Call, type Commands, roomIn } from './entry';
+import { type Call, type Commands, roomOrNickIn } from './entry';
 
 /** The most lines that a client gets at once. */
 export const MAX_LINES = 500;
@@ -34,16 +34,13 @@ export const HISTORY_COMMANDS: Commands = {
   MARKREAD: { help: 'MARKREAD #room|nick [timestamp=…]: how far you have read', run: markRead },
 };
 
-type Line = MessageEvent | RoomEvent;
-
 /** A place in the past, as a client names it. */
 type Place = { readonly position: number; readonly index: number } | { readonly time: number };
 
 async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
   const verb = params[0]?.toUpperCase() ?? '';
-  const fail = (code: string, why: string, ...about: string[]) =>
-    reply.send({ source: connection.server, command: 'FAIL', params: ['CHATHISTORY', code, verb, ...about, why] });
-  if (verb === 'TARGETS') return listTargets(connection, params, reply, fail);
+  const fail = (code: string, why: string, ...about: string[]) => reply.fail('CHATHISTORY', code, verb, ...about, why);
+  if (verb === 'TARGETS') return listTargets(connection, params, reply);
   const isBetween = verb === 'BETWEEN';
   if (!['LATEST', 'BEFORE', 'AFTER', 'AROUND', 'BETWEEN'].includes(verb))
     return fail('INVALID_PARAMS', 'Unknown kind of question');
@@ -54,7 +51,7 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
     text === '*' && verb === 'LATEST' ? undefined : placeOf(text),
   );
   if (limit === 0 || places.includes('bad')) return fail('INVALID_PARAMS', 'A place or number is not valid');
-  const room = roomIn(target) ?? `@${target}`;
+  const room = roomOrNickIn(target);
   const isOutside = !isConversation(room) && !connection.rooms.has(fold(room));
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
   const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
@@ -65,20 +62,15 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
 /** soju.im/search. */
 async function search(connection: Connection, { params, reply }: Call): Promise<void> {
   const { server: source, capabilities } = connection;
-  const say = (command: string, code: string, why: string): Answer => ({
-    source,
-    command,
-    params: ['SEARCH', code, why],
-  });
   const given = parseTags(params.join(' '));
   const [since = 0, through] = ['after', 'before'].map((name) =>
     given.has(name) ? toDate(given.get(name) ?? '').getTime() : undefined,
   );
   const limit = given.has('limit') ? Math.min(numberIn(given.get('limit')), MAX_LINES) : DEFAULT_FOUND;
   if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
-    return reply.send(say('FAIL', 'INVALID_PARAMS', 'A time or number is not valid'));
+    return reply.fail('SEARCH', 'INVALID_PARAMS', 'A time or number is not valid');
   const target = given.get('in') ?? '';
-  const room = target && (roomIn(target) ?? `@${target}`);
+  const room = target && roomOrNickIn(target);
   const filters = { from: given.get('from') ?? '', since, until: through === undefined ? 0 : through + 1 };
   const found = await connection.session.ask({
     type: 'search',
@@ -89,11 +81,11 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
     filters,
   });
   if (found.type === 'error' && found.code !== 'no-such-room')
-    return reply.send(say('FAIL', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message));
+    return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
   const { lines = [], indexed } = found.type === 'found' ? found : {};
   const answers = entriesOf(connection, lines.toReversed(), () => false).flatMap((entry) => entry.answers);
-  if (indexed !== undefined)
-    connection.write(say('WARN', 'INCOMPLETE', `The index is only ${indexed} % built; the latest lines are left out`));
+  const warning = `The index is only ${indexed} % built; the latest lines are left out`;
+  if (indexed !== undefined) connection.write({ source, command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
   if (capabilities.has('batch')) reply.only(batchOf(connection, 'soju.im/search', [], answers));
   else for (const answer of answers) reply.send(answer);
 }
@@ -127,15 +119,15 @@ async function select(
     connection.capabilities.has('draft/event-playback') && event !== 'edit';
   const read = async (range: Range) =>
     entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
-  if (!one) return last(await read({ after: -1, limit: limit + 1 }), limit);
+  if (!one) return (await read({ after: -1, limit: limit + 1 })).slice(-limit);
   const near = await indexNear(connection, room, one);
   switch (verb) {
     case 'LATEST':
-      return last((await read({ after: near - 2, limit: limit + 1 })).filter(isAfter(one)), limit);
+      return (await read({ after: near - 2, limit: limit + 1 })).filter(isAfter(one)).slice(-limit);
     case 'BEFORE':
-      return last((await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore(one)), limit);
+      return (await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore(one)).slice(-limit);
     case 'AFTER':
-      return first((await read(upFrom(near, limit))).filter(isAfter(one)), limit);
+      return (await read(upFrom(near, limit))).filter(isAfter(one)).slice(0, limit);
     case 'AROUND': {
       const half = Math.floor(limit / 2);
       const entries = await read(upFrom(near - half, limit));
@@ -153,7 +145,7 @@ async function select(
     ? { ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) }
     : { after: end - 2, before: near + 1, limit: limit + 2 };
   const between = (await read(range)).filter((entry) => isAfter(low)(entry) && isBefore(high)(entry));
-  return isUp ? first(between, limit) : last(between, limit);
+  return isUp ? between.slice(0, limit) : between.slice(-limit);
 }
 
 function upFrom(index: number, limit: number): Range {
@@ -197,14 +189,6 @@ function placeOf(text: string): Place | 'bad' {
   if (kind === 'msgid') return parseId(value) ?? 'bad';
   const time = kind === 'timestamp' ? toDate(value).getTime() : Number.NaN;
   return Number.isNaN(time) ? 'bad' : { time: Math.max(0, time) };
-}
-
-function first(entries: readonly Entry[], limit: number): readonly Entry[] {
-  return entries.slice(0, limit);
-}
-
-function last(entries: readonly Entry[], limit: number): readonly Entry[] {
-  return entries.slice(-limit);
 }
 
 function entriesOf(
@@ -251,12 +235,11 @@ async function listTargets(
   connection: Connection,
   [, from = '', to = '', most]: readonly string[],
   reply: Reply,
-  fail: (code: string, why: string) => void,
 ): Promise<void> {
   const [one, other] = [placeOf(from), placeOf(to)];
   const limit = numberIn(most);
   if (one === 'bad' || other === 'bad' || !('time' in one) || !('time' in other) || limit === 0) {
-    return fail('INVALID_PARAMS', 'A time or number is not valid');
+    return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'A time or number is not valid');
   }
   const [low, high] = one.time < other.time ? [one.time, other.time] : [other.time, one.time];
   const { session } = connection;
@@ -281,14 +264,11 @@ async function listTargets(
 // ---- How far the person has read ----------------------------------------------------------------------------------
 
 async function markRead(connection: Connection, { params: [target, place], reply }: Call): Promise<void> {
-  const send = (answer: Answer) => reply.send(answer);
-  const fail = (code: string, why: string, ...about: string[]) =>
-    send({ source: connection.server, command: 'FAIL', params: ['MARKREAD', code, ...about, why] });
-  if (target === undefined) return fail('NEED_MORE_PARAMS', 'Name a room or person');
-  if (place === undefined) return tellReadMarker(connection, target, send);
+  if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Name a room or person');
+  if (place === undefined) return tellReadMarker(connection, target, reply);
   const time = placeOf(place);
-  if (time === 'bad' || !('time' in time)) return fail('INVALID_PARAMS', 'That is no time', target);
-  const room = roomIn(target) ?? `@${target}`;
+  if (time === 'bad' || !('time' in time)) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'That is no time');
+  const room = roomOrNickIn(target);
   const { cache, nick, session, gateway } = connection;
   const before = cache.readTimeOf(nick, room);
   const written = timeText(time.time);
@@ -297,25 +277,20 @@ async function markRead(connection: Connection, { params: [target, place], reply
     cache.setReadTime(nick, room, { index, time: written });
     connection.onActive();
     if (index > 0) session.markRead(room, index);
-    for (const other of gateway.connections) {
-      const isSame = other !== connection && other.isIn && fold(other.nick) === fold(nick);
-      if (isSame && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
+    for (const other of gateway.byPerson.get(session.person) ?? []) {
+      if (other !== connection && other.isIn && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
         other.write({ source: gateway.name, command: 'MARKREAD', params: [target, `timestamp=${written}`] });
       }
     }
   }
-  await tellReadMarker(connection, target, send);
+  await tellReadMarker(connection, target, reply);
 }
 
 /** The time of the last line that the person has read, or the later one that a client has named. */
-export async function tellReadMarker(
-  connection: Connection,
-  target: string,
-  send: (answer: Answer) => void,
-): Promise<void> {
+export async function tellReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
   const { cache, nick, session, server } = connection;
-  const room = roomIn(target) ?? `@${target}`;
-  const tell = (text: string) => send({ source: server, command: 'MARKREAD', params: [target, text] });
+  const room = roomOrNickIn(target);
+  const tell = (text: string) => reply.send({ source: server, command: 'MARKREAD', params: [target, text] });
   const markers = (await session.query('markers')) ?? [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
   const named = cache.readTimeOf(nick, room);

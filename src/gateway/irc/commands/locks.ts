@@ -8,7 +8,6 @@ import { type Call, type Commands, roomIn } from './entry';
 
 export const LOCK_COMMANDS: Commands = {
   LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in line for it', least: 1, run: lock },
-  // If it were carried out again, it could end another claim.
   UNLOCK: {
     help: 'UNLOCK name [nick]: give up a lock or your place in line, or end that of nick',
     least: 1,
@@ -20,7 +19,7 @@ export const LOCK_COMMANDS: Commands = {
 async function lock(connection: Connection, { params, reply }: Call): Promise<void> {
   const room = roomIn(params[0] ?? '');
   const [name, ...why] = params.slice(room === undefined ? 0 : 1);
-  if (!name) return reply.send(connection.numeric(ERR.NEEDMOREPARAMS, 'LOCK', 'Not enough parameters'));
+  if (!name) return reply.numeric(ERR.NEEDMOREPARAMS, 'LOCK', 'Not enough parameters');
   const claim = { name, claim: '', room: room ?? '', text: plain(why.join(' ')), leaseMs: 0, wait: true };
   const outcome = await connection.session.post({ type: 'lock', ...claim });
   if (outcome.type === 'error') connection.notice(outcome.message);
@@ -33,5 +32,5 @@ async function unlock(connection: Connection, { params: [name = '', nick = ''] }
 
 async function list(connection: Connection, { params: [name = ''] }: Call): Promise<void> {
   const answer = await connection.session.ask({ type: 'query', what: 'locks', name });
-  for (const line of answer.type === 'answer' ? answerLines(answer) : [answer.message]) connection.notice(line);
+  connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }

@@ -7,10 +7,11 @@ import type { GatewaySession } from '../../cluster-link';
 import { hostOf, userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
 import type { Connection } from '../connection';
-import { type Answer, shorten } from '../message';
+import { shorten } from '../message';
 import { ERR, RPL } from '../numerics';
+import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, refused } from './entry';
+import { type Call, type Commands, refuse } from './entry';
 
 /** SASL sends long answers in parts of this many characters; a shorter one is the last. */
 const SASL_PART = 400;
@@ -69,12 +70,12 @@ async function capabilities(connection: Connection, { params: [verb = '', list =
       connection.isNegotiating = false;
       return connection.enterIfReady();
     default:
-      reply.send(connection.numeric(ERR.INVALIDCAPCMD, verb, 'Unknown CAP command'));
+      reply.numeric(ERR.INVALIDCAPCMD, verb, 'Unknown CAP command');
   }
 }
 
 async function nick(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
-  if (wanted === '') return reply.send(connection.numeric(ERR.NONICKNAMEGIVEN, 'No nick given'));
+  if (wanted === '') return reply.numeric(ERR.NONICKNAMEGIVEN, 'No nick given');
   const limits = connection.gateway.names;
   const name = nickName(wanted, limits);
   const word = wanted.replace(/^:| /g, '_');
@@ -84,16 +85,16 @@ async function nick(connection: Connection, { params: [wanted = ''], reply }: Ca
     connection.invalidNick = name === undefined ? word : '';
     return connection.enterIfReady();
   }
-  if (name === undefined) return reply.send(refused(connection, badNick(wanted, limits), word));
+  if (name === undefined) return refuse(reply, badNick(wanted, limits), word);
   if (name === connection.nick) return;
   const outcome = await connection.postExpecting({ type: 'nick', nick: name }, reply);
-  if (outcome.type === 'error') reply.send(refused(connection, outcome, name));
+  if (outcome.type === 'error') refuse(reply, outcome, name);
 }
 
 async function user(connection: Connection, { params, reply }: Call): Promise<void> {
   const [name = '', , , realName = ''] = params;
-  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
-  if (realName === '') return reply.send(connection.numeric(ERR.NEEDMOREPARAMS, 'USER', 'Not enough parameters'));
+  if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You are in already');
+  if (realName === '') return reply.numeric(ERR.NEEDMOREPARAMS, 'USER', 'Not enough parameters');
   connection.user = userName(name);
   connection.realName = realName;
   return connection.enterIfReady();
@@ -103,27 +104,26 @@ async function user(connection: Connection, { params, reply }: Call): Promise<vo
 async function devices(connection: Connection, { params }: Call): Promise<void> {
   const { session } = connection;
   const action = parseDevices(params.join(' '));
-  const tell = (...lines: readonly string[]) => {
-    for (const line of lines) connection.notice(line);
-  };
-  if (action.type === 'problem') return tell(action.message);
+  if (action.type === 'problem') return connection.notice(action.message);
   if (action.type === 'invite') {
     const invited = await session.invite(action.invitation);
-    return invited.type === 'error' ? tell(invited.message) : tell(...invitationLines(invited));
+    return invited.type === 'error'
+      ? connection.notice(invited.message)
+      : connection.notice(...invitationLines(invited));
   }
   if (action.type === 'command') {
     const outcome = await session.post(action.command);
-    return tell(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
+    return connection.notice(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
   }
   const found = await session.query('devices');
-  if (found) tell(...answerLines({ type: 'answer', what: 'devices', name: '', rows: found }));
+  if (found) connection.notice(...answerLines({ type: 'answer', what: 'devices', name: '', rows: found }));
 }
 
 // ---- PASS ---------------------------------------------------------------------------------------------------------
 
 /** The password is tried when the client has sent its nick, too. */
 async function pass(connection: Connection, { params, reply }: Call): Promise<void> {
-  if (connection.isIn) return reply.send(connection.numeric(ERR.ALREADYREGISTERED, 'You are in already'));
+  if (connection.isIn) return reply.numeric(ERR.ALREADYREGISTERED, 'You are in already');
   connection.password = params.join(' ');
   return connection.enterIfReady();
 }
@@ -141,32 +141,30 @@ export async function logInByPass(connection: Connection): Promise<void> {
     session = await openAccount(connection, name, password);
   }
   if (typeof session === 'string') {
-    connection.write(connection.numeric(ERR.PASSWDMISMATCH, session));
+    connection.unlabeled.numeric(ERR.PASSWDMISMATCH, session);
     return connection.end(session === TOO_MANY ? 'too many tries' : 'wrong password');
   }
   if (connection.isGone) return void session.close();
-  await connection.logIn(session, name, () => connection.write(loggedIn(connection)));
+  await connection.logIn(session, name, () => tellLoggedIn(connection, connection.unlabeled));
 }
 
-function loggedIn(connection: Connection): Answer {
-  const { nick, user, me, account } = connection;
+function tellLoggedIn({ nick, user, me, account }: Connection, reply: Reply): void {
   const source = `${nick || '*'}!${user || '*'}@${hostOf(me)}`;
-  return connection.numeric(RPL.LOGGEDIN, source, account, `You are now logged in as ${account}`);
+  reply.numeric(RPL.LOGGEDIN, source, account, `You are now logged in as ${account}`);
 }
 
 // ---- SASL ---------------------------------------------------------------------------------------------------------
 
 async function authenticate(connection: Connection, { params: [part = ''], reply }: Call): Promise<void> {
-  const answer = (code: string, text: string) => reply.send(connection.numeric(code, text));
-  if (!connection.capabilities.has('sasl')) return answer(ERR.SASLFAIL, 'Ask for the capability sasl first');
+  if (!connection.capabilities.has('sasl')) return reply.numeric(ERR.SASLFAIL, 'Ask for the capability sasl first');
   if (part === '*') {
     connection.saslParts = undefined;
-    return answer(ERR.SASLABORTED, 'Login stopped');
+    return reply.numeric(ERR.SASLABORTED, 'Login stopped');
   }
   if (connection.saslParts === undefined) {
     if (part.toUpperCase() !== 'PLAIN') {
-      reply.send(connection.numeric(RPL.SASLMECHS, 'PLAIN', 'are the ways to log in'));
-      return answer(ERR.SASLFAIL, 'Only PLAIN is possible');
+      reply.numeric(RPL.SASLMECHS, 'PLAIN', 'are the ways to log in');
+      return reply.numeric(ERR.SASLFAIL, 'Only PLAIN is possible');
     }
     connection.saslParts = [];
     return reply.send({ source: connection.server, command: 'AUTHENTICATE', params: ['+'] });
@@ -174,22 +172,19 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   if (part.length > SASL_PART || connection.saslParts.length >= MAX_PARTS) {
     const isPart = part.length > SASL_PART;
     connection.saslParts = undefined;
-    return answer(isPart ? ERR.SASLTOOLONG : ERR.SASLFAIL, 'The answer is too long');
+    return reply.numeric(isPart ? ERR.SASLTOOLONG : ERR.SASLFAIL, 'The answer is too long');
   }
-  const parts = [...connection.saslParts, part === '+' ? '' : part];
-  if (part.length === SASL_PART) {
-    connection.saslParts = parts;
-    return;
-  }
-  const { name = '', password = '' } = readPlain(parts.join('')) ?? {};
+  connection.saslParts.push(part === '+' ? '' : part);
+  if (part.length === SASL_PART) return;
+  const { name = '', password = '' } = readPlain(connection.saslParts.join('')) ?? {};
   const session = name === '' ? 'That is no name and password' : await openAccount(connection, name, password);
   connection.saslParts = undefined;
-  if (typeof session === 'string') return answer(ERR.SASLFAIL, session);
+  if (typeof session === 'string') return reply.numeric(ERR.SASLFAIL, session);
   if (connection.isGone) return void session.close();
   const { nick: before, source, isIn } = connection;
   await connection.logIn(session, name, () => {
-    reply.send(loggedIn(connection));
-    reply.send(connection.numeric(RPL.SASLSUCCESS, 'Login successful'));
+    tellLoggedIn(connection, reply);
+    reply.numeric(RPL.SASLSUCCESS, 'Login successful');
     const { nick: called } = connection;
     if (isIn && called !== before) reply.send({ source, command: 'NICK', params: [called] });
   });

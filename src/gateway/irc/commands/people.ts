@@ -6,11 +6,11 @@ import { fold, isConversation } from '../../../chat/names';
 import type { RowOf } from '../../../chat/queries';
 import { hostOf, type Who, whoOf } from '../cache';
 import type { Connection } from '../connection';
-import type { Answer } from '../message';
 import { ERR, RPL } from '../numerics';
 import { targetOf } from '../relay';
+import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, refused, roomIn } from './entry';
+import { type Call, type Commands, listOf, refuse, roomIn } from './entry';
 import { prefixOf } from './rooms';
 
 /** How many nicks one command may name. */
@@ -22,9 +22,9 @@ export const PEOPLE_COMMANDS: Commands = {
   WHOWAS: {
     help: 'WHOWAS nick: who had a nick; the chat does not tell',
     least: 1,
-    run: (connection, { params: [nick = ''], reply }) => {
-      reply.send(connection.numeric(ERR.WASNOSUCHNICK, nick, 'Nobody keeps who had a nick'));
-      reply.send(connection.numeric(RPL.ENDOFWHOWAS, nick, 'End of WHOWAS'));
+    run: (_, { params: [nick = ''], reply }) => {
+      reply.numeric(ERR.WASNOSUCHNICK, nick, 'Nobody keeps who had a nick');
+      reply.numeric(RPL.ENDOFWHOWAS, nick, 'End of WHOWAS');
     },
   },
   AWAY: { help: 'AWAY [:text]: mark yourself away; without a text: back', run: away },
@@ -46,53 +46,35 @@ async function who(connection: Connection, { params: [mask = '*', asked = ''], r
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(asked) ?? [];
   for (const row of rows) {
     connection.cache.setGuest(whoOf(row), row.guest);
-    const person = describe(connection, row, room);
-    reply.send(fields === undefined ? whoReply(connection, person) : whoxReply(connection, person, fields, token));
+    const all = { t: token, ...whoFields(connection, row, room) };
+    const chosen = Object.entries(all).flatMap(([letter, value]) => (fields?.includes(letter) ? [value] : []));
+    if (fields !== undefined) reply.numeric(RPL.WHOSPCRPL, ...chosen);
+    else reply.numeric(RPL.WHOREPLY, all.c, all.u, all.h, all.s, all.n, all.f, `0 ${all.r}`);
   }
-  reply.send(connection.numeric(RPL.ENDOFWHO, mask, 'End of WHO'));
+  reply.numeric(RPL.ENDOFWHO, mask, 'End of WHO');
 }
 
-type Described = Readonly<
-  Record<'room' | 'user' | 'host' | 'server' | 'nick' | 'flags' | 'account' | 'realName', string>
->;
-
-function describe(connection: Connection, row: PersonRow, room: string | undefined): Described {
+/** What WHO tells of somebody, by the letters of WHOX and in the order that it prescribes. */
+function whoFields(connection: Connection, row: PersonRow, room: string | undefined) {
   const { name, online, away, operator } = row;
   const { cache, server, capabilities } = connection;
   const { user, account, realName, isBot } = cache.profileOf(whoOf(row));
   const isOfCluster = room === undefined && operator;
   const prefix = room !== undefined ? prefixOf(row, capabilities.has('multi-prefix')) : '';
-  const flags = `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`;
-  const shown = room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room);
-  return { room: shown, user, host: hostOf(whoOf(row)), server, nick: name, flags, account, realName };
-}
-
-function whoReply(connection: Connection, { room, user, host, server, nick, flags, realName }: Described): Answer {
-  return connection.numeric(RPL.WHOREPLY, room, user, host, server, nick, flags, `0 ${realName}`);
-}
-
-/** Only the fields that the client asks for, always in this order (WHOX). */
-function whoxReply(connection: Connection, person: Described, fields: string, token: string): Answer {
-  const { room, user, host, server, nick, flags, account, realName } = person;
-  const all: readonly (readonly [string, string])[] = [
-    ['t', token],
-    ['c', room],
-    ['u', user],
-    ['i', '255.255.255.255'],
-    ['h', host],
-    ['s', server],
-    ['n', nick],
-    ['f', flags],
-    ['d', '0'],
-    ['l', '0'],
-    ['a', account || '0'],
-    ['o', 'n/a'],
-    ['r', realName],
-  ];
-  return connection.numeric(
-    RPL.WHOSPCRPL,
-    ...all.filter(([field]) => fields.includes(field)).map(([, value]) => value),
-  );
+  return {
+    c: room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room),
+    u: user,
+    i: '255.255.255.255',
+    h: hostOf(whoOf(row)),
+    s: server,
+    n: name,
+    f: `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`,
+    d: '0',
+    l: '0',
+    a: account || '0',
+    o: 'n/a',
+    r: realName,
+  };
 }
 
 // ---- One person ---------------------------------------------------------------------------------------------------
@@ -100,13 +82,13 @@ function whoxReply(connection: Connection, person: Described, fields: string, to
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
   for (const nick of listOf(params.at(-1)).slice(0, MAX_NICKS)) {
     const [found] = (await connection.session.query('whois', nick)) ?? [];
-    if (found) for (const answer of describeFully(connection, found)) reply.send(answer);
-    else reply.send(connection.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick'));
-    reply.send(connection.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS'));
+    if (found) sendWhois(connection, found, reply);
+    else reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
+    reply.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS');
   }
 }
 
-function describeFully(connection: Connection, row: RowOf<'whois'>): readonly Answer[] {
+function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): void {
   const who = whoOf(row);
   const { nick } = who;
   connection.cache.setGuest(who, row.guest);
@@ -114,37 +96,29 @@ function describeFully(connection: Connection, row: RowOf<'whois'>): readonly An
   const rooms = row.rooms
     .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
     .map((room) => `${row.operatorOf.includes(room) ? '@' : ''}#${room}`);
-  const answers = [connection.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName)];
-  answers.push(...connection.numerics(RPL.WHOISCHANNELS, [nick], rooms));
-  answers.push(connection.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod'));
-  if (row.operator) answers.push(connection.numeric(RPL.WHOISOPERATOR, nick, 'is an operator'));
-  if (row.bot || isBot) answers.push(connection.numeric(RPL.WHOISBOT, nick, 'is a bot'));
-  if (!row.online) answers.push(connection.numeric(RPL.AWAY, nick, 'offline: reads what you write later'));
-  else if (row.away !== '') answers.push(connection.numeric(RPL.AWAY, nick, row.away));
-  if (!row.guest && account !== '')
-    answers.push(connection.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as'));
-  return answers;
+  reply.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName);
+  reply.list(RPL.WHOISCHANNELS, [nick], rooms);
+  reply.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod');
+  if (row.operator) reply.numeric(RPL.WHOISOPERATOR, nick, 'is an operator');
+  if (row.bot || isBot) reply.numeric(RPL.WHOISBOT, nick, 'is a bot');
+  if (!row.online) reply.numeric(RPL.AWAY, nick, 'offline: reads what you write later');
+  else if (row.away !== '') reply.numeric(RPL.AWAY, nick, row.away);
+  if (!row.guest && account !== '') reply.numeric(RPL.WHOISACCOUNT, nick, account, 'is logged in as');
 }
 
 async function away(connection: Connection, { params: [styled = ''], reply }: Call): Promise<void> {
   const text = plain(styled);
   const outcome = await connection.session.post({ type: 'away', text });
-  if (outcome.type === 'error') return reply.send(refused(connection, outcome));
+  if (outcome.type === 'error') return refuse(reply, outcome);
   connection.cache.setAway(connection.nick, text);
   const [code, words] = text === '' ? [RPL.UNAWAY, 'You are back'] : [RPL.NOWAWAY, 'You are marked as away'];
-  reply.send(connection.numeric(code, words));
+  reply.numeric(code, words);
 }
 
 /** Real names are known to the clients of this gateway only. */
 function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
   const { gateway, cache, nick, me, source } = connection;
-  if (name.trim() === '') {
-    return reply.send({
-      source: gateway.name,
-      command: 'FAIL',
-      params: ['SETNAME', 'INVALID_REALNAME', 'The name is empty'],
-    });
-  }
+  if (name.trim() === '') return reply.fail('SETNAME', 'INVALID_REALNAME', 'The name is empty');
   cache.setProfile(me, { realName: name });
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);
@@ -169,9 +143,7 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
       await tellPresence(connection, taken, reply);
       if (named.length > left) {
         const most = String(MAX_WATCHED);
-        reply.send(
-          connection.numeric(ERR.MONLISTFULL, most, named.slice(left).join(','), 'You monitor as many as allowed'),
-        );
+        reply.numeric(ERR.MONLISTFULL, most, named.slice(left).join(','), 'You monitor as many as allowed');
       }
       return;
     }
@@ -186,21 +158,20 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
       online.clear();
       return connection.watchMonitored();
     case 'L':
-      for (const answer of connection.numerics(RPL.MONLIST, [], [...monitored.values()], ',')) reply.send(answer);
-      return reply.send(connection.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list'));
+      reply.list(RPL.MONLIST, [], [...monitored.values()], ',');
+      return reply.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list');
     case 'S':
       return tellPresence(connection, [...monitored.values()], reply);
   }
 }
 
-async function tellPresence(connection: Connection, nicks: readonly string[], reply: Call['reply']): Promise<void> {
+async function tellPresence(connection: Connection, nicks: readonly string[], reply: Reply): Promise<void> {
   const { online, cache } = connection;
   for (const nick of nicks) {
     const found = await stateOf(connection, nick);
     if (found) online.add(fold(nick));
-    reply.send(
-      found ? connection.numeric(RPL.MONONLINE, cache.sourceOf(found)) : connection.numeric(RPL.MONOFFLINE, nick),
-    );
+    if (found) reply.numeric(RPL.MONONLINE, cache.sourceOf(found));
+    else reply.numeric(RPL.MONOFFLINE, nick);
   }
 }
 
@@ -220,12 +191,12 @@ async function userHost(connection: Connection, { params, reply }: Call): Promis
     const state = await stateOf(connection, nick);
     if (state) found.push(connection.cache.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
   }
-  reply.send(connection.numeric(RPL.USERHOST, found.join(' ')));
+  reply.numeric(RPL.USERHOST, found.join(' '));
 }
 
 async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
   const nicks = params.flatMap((text) => text.split(' '));
   const states: (Who | undefined)[] = [];
   for (const nick of nicks) states.push(await stateOf(connection, nick));
-  reply.send(connection.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' ')));
+  reply.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' '));
 }

@@ -17,8 +17,7 @@ async function webPush(connection: Connection, { params, reply }: Call): Promise
   const { server: source, session, gateway, capabilities } = connection;
   const [verb = '', endpoint = '', keys = ''] = [params[0]?.toUpperCase(), ...params.slice(1)];
   const about = [verb, endpoint].map((word) => (/^[^\s:]\S*$/.test(word) ? word : '*'));
-  const fail = (code: string, why: string) =>
-    reply.send({ source, command: 'FAIL', params: ['WEBPUSH', code, ...about, why] });
+  const fail = (code: string, why: string) => reply.fail('WEBPUSH', code, ...about, why);
   const isValid = params.length === (verb === 'REGISTER' ? 3 : verb === 'UNREGISTER' ? 2 : -1);
   if (!isValid) return fail('INVALID_PARAMS', 'Use REGISTER endpoint keys, or UNREGISTER endpoint');
   const [p256dh = '', auth = ''] = ['p256dh', 'auth'].map((name) => parseTags(keys).get(name)?.replace(/=+$/, ''));

@@ -32,15 +32,14 @@ export function findCommand(name: string): CommandEntry | undefined {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
 }
 
-function help(connection: Connection, { params: [asked], reply }: Call): void {
+function help(_: Connection, { params: [asked], reply }: Call): void {
   const subject = asked?.split(' ')[0]?.toUpperCase();
   const entry = subject === undefined ? undefined : findCommand(subject);
-  if (subject !== undefined && !entry)
-    return reply.send(connection.numeric(ERR.HELPNOTFOUND, subject, 'There is no such command'));
+  if (subject !== undefined && !entry) return reply.numeric(ERR.HELPNOTFOUND, subject, 'There is no such command');
   const lines = entry ? [entry.help] : Object.values(COMMANDS).map((each) => each.help);
   const [first = '', ...rest] = lines;
   const about = subject ?? '*';
-  reply.send(connection.numeric(RPL.HELPSTART, about, first));
-  for (const line of rest) reply.send(connection.numeric(RPL.HELPTXT, about, line));
-  reply.send(connection.numeric(RPL.ENDOFHELP, about, 'End of HELP'));
+  reply.numeric(RPL.HELPSTART, about, first);
+  for (const line of rest) reply.numeric(RPL.HELPTXT, about, line);
+  reply.numeric(RPL.ENDOFHELP, about, 'End of HELP');
 }

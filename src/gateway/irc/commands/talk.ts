@@ -10,27 +10,28 @@ import { correctionIn } from '../../../client/text/correction';
 import { MAX_LINES } from '../capabilities';
 import type { Connection } from '../connection';
 import { lineOfId } from '../ids';
-import { type Answer, formatTags, parseTags, type Tags } from '../message';
+import { formatTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
 import { JOINTS } from '../relay';
+import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
-import { type Call, type Commands, listOf, refused, roomIn, targetsIn } from './entry';
+import { type Call, type Commands, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './entry';
 import { HOW_TO_LOG_IN } from './login';
 
 /** A text of several lines that a client is still sending. */
 export interface OpenBatch {
   readonly id: string;
   readonly target: string;
-  /** In the form that they have in a line. */
-  readonly tags: string;
-  readonly label: string;
-  /** How many lines came so far. */
-  readonly lines: number;
+  readonly tags: Tags;
+  /** The reply to the BATCH that opened it. It gets the outcome. */
+  readonly reply: Reply;
   /** The offsets in `text` at which a line continues the one before it. */
-  readonly joints: readonly number[];
-  readonly kind: 'message' | 'notice';
-  readonly text: string;
+  readonly joints: number[];
+  /** How many lines came so far. */
+  lines: number;
+  kind: 'message' | 'notice';
+  text: string;
 }
 
 /** How many people and rooms one line can go to. */
@@ -72,7 +73,7 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   if (inBatch !== undefined) return addToBatch(connection, call, kind, inBatch);
   // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
   const fail = (code: string, why: string) => {
-    reply.send(connection.numeric(code, why));
+    reply.numeric(code, why);
     reply.end();
   };
   if (listOf(targets).length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
@@ -82,7 +83,7 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
     connection.notice('questions from client to client (CTCP) are not passed on');
     return reply.end();
   }
-  post(connection, call, targetsIn(connection, reply, targets, MAX_TARGETS), read);
+  post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
 }
 
 /** Posts a text, and ends the reply when each has its outcome. */
@@ -98,8 +99,7 @@ function post(
   const unfit = marks === '' ? undefined : refuseTags(marks, connection.gateway);
   if (targets.length > 1) reply.begin();
   const outcomes = targets.map(async (target) => {
-    const room = roomIn(target);
-    const name = room ?? `@${target}`;
+    const name = roomOrNickIn(target);
     const correction =
       kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
     if (correction) return change(connection, correction, reply, target);
@@ -112,14 +112,14 @@ function post(
       ? { type: 'share', room: name, text, ...upload, target: line.target, isLink: true }
       : plainLine;
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
-    if (outcome.type === 'error') return reply.send(refusedLine(connection, target, outcome));
+    if (outcome.type === 'error') return refuseLine(connection, reply, target, outcome);
     if (unfit) {
       const message = `posted without its tags: ${unfit.message}`;
-      reply.send(refused(connection, { code: unfit.code, message }, target));
+      refuse(reply, { code: unfit.code, message }, target);
     }
     const [other] =
-      (room === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
-    if (other?.online && other.away !== '') reply.send(connection.numeric(RPL.AWAY, target, other.away));
+      (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
+    if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
   });
   connection.onPosted(reply, outcomes);
 }
@@ -131,16 +131,16 @@ function uploadIn(text: string): { readonly file: string; readonly name: string 
 }
 
 /** Posts an edit. Its event is the answer. */
-async function change(connection: Connection, command: Command, reply: Call['reply'], target: string): Promise<void> {
+async function change(connection: Connection, command: Command, reply: Reply, target: string): Promise<void> {
   const outcome = await connection.postExpecting(command, reply);
-  if (outcome.type === 'error') reply.send(refusedLine(connection, target, outcome));
+  if (outcome.type === 'error') refuseLine(connection, reply, target, outcome);
 }
 
 async function redact(connection: Connection, { params: [target = '', id = ''], reply }: Call): Promise<void> {
-  const room = roomIn(target) ?? `@${target}`;
+  const room = roomOrNickIn(target);
   const fail = (code: string, why: string) => {
     const about = code === 'INVALID_TARGET' ? [target] : [target, id || '*'];
-    reply.send({ source: connection.server, command: 'FAIL', params: ['REDACT', code, ...about, why] });
+    reply.fail('REDACT', code, ...about, why);
   };
   const index = id === '' ? connection.recent.last(room, connection.me.author)?.index : lineOfId(room, id);
   if (index === undefined) return fail('UNKNOWN_MSGID', 'There is no such line');
@@ -148,21 +148,21 @@ async function redact(connection: Connection, { params: [target = '', id = ''], 
   if (outcome.type === 'error') fail(REDACT_FAILURES[outcome.code] ?? 'REDACT_FORBIDDEN', outcome.message);
 }
 
-function refusedLine(connection: Connection, target: string, error: ErrorEvent): Answer {
-  if (error.code === 'not-in-room') return connection.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
+function refuseLine(connection: Connection, reply: Reply, target: string, error: ErrorEvent): void {
+  if (error.code === 'not-in-room') return reply.numeric(ERR.CANNOTSENDTOCHAN, target, error.message);
   const mayLogIn = isService(target) && connection.account === '';
-  return refused(connection, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
+  refuse(reply, mayLogIn ? { ...error, message: `${error.message}; ${HOW_TO_LOG_IN}` } : error, target);
 }
 
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
   const marks = clientTags(tags);
   const [first = ''] = listOf(targets);
-  if (tags.has(TYPING)) connection.session.typing(roomIn(first) ?? `@${first}`, tags.get(TYPING) === 'active');
+  if (tags.has(TYPING)) connection.session.typing(roomOrNickIn(first), tags.get(TYPING) === 'active');
   if (marks.size === 0) return reply.end();
-  const outcomes = targetsIn(connection, reply, targets, MAX_TARGETS).map(async (target) => {
-    const room = roomIn(target) ?? `@${target}`;
+  const outcomes = targetsIn(reply, targets, MAX_TARGETS).map(async (target) => {
+    const room = roomOrNickIn(target);
     const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
-    if (outcome.type === 'error') reply.send(refused(connection, outcome, target));
+    if (outcome.type === 'error') refuse(reply, outcome, target);
   });
   connection.onPosted(reply, outcomes);
 }
@@ -175,28 +175,20 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   if (name.startsWith('+')) {
     if (type !== MULTILINE || target === '' || openBatch)
       return failBatch(connection, reply, 'MULTILINE_INVALID', 'Only one text at a time');
-    connection.openBatch = {
-      id: name.slice(1),
-      target,
-      tags: formatTags(tags),
-      label: reply.label,
-      lines: 0,
-      joints: [],
-      kind: 'message',
-      text: '',
-    };
+    connection.openBatch = { id: name.slice(1), target, tags, reply, joints: [], lines: 0, kind: 'message', text: '' };
     return;
   }
   if (!openBatch || name !== `-${openBatch.id}`) return reply.end();
   connection.openBatch = undefined;
-  const { kind, text, target: to, joints } = openBatch;
-  const label = connection.newReply(openBatch.label);
-  if (text.trim() === '') return failBatch(connection, label, 'MULTILINE_INVALID', 'There is no text');
-  const own = parseTags(openBatch.tags);
-  const joined: Tags = new Map([...own, [JOINTS, joints.join('.')]]);
+  postBatch(connection, openBatch);
+}
+
+function postBatch(connection: Connection, { target, tags, reply, joints, kind, text }: OpenBatch): void {
+  if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'There is no text');
+  const joined: Tags = new Map([...tags, [JOINTS, joints.join('.')]]);
   // The tags of the client matter more than where it has split its lines.
-  const marks = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway) ? joined : own;
-  post(connection, { tags: marks, reply: label }, [to], { text, kind });
+  const fits = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
+  post(connection, { tags: fits ? joined : tags, reply }, [target], { text, kind });
 }
 
 function addToBatch(
@@ -212,20 +204,19 @@ function addToBatch(
   const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && styled === '');
   if (!openBatch || !isValid)
     return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
-  const joints = isConcat ? [...openBatch.joints, openBatch.text.length] : openBatch.joints;
-  const text = openBatch.lines === 0 ? line : `${openBatch.text}${isConcat ? '' : '\n'}${line}`;
-  connection.openBatch = { ...openBatch, lines: openBatch.lines + 1, joints, text, kind };
-  if (openBatch.lines >= MAX_LINES) {
-    return failBatch(connection, reply, 'MULTILINE_MAX_LINES', 'Too many lines', String(MAX_LINES));
-  }
-  if (Buffer.byteLength(text) > gateway.textBytes) {
-    return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', 'The text is too long', String(gateway.textBytes));
-  }
+  if (isConcat) openBatch.joints.push(openBatch.text.length);
+  openBatch.text += isConcat || openBatch.lines === 0 ? line : `\n${line}`;
+  openBatch.lines += 1;
+  openBatch.kind = kind;
+  if (openBatch.lines > MAX_LINES)
+    return failBatch(connection, reply, 'MULTILINE_MAX_LINES', String(MAX_LINES), 'Too many lines');
+  if (Buffer.byteLength(openBatch.text) > gateway.textBytes)
+    return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', String(gateway.textBytes), 'The text is too long');
   reply.end();
 }
 
-function failBatch(connection: Connection, reply: Call['reply'], code: string, why: string, ...more: string[]): void {
+function failBatch(connection: Connection, reply: Reply, code: string, ...params: string[]): void {
   connection.openBatch = undefined;
-  reply.send({ source: connection.server, command: 'FAIL', params: ['BATCH', code, ...more, why] });
+  reply.fail('BATCH', code, ...params);
   reply.end();
 }
