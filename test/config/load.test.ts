@@ -225,7 +225,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, url, gateway, people, timeouts, limits',
+      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, url, door, people, timeouts, limits',
     ],
     [
       'operators, who are in the log',
