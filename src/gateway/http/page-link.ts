@@ -53,7 +53,7 @@ export function pageService(link: ClusterLink, frameBytes: number): OpenHandler 
 }
 
 export class PageLink implements Handler {
-  isIn = false;
+  isAdmitted = false;
   isGone = false;
   private readonly dealer: Dealer;
   private codec = createClientCodec('');
@@ -98,14 +98,10 @@ export class PageLink implements Handler {
     );
   }
 
-  get isAdmitted(): boolean {
-    return this.isIn;
-  }
-
   onLine(line: string): void {
     this.output.onLineDone();
     this.silentTicks = 0;
-    if (this.isIn && !this.output.isFull) this.heardMs = this.gateway.machine.clock.monotonicMs();
+    if (this.isAdmitted && !this.output.isFull) this.heardMs = this.gateway.machine.clock.monotonicMs();
     if (line === 'ping') this.sendUnlessFull('pong');
     else if (line !== 'pong') this.take(line);
   }
@@ -150,7 +146,7 @@ export class PageLink implements Handler {
   private allowed(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
-    if (request.type !== 'open') return this.isIn || request.type === 'greet' ? payload : undefined;
+    if (request.type !== 'open') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;
@@ -180,13 +176,13 @@ export class PageLink implements Handler {
     const message = this.codec.decodeMessage(payload);
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
     this.isOpening = false;
-    this.isIn = message.type === 'welcome';
+    this.isAdmitted = message.type === 'welcome';
     // For links to new devices. It has the clients' key, which is not for strangers.
-    const wayIn = this.isIn && this.gateway.wayIn?.();
+    const wayIn = this.isAdmitted && this.gateway.wayIn?.();
     if (wayIn) this.output.send(wayIn.slice(wayIn.indexOf('#')));
     // Anybody can name the key of somebody else.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
-      this.gateway.throttle.onOutcome(this.key, this.address, this.isIn);
+      this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted);
   }
 
   /** The gateway starts the heartbeat, because browsers slow down the timers of hidden pages. */
@@ -196,7 +192,7 @@ export class PageLink implements Handler {
     if (held) this.take(held);
     this.silentTicks += 1;
     this.hasAsked = false;
-    const isSilent = this.isIn && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
+    const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
     if (isSilent || this.gateway.machine.clock.monotonicMs() - this.heardMs > PATIENCE_MS) this.onClose();
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
   }

@@ -12,6 +12,7 @@ import type { ErrorEvent } from '../../client/session/events';
 import type { Answer } from '../../client/session/questions';
 import type { Logger } from '../../lib/log';
 import { Alarm, type Cancel, type Machine, settledWithin } from '../../lib/machine';
+import { Throttle } from '../../lib/rate';
 import { type DuePush, type PushesAnswer, packBusy } from '../../wire/pushes';
 
 /** What a device gets. */
@@ -70,7 +71,7 @@ export class PushSender {
   private cancelRetry: Cancel = () => {};
   private stopAsking: Cancel = () => {};
   private askedMs = Number.NEGATIVE_INFINITY;
-  private warnedMs = Number.NEGATIVE_INFINITY;
+  private readonly warnings = new Throttle(WARN_MS);
 
   constructor(private readonly options: SenderOptions) {
     this.alarm = new Alarm(options.machine, () => void this.step());
@@ -191,11 +192,8 @@ export class PushSender {
     const delivery = await deliver(push, payload, topic).catch(
       (error): Delivery => ({ result: 'failed', why: String(error) }),
     );
-    const nowMs = machine.clock.monotonicMs();
-    if (delivery.why !== '' && nowMs - this.warnedMs >= WARN_MS) {
-      this.warnedMs = nowMs;
+    if (delivery.why !== '' && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a push for ${push.nick} was not delivered: ${delivery.why}`);
-    }
     return delivery;
   }
 }

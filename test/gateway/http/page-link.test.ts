@@ -152,7 +152,7 @@ test('the gateway answers pings itself, while it has a balancer', () => {
 
 test('a silent page is pinged after 15 s, and closed if it does not answer within 20 s', () => {
   const { link } = attached();
-  link.isIn = true;
+  link.isAdmitted = true;
   const linesIn = (seconds: number) => {
     for (let tick = 0; tick < seconds; tick += 1) link.tick();
     return link.output.take().lines;
