@@ -28,9 +28,11 @@ interface Flags {
   readonly json?: boolean;
 }
 
+const CROWDS = ['crowd', 'team'];
 /** What a workload has other defaults for. */
 const DEFAULTS: Readonly<Record<string, Partial<Flags>>> = {
   crowd: { clients: 2000, rooms: 3 },
+  team: { clients: 25, rooms: 3, members: 25 },
   balancers: { window: 1 },
   http: { clients: 64, peers: true },
 };
@@ -43,7 +45,7 @@ const ONE_REQUEST = { window: 1, rooms: 1 };
 
 const command = new Command('bench')
   .description('Measures a cluster of its own, clients included, on this machine.')
-  .addOption(new Option('--workload <name>').choices([...Object.keys(WORKLOADS), 'crowd']).default('throughput'))
+  .addOption(new Option('--workload <name>').choices([...Object.keys(WORKLOADS), ...CROWDS]).default('throughput'))
   .option('--clients <n>', 'clients, all in one process; 2000 in a crowd, 64 connections for http', Number, 8)
   .option(
     '--rooms <n>',
@@ -76,7 +78,7 @@ async function run(flags: Flags): Promise<void> {
   const print = <Result>(result: Result, show: (result: Result) => string) => {
     process.stdout.write(`${flags.json ? JSON.stringify(result) : show(result)}\n`);
   };
-  if (flags.workload === 'crowd') return print(await measureCrowd(load), showCrowd);
+  if (CROWDS.includes(flags.workload)) return print(await measureCrowd(load), showCrowd);
   if (flags.peers) checkPeers(flags);
   if (flags.against !== undefined) return print(await compareWith(flags.against, load), showAgainst);
   print(await measure(load), showResult);
@@ -85,7 +87,7 @@ async function run(flags: Flags): Promise<void> {
 /** What was said; else what the workload has as its default, else what all have. */
 function settingsOf(said: Command): Flags {
   const flags = said.opts<Flags>();
-  const defaults = { ...DEFAULTS[flags.workload], ...(flags.against && flags.workload !== 'crowd' && IN_TURNS) };
+  const defaults = { ...DEFAULTS[flags.workload], ...(flags.against && !CROWDS.includes(flags.workload) && IN_TURNS) };
   const own = Object.entries(defaults).filter(([name]) => {
     return said.getOptionValueSource(name) !== 'cli';
   });

@@ -177,7 +177,7 @@ export async function startErgo(): Promise<Chat> {
   };
 }
 
-async function untilOpen(port: number): Promise<void> {
+export async function untilOpen(port: number): Promise<void> {
   for (let tries = 0; tries < 600; tries += 1) {
     const socket = connect(port, '127.0.0.1');
     const isOpen = await once(socket, 'connect').then(

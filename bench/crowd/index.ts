@@ -1,4 +1,5 @@
-/** `--workload crowd`: the load of a real chat, on this build, on another one, and on Ergo, one after the other. */
+/** `--workload crowd` and `team`: the load of a real chat, on this build, on another one, and on Ergo, one after the other. */
+
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { built, commitOf } from '../against/build';
@@ -8,6 +9,7 @@ import { BIN } from '../lib/real-cluster';
 import { cpuMsOf, proportionalMbOf } from '../lib/usage';
 import { measuredHere } from '../measure';
 import { type Chat, Synod, startErgo, type Way } from './chats';
+import { startHost } from './host';
 import { People, type Shape } from './people';
 
 /** Logins that are under way at once, when the crowd first comes. */
@@ -19,6 +21,8 @@ const WARM_UP = 6;
 const STARTS = 9;
 
 export interface CrowdSettings extends Shape {
+  /** `team`: one server under `synod run`, instead of three servers. */
+  readonly workload: string;
   readonly seconds: number;
   readonly way: Way;
   readonly against?: string;
@@ -65,6 +69,7 @@ export function showCrowd({ settings: { clients, rooms, members, every, way }, c
 }
 
 async function ofSynod(bin: string, settings: CrowdSettings): Promise<Figures> {
+  if (settings.workload === 'team') return ofChat(await startHost(bin), settings);
   const synod = await Synod.start(bin);
   await synod.expect(settings.clients, settings.way);
   return { ...(await ofChat(synod, settings)), ...(settings.against !== undefined && (await ofEmptyCluster(bin))) };

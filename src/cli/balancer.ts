@@ -25,10 +25,11 @@ export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags 
 export async function balancer(flags: BalancerFlags): Promise<number> {
   const config = configOf(flags);
   exitWithParent();
-  return untilSignal(started(config, flags), config.limits.process);
+  return untilSignal(startBalancer(flags, config), config.limits.process);
 }
 
-async function started(config: ClusterConfig, flags: BalancerFlags): Promise<RunningBalancer> {
+/** @throws ConfigError, ExitError */
+export async function startBalancer(flags: BalancerFlags, config: ClusterConfig): Promise<RunningBalancer> {
   const { balancers, file } = config;
   const self = flags.id === undefined ? balancers[0] : balancers.find(({ id }) => id === flags.id);
   if (!self) {

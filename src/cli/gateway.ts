@@ -16,22 +16,22 @@ import { gatewayHealth, gatewayMetrics } from '../monitor/metrics';
 import { configOf } from './context';
 import { connectGateway } from './gateway-cluster';
 import { keygen } from './keygen';
-import { untilSignal } from './lifetime';
+import { type Running, untilSignal } from './lifetime';
 import { isBelowRun, type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
-import { type TargetFlags, targetOf } from './target';
+import { type Target, type TargetFlags, targetOf } from './target';
 
 export interface GatewayFlags extends Omit<TargetFlags, 'insecure'>, MonitorFlags {
   readonly host: string;
   readonly port: number;
   readonly name?: string;
-  readonly tlsCert?: string;
-  readonly tlsKey?: string;
+  readonly tlsCert?: string | undefined;
+  readonly tlsKey?: string | undefined;
   /** A port on all interfaces for IRC with TLS. The certificate is then only for this one. */
-  readonly tlsPort?: number;
-  readonly webPort?: number;
+  readonly tlsPort?: number | undefined;
+  readonly webPort?: number | undefined;
   /** The addresses and ranges of proxies that are believed, separated by commas. */
-  readonly proxy?: string;
+  readonly proxy?: string | undefined;
   readonly secret?: string;
   readonly keygen?: boolean;
 }
@@ -44,36 +44,38 @@ const SHUTDOWN_MS = 7000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
 export async function gateway(flags: GatewayFlags): Promise<number> {
-  checkPlace(flags);
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
+  const target = targetOf(flags);
+  return untilSignal(startGateway(flags, target), target.limits.process);
+}
+
+/** @throws ConfigError, ExitError */
+export async function startGateway(flags: GatewayFlags, target: Target): Promise<Running> {
+  checkPlace(flags);
   const log = logOf('gateway');
   const certificates = new Certificates(thisMachine, log);
   const tls = tlsOf(flags, certificates, log);
-  const target = targetOf(flags);
-  const start = async () => {
-    const watch = await monitor('gateway', flags, log);
-    const { url, protocols, hasBalancer, onRequest, close } = await connectGateway(target, flags, log);
-    const connections = new Connections(protocols, thisMachine.timers);
-    const listeners = await listen(flags, tls, (socket) => connections.accept(socket), onRequest, log);
-    if (flags.proxy !== undefined) certificates.watchProxy(url);
-    if (flags.webPort && !isBelowRun())
-      log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
-    watch({
-      health: () => gatewayHealth(hasBalancer()),
-      metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),
-    });
-    return {
-      failed: new Promise<Error>(() => {}),
-      clients: () => connections.size,
-      close: async () => {
-        for (const listener of listeners) listener.stopAccepting();
-        await settledWithin(SHUTDOWN_MS, Promise.all([connections.close(), close()]));
-        await Promise.all(listeners.map((listener) => listener.close()));
-      },
-    };
+  const watch = await monitor('gateway', flags, log);
+  const { url, protocols, hasBalancer, onRequest, close } = await connectGateway(target, flags, log);
+  const connections = new Connections(protocols, thisMachine.timers);
+  const listeners = await listen(flags, tls, (socket) => connections.accept(socket), onRequest, log);
+  if (flags.proxy !== undefined) certificates.watchProxy(url);
+  if (flags.webPort && !isBelowRun()) log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
+  watch({
+    health: () => gatewayHealth(hasBalancer()),
+    metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),
+  });
+  return {
+    failed: new Promise<Error>(() => {}),
+    clients: () => connections.size,
+    reload: () => tls?.reread(),
+    close: async () => {
+      for (const listener of listeners) listener.stopAccepting();
+      await settledWithin(SHUTDOWN_MS, Promise.all([connections.close(), close()]));
+      await Promise.all(listeners.map((listener) => listener.close()));
+    },
   };
-  return untilSignal(start(), target.limits.process, () => tls?.reread());
 }
 
 /** @throws ExitError */

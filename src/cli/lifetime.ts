@@ -24,6 +24,8 @@ export interface Running {
   readonly clients?: () => number;
   /** Counts instead of `clients`, where others are connected too. */
   readonly peers?: () => number;
+  /** Called at SIGHUP. */
+  readonly reload?: () => void;
   close(): Promise<void>;
 }
 
@@ -32,18 +34,15 @@ export interface Running {
  * memory, nothing is closed, because sending what is left could need even more.
  * @param starting may still be starting. Signals are handled from the beginning, because the first process of a container gets
  * only signals that it handles
- * @param reload as for `onServiceSignal`
  * @returns the exit status: 128 + the signal's number
  * @throws the failure
  */
-export async function untilSignal(
-  starting: Running | Promise<Running>,
-  limits: ProcessLimits,
-  reload = () => {},
-): Promise<number> {
-  const signal = nextSignal(reload);
+export async function untilSignal(starting: Running | Promise<Running>, limits: ProcessLimits): Promise<number> {
+  let reload: Running['reload'];
+  const signal = nextSignal(() => reload?.());
   const running = await Promise.race([starting, signal]);
   if (typeof running === 'string') return 128 + constants.signals[running];
+  reload = running.reload;
   const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.peers ?? running.clients)]);
   if (typeof ending !== 'string') throw ending;
   await running.close();

@@ -10,8 +10,8 @@ import { keepNotifying, systemdNotify } from '../monitor/systemd';
 import { PROTOCOL_VERSION } from '../wire/frames';
 
 export interface MonitorFlags {
-  readonly metrics?: string;
-  readonly metricsTokenFile?: string;
+  readonly metrics?: string | undefined;
+  readonly metricsTokenFile?: string | undefined;
 }
 
 const TOKEN = /^[!-~]{16,512}$/;
@@ -20,6 +20,9 @@ const MAKE_TOKEN = 'write a token into it, such as the output of openssl rand -h
 export const REPORTS = 'SYNOD_REPORTS';
 const REPORT_MS = 4000;
 const UNREADY_REPORT_MS = 200;
+
+/** The health of each part that runs in this process. */
+const reported: (() => Health)[] = [];
 
 export function isBelowRun(): boolean {
   return process.env[REPORTS] !== undefined;
@@ -33,6 +36,7 @@ export function isBelowRun(): boolean {
 export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Promise<(started: Watched) => void> {
   let watched = STARTING;
   const health = () => watched.health();
+  if (isBelowRun() && reported.push(health) === 1) keepReporting();
   const metrics = async () => [
     ...commonMetrics(part, VERSION, PROTOCOL_VERSION, health()),
     ...(await watched.metrics()),
@@ -43,7 +47,6 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
   } else if (flags.metricsTokenFile !== undefined) {
     throw new ExitError(EXIT.usage, '--metrics-token-file: say with --metrics where to listen');
   }
-  if (isBelowRun()) keepReporting(health);
   let isSystemdWaiting = Boolean(process.env.NOTIFY_SOCKET);
   return (started) => {
     watched = started;
@@ -53,10 +56,12 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
   };
 }
 
-function keepReporting(health: () => Health): void {
-  const now = health();
-  process.send?.(now, () => {});
-  systemTimers.after(now.isReady ? REPORT_MS : UNREADY_REPORT_MS, () => keepReporting(health));
+/** Reports the part that is worst off. */
+function keepReporting(): void {
+  const all = reported.map((health) => health());
+  const worst = all.find(({ isAlive }) => !isAlive) ?? all.find(({ isReady }) => !isReady) ?? (all[0] as Health);
+  process.send?.(worst, () => {});
+  systemTimers.after(worst.isReady ? REPORT_MS : UNREADY_REPORT_MS, keepReporting);
 }
 
 function tokenOf({ metricsTokenFile: file }: MonitorFlags): string | undefined {

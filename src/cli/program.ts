@@ -25,7 +25,8 @@ stopped with all that it has started. The exit status is its own, or else
  127  there is no such command
 `;
 const RUN_NOTES = `
-Each is a process of its own, and is started again if it crashes or is stuck.
+Each is a process of its own; with only one server, all share one process.
+A process is started again if it crashes or is stuck.
 SIGHUP reloads certificate, configuration and program. No line is lost.
 With --metrics, the server takes that port, balancer and gateway the next two.
 `;
@@ -205,8 +206,13 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .command('run')
     .description('run the servers, the balancer and the gateway that belong on this host')
     .addOption(config())
+    // How `synod run` starts its child.
+    .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
     .addHelpText('after', RUN_NOTES)
-    .action(async (flags) => onEnd(await (await import('./run')).run(flags)));
+    .action(async ({ inOneProcess, ...flags }) => {
+      if (inOneProcess) onEnd(await (await import('./one-process')).runInOneProcess(flags, inOneProcess));
+      else onEnd(await (await import('./run')).run(flags));
+    });
   program
     .command('server')
     .description('run one server of the cluster')

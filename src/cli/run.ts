@@ -1,13 +1,13 @@
 /**
- * `synod run`: runs all of a cluster that belongs on this host, each part as a process of its own. One that crashes or is stuck is started
- * again. SIGHUP reloads. While the chat has no operator, the last line of the start is a link for the first one.
+ * `synod run`: runs all of a cluster that belongs on this host, each part as a process of its own; a cluster with one server gets one
+ * process for all. A process that crashes or is stuck is started again. SIGHUP reloads.
+ * While the chat has no operator, the last line of the start is a link for the first one.
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { EXIT } from '../lib/exit';
 import { logOf } from '../lib/log';
@@ -15,15 +15,11 @@ import { systemTimers } from '../lib/machine';
 import { ROOT } from '../lib/version';
 import type { Health } from '../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../monitor/systemd';
-import { type ConfigFlags, chatCommand, configOf } from './context';
-import { belongsHere, THIS_HOST_FILE } from './host-folders';
+import { chatCommand, configOf } from './context';
+import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import type { EndingSignal } from './lifetime';
-import { type MonitorFlags, REPORTS } from './monitor';
+import { REPORTS } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
-
-export interface RunFlags extends ConfigFlags, MonitorFlags {
-  readonly log?: string;
-}
 
 /** A process that misses so many looks is stuck. They are counted, so that a pause of this process makes nobody seem so. */
 const LOOK_MS = 5000;
@@ -34,13 +30,13 @@ const POLL_MS = 50;
 /** At the first start these mean that the cluster runs already. */
 const TAKEN = [EXIT.system, EXIT.locked];
 const GATEWAY = 'gateway';
-/** In the order of their ports for metrics. Further processes of a kind get the ports after these. */
-const KINDS = ['server', 'balancer', GATEWAY] as const;
+/** The name of the process that runs all parts. */
+const ALL = 'the chat';
 
 const log = logOf('synod');
 
 /** @returns the exit status @throws ConfigError */
-export function run(flags: RunFlags): Promise<number> {
+export function run(flags: HostFlags): Promise<number> {
   const host = new Host(flags);
   return watchOver(
     (signal) => host.stop(signal),
@@ -50,36 +46,10 @@ export function run(flags: RunFlags): Promise<number> {
   );
 }
 
-/** The command of each process that belongs on this host, by its name. The gateway is beside the first balancer. @throws ConfigError */
-export function commandsOf(config: ClusterConfig, flags: RunFlags): ReadonlyMap<string, readonly string[]> {
-  const isHere = belongsHere(config);
-  const { servers, balancers, door: gateway } = config;
-  const commands = new Map<string, readonly string[]>();
-  const offsets = new Set<number>();
-  const add = (name: string, kind: (typeof KINDS)[number], ...words: readonly string[]) => {
-    const usual = KINDS.indexOf(kind);
-    const offset = offsets.has(usual) ? Math.max(KINDS.length - 1, ...offsets) + 1 : usual;
-    offsets.add(offset);
-    const metrics = flags.metrics?.replace(/\d+$/, (port) => String(Number(port) + offset));
-    const common = { config: config.file, log: flags.log, metrics, 'metrics-token-file': flags.metricsTokenFile };
-    commands.set(name, [kind, ...words, ...optionsOf(common)]);
-  };
-  for (const { id, pub } of servers) if (isHere(pub)) add(`server ${id}`, 'server', `--id=${id}`);
-  for (const { id, servers: address } of balancers)
-    if (isHere(address)) add(`balancer ${id}`, 'balancer', `--id=${id}`);
-  if (gateway && isHere(balancers[0].servers)) {
-    const { shared, host, port, webPort, tlsPort, tlsCert, tlsKey, proxies } = gateway;
-    const ports = { host, port, 'web-port': webPort, 'tls-port': tlsPort };
-    const guards = { 'tls-cert': tlsCert, 'tls-key': tlsKey, proxy: proxies.join() || undefined };
-    add(GATEWAY, 'gateway', ...(shared ? ['--shared'] : []), ...optionsOf({ ...ports, ...guards }));
-  }
-  if (commands.size > 0) return commands;
-  const advice = `write its name, as the addresses have it, into the file ${THIS_HOST_FILE} beside it`;
-  throw new ConfigError([`${config.file}: has nothing that runs on this host; ${advice}`]);
-}
-
-function optionsOf(values: Readonly<Record<string, string | number | undefined>>): readonly string[] {
-  return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
+/** The command line of a process. An option `webPort` becomes `--web-port`. */
+export function commandOf(command: string, options: object): readonly string[] {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  return [command, ...given.map(([name, value]) => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}=${value}`)];
 }
 
 class Host {
@@ -87,16 +57,16 @@ class Host {
   private onEnd = (_: number) => {};
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;
-  private readonly commands: ReturnType<typeof commandsOf>;
+  private readonly wanted: readonly HostPart[];
   /** What the servers and balancers were started with. */
   private loaded: string;
   /** Set when it ends. */
   private status: number | undefined;
   private reloading = Promise.resolve();
 
-  constructor(private readonly flags: RunFlags) {
+  constructor(private readonly flags: HostFlags) {
     this.config = configOf(flags);
-    this.commands = commandsOf(this.config, flags);
+    this.wanted = partsOf(this.config, flags);
     this.loaded = stateOfFiles(this.config);
     this.ended = new Promise((resolve) => {
       this.onEnd = resolve;
@@ -108,7 +78,9 @@ class Host {
     // systemd would take the signs of life of any one child for those of all.
     delete process.env.NOTIFY_SOCKET;
     process.env[REPORTS] = '1';
-    for (const [name, command] of this.commands) this.add(name, command);
+    const inOneProcess = onlyServerOf(this.config, this.wanted);
+    if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
+    else for (const { name, kind, flags } of this.wanted) this.add(name, commandOf(kind, flags));
     systemTimers.every(LOOK_MS, () => {
       for (const part of this.parts.values()) part.look();
     });
@@ -134,19 +106,32 @@ class Host {
   /** The gateway restarts only with the cluster, and after it, so that its clients reconnect once. */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
-    const commands = commandsOf(config, this.flags);
+    const wanted = partsOf(config, this.flags);
     const state = stateOfFiles(config);
     const hasChanged = state !== this.loaded;
     this.loaded = state;
+    if (!onlyServerOf(config, wanted)) await this.retire(ALL);
     if (hasChanged) await this.restartCluster(config);
     if (this.status !== undefined) return;
-    for (const [name, command] of commands) if (!this.parts.has(name)) this.add(name, command, false);
-    const gateway = this.parts.get(GATEWAY);
-    if (gateway?.command.join() !== commands.get(GATEWAY)?.join())
-      log.warn('changes of "door" count only after a restart');
-    if (hasChanged) gateway?.replace();
+    const gateway = this.parts.get(GATEWAY) ?? this.parts.get(ALL);
+    for (const { name, kind, flags } of this.parts.has(ALL) ? [] : wanted) {
+      const [running, command] = [this.parts.get(name), commandOf(kind, flags)];
+      if (!running) this.add(name, command, false);
+      else if (running === gateway && running.command.join() !== command.join())
+        log.warn('changes of "door" count only after a restart');
+    }
+    if (hasChanged) this.parts.get(GATEWAY)?.replace();
     else gateway?.process.signal('SIGHUP');
     log.info('reloaded');
+  }
+
+  /** Stops a process, if it runs, without ending the others. */
+  private async retire(name: string): Promise<void> {
+    const part = this.parts.get(name);
+    if (!part) return;
+    part.isRetired = true;
+    part.process.stop('SIGTERM');
+    await part.process.ended;
   }
 
   /** All at once, as those of a new version may not talk to the old ones. */
@@ -165,6 +150,9 @@ class Host {
     part.process.start();
     void part.process.ended.then((status) => {
       this.parts.delete(name);
+      if (this.status === undefined && part.isRetired) return;
+      // Its balancer and its gateway still serve the other servers.
+      if (this.status === undefined && name === ALL && status === EXIT.removed) return this.reload();
       if (this.status === undefined && (status === EXIT.removed || !isNeeded) && this.parts.size > 0)
         return log.warn(`goes on without ${name}`);
       if (this.status === undefined || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
@@ -184,7 +172,7 @@ class Host {
   private async welcome(): Promise<void> {
     const { config } = this;
     await this.until(() => this.status === undefined && this.health().isReady);
-    const hasGateway = this.parts.has(GATEWAY);
+    const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config, {})}`);
     if (!hasGateway || config.firstNick === undefined) return;
     const { inviteFirstOperator } = await import('./first-operator');
@@ -196,6 +184,7 @@ class Host {
 class Part {
   readonly process: Supervised;
   isReady = false;
+  isRetired = false;
   private child: ChildProcess | undefined;
   /** Undefined until its first report: a start may take long. */
   private silentLooks: number | undefined;
@@ -236,6 +225,12 @@ class Part {
     this.isReady = false;
     this.silentLooks = undefined;
   }
+}
+
+/** The id of the cluster's only server, if it belongs here. Not of one without a disk, whose data a crash of the gateway would take. */
+function onlyServerOf({ servers, storage }: ClusterConfig, parts: readonly HostPart[]): number | undefined {
+  const isHere = parts.some(({ kind }) => kind === 'server');
+  return isHere && servers.length === 1 && storage === 'disk' ? servers[0]?.id : undefined;
 }
 
 /** Changes with the configuration, and with the version that is installed. */

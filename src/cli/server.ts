@@ -49,6 +49,13 @@ export interface ServerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
 /** @returns the exit status */
 export async function server(flags: ServerFlags): Promise<number> {
   const config = configOf(flags);
+  exitWithParent();
+  return untilSignal(startServer(flags, config), config.limits.process);
+}
+
+/** @throws ConfigError, ExitError, StorageError */
+export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
+  let config = first;
   const self = config.servers.find(({ id }) => id === flags.id);
   if (!self)
     throw new ExitError(
@@ -56,12 +63,6 @@ export async function server(flags: ServerFlags): Promise<number> {
       `${config.file}: servers: no server has the id ${flags.id}, allowed: ${ids(config.servers)}`,
     );
   await refuseOtherMembers(config);
-  exitWithParent();
-  return untilSignal(started(config, self, flags), config.limits.process);
-}
-
-async function started(first: ClusterConfig, self: ServerConfig, flags: ServerFlags): Promise<Running> {
-  let config = first;
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
   const { firstOperator = starterOf(flags), doorKey = flags.keygen ? ownGatewayKey(config) : undefined } =

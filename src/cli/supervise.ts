@@ -179,7 +179,7 @@ export class Supervised {
 
 /** What Node is started with for a synod command. */
 export function nodeFlagsOf([command]: readonly string[]): readonly string[] {
-  return command === 'gateway' ? GATEWAY_FLAGS : NODE_FLAGS;
+  return command === 'gateway' || command === 'run' ? GATEWAY_FLAGS : NODE_FLAGS;
 }
 
 /** The command line that runs a synod command, from the source or from the built files. */

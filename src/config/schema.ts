@@ -109,8 +109,8 @@ const door = z.strictObject(
     host: z
       .string(AN_INTERFACE)
       .refine((text) => isIPv4(text) || isIPv6(text), AN_INTERFACE)
-      .optional(),
-    port,
+      .default('127.0.0.1'),
+    port: port.default(6667),
     webPort: port,
     proxies: z
       .array(z.string({ error: A_NETWORK }).refine(isNetwork, { error: A_NETWORK }), PROXIES)

@@ -1,4 +1,5 @@
 /** Opens and closes the ports of a gateway, and bounds their connections. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { once } from 'node:events';
 import { type AddressInfo, Server, type Socket } from 'node:net';
 import type { Server as TlsServer } from 'node:tls';
@@ -20,6 +21,8 @@ export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
 /** The most connections that have not logged in. */
 const MAX_NEWCOMERS = 4096;
+/** The longest that a new connection waits for others. */
+const GATHER_MS = 100;
 /** How long a closing socket may take to flush. */
 const FLUSH_MS = 2000;
 
@@ -30,6 +33,8 @@ export class Listener {
   private readonly sockets = new Set<Socket>();
   /** The connections that have not logged in, by `peerOf`. If there are too many, the oldest is closed, so that silent ones keep nobody out. */
   private readonly newcomers = new Map<string, Socket>();
+  /** Accepted, and not read from yet. */
+  private readonly arrived: Socket[] = [];
   private readonly closed: Promise<void>;
 
   constructor(
@@ -42,11 +47,13 @@ export class Listener {
     server.maxConnections = MAX_CONNECTIONS;
     // The server itself must not read before a PROXY header is taken off.
     const own = server.listeners('connection');
-    server.removeAllListeners('connection').on('connection', (socket: Socket) => {
-      this.track(socket.setNoDelay().setKeepAlive(true));
+    const start = (socket: Socket) =>
       this.senders.admit(socket, place.tls !== undefined, () => {
         for (const listener of own) listener.call(server, socket);
       });
+    server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+      this.track(socket.setNoDelay().setKeepAlive(true));
+      if (this.arrived.push(socket) === 1) void this.startTogether(start);
     });
   }
 
@@ -85,6 +92,16 @@ export class Listener {
     this.stopAccepting();
     for (const socket of this.sockets) closeSoon(socket);
     return this.closed;
+  }
+
+  /**
+   * Node accepts one connection in each turn of its event loop. If each began its work at once, the turns would get long, and a crowd
+   * would log in one by one, with a round of the log and a write to each neighbour for every step. So all that wait are accepted first.
+   */
+  private async startTogether(start: (socket: Socket) => void): Promise<void> {
+    const endMs = performance.now() + GATHER_MS;
+    for (let seen = 0; seen < this.arrived.length && performance.now() < endMs; await nextTurn()) seen = this.arrived.length;
+    for (const socket of this.arrived.splice(0)) start(socket);
   }
 
   private track(socket: Socket): void {

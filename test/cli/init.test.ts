@@ -3,9 +3,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import os from 'node:os';
 import path from 'node:path';
 import { identityOf } from '../../src/cli/folders';
+import { partsOf } from '../../src/cli/host-parts';
 import { init } from '../../src/cli/init';
 import { keygen } from '../../src/cli/keygen';
-import { commandsOf } from '../../src/cli/run';
+import { commandOf } from '../../src/cli/run';
 import { targetOf } from '../../src/cli/target';
 import { loadConfig } from '../../src/config/load';
 import { targetOfKey } from '../../src/keys/key-file';
@@ -136,11 +137,11 @@ describe('with --url', () => {
     expect(textOf(out, 'synod.service')).toMatch(/^ExecStart=.* run .*^Type=notify$/ms);
     const config = loadConfig(path.join(out, 'cluster.json'));
     expect(config).toMatchObject({ url: URL, firstNick: 'ann', access: { mode: 'closed', firstOperator: undefined } });
-    const lines = [...commandsOf(config, { metrics: '9741' }).values()].map((words) => words.join(' '));
+    const lines = partsOf(config, { metrics: '9741' }).map(({ kind, flags }) => commandOf(kind, flags).join(' '));
     expect(lines.map((line) => line.replace(` --config=${config.file}`, ''))).toEqual([
       'server --id=1 --metrics=9741',
       'balancer --id=1 --metrics=9742',
-      'gateway --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
+      'gateway --host=127.0.0.1 --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
     ]);
   });
 
@@ -211,7 +212,8 @@ describe('on several hosts', () => {
     expect(told).toContain(`scp -r ${path.join(out, 'node2')} Node2:\n`);
     expect(told).toContain(`scp -r ${path.join(out, '2001-db8--3')} '[2001:db8::3]:'\n`);
     expect(told).toContain('\n  npx synod run --config node2\n');
-    const runsIn = (folder: string) => [...commandsOf(loadConfig(path.join(out, folder, 'cluster.json')), {}).keys()];
+    const runsIn = (folder: string) =>
+      partsOf(loadConfig(path.join(out, folder, 'cluster.json')), {}).map(({ name }) => name);
     expect(Object.keys(needed).map(runsIn)).toEqual([
       ['server 1', 'balancer 1'],
       ['server 2', 'balancer 2'],

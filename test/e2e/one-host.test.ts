@@ -14,7 +14,7 @@ import { type ConnectionOptions, connect } from 'node:tls';
 import WebSocket from 'ws';
 import { findProgram } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
-import { commandsOf } from '../../src/cli/run';
+import { partsOf } from '../../src/cli/host-parts';
 import { loadConfig } from '../../src/config/load';
 import { allProcesses } from '../../src/lib/processes';
 import { until } from '../transport/until';
@@ -61,6 +61,7 @@ class Program {
 }
 
 const run = () => new Program(process.execPath, BIN, 'run', '--config', config, '--metrics', String(ports.metrics));
+const children = () => allProcesses().flatMap(({ pid, parent }) => (parent === host.child.pid ? pid : []));
 /** On a busy machine, a warning about that may come at any time. */
 const LAST_LINK = /\n(https:\S+#join=\S+)\n(?:$|.* warn: )/;
 
@@ -240,48 +241,55 @@ testWith(['nginx', 'openssl'], 'the same through nginx, which also takes IRC', a
   for (const { socket } of [...guesses, right]) socket.destroy();
 });
 
-testWith(['openssl'], 'SIGHUP takes a new certificate and configuration, and a killed server returns', async () => {
-  certify('gateway', 30);
-  configure(({ door: gateway }) =>
-    Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
-  );
-  expect(await host.stop()).toBe(143);
-  host = run();
-  await host.says(/ready at/);
-  // A PROXY header may come before TLS.
-  const below = connectTcp(ports.tlsIrc, '127.0.0.1');
-  await new Promise((resolve) => below.write('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n', resolve));
-  const irc = ircAt({ socket: below });
-  await until('the bot is in', () => irc.text.includes(' 376 '));
+testWith(
+  ['openssl'],
+  'SIGHUP takes a new certificate and configuration, and the one process returns when it is killed',
+  async () => {
+    certify('gateway', 30);
+    configure(({ door: gateway }) =>
+      Object.assign(gateway, { tlsPort: ports.tlsIrc, tlsCert: '../gateway.pem', tlsKey: '../gateway.key' }),
+    );
+    expect(await host.stop()).toBe(143);
+    host = run();
+    await host.says(/ready at/);
+    // A PROXY header may come before TLS.
+    const below = connectTcp(ports.tlsIrc, '127.0.0.1');
+    await new Promise((resolve) => below.write('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n', resolve));
+    const irc = ircAt({ socket: below });
+    await until('the bot is in', () => irc.text.includes(' 376 '));
 
-  const right = readFileSync(config);
-  writeFileSync(config, '{');
-  host.child.kill('SIGHUP');
-  await host.says(/nothing is reloaded/);
-  writeFileSync(config, right);
-  certify('gateway', 0);
-  host.child.kill('SIGHUP');
-  await host.says(/the certificate of \S+gateway.pem has run out/);
-  expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
-    '\nsynod_gateway_certificates_running_out 1\n',
-  );
-  expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem has run out/m);
+    const right = readFileSync(config);
+    writeFileSync(config, '{');
+    host.child.kill('SIGHUP');
+    await host.says(/nothing is reloaded/);
+    writeFileSync(config, right);
+    certify('gateway', 0);
+    host.child.kill('SIGHUP');
+    await host.says(/the certificate of \S+gateway.pem has run out/);
+    expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
+      '\nsynod_gateway_certificates_running_out 1\n',
+    );
+    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem has run out/m);
 
-  const [server] = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout).servers;
-  expect(allProcesses().find(({ pid }) => pid === server.pid)?.parent).toBe(host.child.pid);
-  process.kill(server.pid, 'SIGKILL');
-  await ann('post', 'still here');
-  await until('the bot hears it', () => irc.text.includes('still here'));
+    const { servers, balancer } = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout);
+    expect(children()).toEqual([servers[0].pid]);
+    expect(balancer.pid).toBe(servers[0].pid);
+    process.kill(balancer.pid, 'SIGKILL');
+    await ann('post', 'still here');
+    await host.says(/(?:gateway is ready.*){2}/s);
+    const back = ircAt({ port: ports.tlsIrc, host: '127.0.0.1' });
+    await until('the bot gets what it has missed', () => back.text.includes('still here'));
 
-  configure((content) => Object.assign(content, { limits: { fileBytes: 10 } }));
-  host.child.kill('SIGHUP');
-  await until('the bot is told', () => irc.text.includes('reconnect in a moment'));
-  await host.says(/gateway is ready.*gateway is ready/s);
-  expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
-  irc.socket.destroy();
-  // Others may read the log, and the operator is in.
-  expect(host.log).not.toMatch(/join=|no link/);
-});
+    configure((content) => Object.assign(content, { limits: { fileBytes: 10 } }));
+    host.child.kill('SIGHUP');
+    await until('the bot is told', () => back.text.includes('reconnect in a moment'));
+    await host.says(/(?:gateway is ready.*){3}/s);
+    expect((await ann('post', '--file', config)).stderr).toContain('10 bytes allowed');
+    for (const { socket } of [irc, back]) socket.destroy();
+    // Others may read the log, and the operator is in.
+    expect(host.log).not.toMatch(/join=|no link/);
+  },
+);
 
 test('synod members gives this host a name for the new ones, and each host runs its own part', async () => {
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];
@@ -292,10 +300,16 @@ test('synod members gives this host a name for the new ones, and each host runs 
     .flat()
     .find((one) => one?.family === 'IPv4' && !one.internal);
   expect((await synod([...add, '--this-host', own?.address ?? hostname()])).stdout).toContain('systemctl reload synod');
-  const runsIn = (name: string) => [...commandsOf(loadConfig(at(`host/${name}/cluster.json`)), {}).keys()].join();
+  const runsIn = (name: string) =>
+    partsOf(loadConfig(at(`host/${name}/cluster.json`)), {})
+      .map((part) => part.name)
+      .join();
   expect(['.', '192.0.2.202', '192.0.2.203'].map(runsIn)).toEqual([
     'server 1,balancer 1,gateway',
     'server 2',
     'server 3',
   ]);
+  // With several servers, a fault of the gateway must not take one of them with it.
+  host.child.kill('SIGHUP');
+  await until('each part has a process of its own', () => children().length === 3);
 });

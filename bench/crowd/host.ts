@@ -1,0 +1,27 @@
+/** A chat as a small team runs it: `synod init --url` and `synod run`, with one server. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { temporaryFolder } from '../lib/folders';
+import { freePorts } from '../lib/ports';
+import { familyOf } from '../lib/usage';
+import { type Chat, untilOpen } from './chats';
+import { ircSeat } from './irc-seat';
+
+export async function startHost(bin: string): Promise<Chat> {
+  const [out, base] = [path.join(temporaryFolder('bench'), 'host'), await freePorts(8)];
+  const init = ['init', '--url', `http://localhost:${base + 7}`, '--base-port', String(base), '--out', out];
+  execFileSync(process.execPath, [bin, ...init]);
+  const file = path.join(out, 'cluster.json');
+  const config = JSON.parse(readFileSync(file, 'utf8'));
+  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, guests: true } }));
+  const child = spawn(process.execPath, [bin, 'run', '--config', file], { stdio: 'ignore' });
+  process.once('exit', () => child.kill());
+  await untilOpen(config.door.port);
+  return {
+    enter: (visitor) => ircSeat(config.door.port, visitor),
+    pids: () => familyOf(child.pid as number),
+    stop: async () => void (child.kill() && (await once(child, 'exit'))),
+  };
+}

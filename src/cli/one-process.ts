@@ -1,0 +1,50 @@
+/**
+ * Runs the only server of a cluster, its balancer and its gateway in one process, below `synod run`. Separate processes would need more
+ * memory and protect nothing: without its only server the chat is down anyway. The parts still talk over their sockets.
+ */
+import type { ClusterConfig } from '../config/schema';
+import { startBalancer } from './balancer';
+import { configOf } from './context';
+import { startGateway } from './gateway';
+import { type HostFlags, type HostPart, partsOf } from './host-parts';
+import { type Running, untilSignal } from './lifetime';
+import { startServer } from './server';
+import { exitWithParent } from './supervise';
+import { targetOf } from './target';
+
+/** @param serverId servers that were added to the configuration later do not run here @returns the exit status */
+export function runInOneProcess(flags: HostFlags, serverId: number): Promise<number> {
+  const config = configOf(flags);
+  const parts = partsOf(config, flags).filter((part) => part.kind !== 'server' || part.flags.id === serverId);
+  exitWithParent();
+  return untilSignal(startAll(parts, config), config.limits.process);
+}
+
+/** The gateway comes first in both directions: it reports "not ready" until the others serve, and needs them while it shuts down. */
+async function startAll(parts: readonly HostPart[], config: ClusterConfig): Promise<Running> {
+  const running: Running[] = [];
+  const failures: Promise<Error>[] = [];
+  for (const part of parts.toReversed()) {
+    if (part.kind === 'gateway') {
+      // It may wait long for its ports, and the others must not.
+      const starting = startGateway(part.flags, targetOf(part.flags)).then((gateway) => running.unshift(gateway));
+      failures.push(starting.then(() => new Promise<never>(() => {})));
+    } else {
+      const started = await (part.kind === 'server'
+        ? startServer(part.flags, config)
+        : startBalancer(part.flags, config));
+      running.push(started);
+      failures.push(started.failed);
+    }
+  }
+  return {
+    failed: Promise.race(failures),
+    clients: () => running.reduce((sum, { peers, clients }) => sum + ((peers ?? clients)?.() ?? 0), 0),
+    reload: () => {
+      for (const part of running) part.reload?.();
+    },
+    close: async () => {
+      for (const part of running) await part.close();
+    },
+  };
+}
