@@ -1,7 +1,8 @@
 /** Opens and closes the ports of a gateway, and bounds their connections. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import { once } from 'node:events';
 import { type AddressInfo, Server, type Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Server as TlsServer } from 'node:tls';
 import { type ClientSocket, MAX_CONNECTIONS, type SocketHandlers } from './connections';
 import { peerOf, Senders } from './senders';
@@ -100,7 +101,10 @@ export class Listener {
    */
   private async startTogether(start: (socket: Socket) => void): Promise<void> {
     const endMs = performance.now() + GATHER_MS;
-    for (let seen = 0; seen < this.arrived.length && performance.now() < endMs; await nextTurn()) seen = this.arrived.length;
+    // This ends the present turn, which accepts nothing more.
+    await nextTurn();
+    for (let seen = 0; seen < this.arrived.length && performance.now() < endMs; await nextTurn())
+      seen = this.arrived.length;
     for (const socket of this.arrived.splice(0)) start(socket);
   }
 

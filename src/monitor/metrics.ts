@@ -83,7 +83,11 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
     gauge('server_files', 'Files that people have sent, or are sending', status.files),
     gauge('server_file_bytes', 'What they take of their quota', status.fileBytes),
     gauge('server_file_quota_bytes', 'The quota of all files', status.fileQuota),
-    gauge('server_unindexed_events', 'Events that the index of the search lacks', figures.unindexed),
+    gauge(
+      'server_unindexed_events',
+      'Events that the search index lacks; 255 may wait for a search',
+      figures.unindexed,
+    ),
     gauge('server_differing_peers', 'Servers whose history differs from its own', status.differs.length),
     gauge('server_clock_ahead_seconds', 'Its clock against most others; 0 within 10 s', status.clockAheadMs / 1000),
     counter('server_bad_messages', 'Messages that it dropped as malformed or misdirected', counters.badMessages),

@@ -11,11 +11,15 @@ import { pushChromium } from './push-chromium';
 
 afterEach(closeAll);
 
-/** Notes in the worker what rings, and what is shown silently. */
+/**
+ * Notes in the worker what rings, and what is shown silently. It also keeps notifications on the screen: Chromium would close them
+ * sooner than a gateway takes over from one that died together with its server.
+ */
 const LISTEN = `
   self.rung = []; self.silent = [];
   const show = registration.showNotification.bind(registration);
-  registration.showNotification = (title, how) => show(title, how).then(() => (how.silent ? silent : rung).push(title + ': ' + how.body));
+  registration.showNotification = (title, how) => show(title, { ...how, requireInteraction: true })
+    .then(() => (how.silent ? silent : rung).push(title + ': ' + how.body));
 `;
 const ON_SCREEN = 'registration.getNotifications().then((all) => all.map(({ body }) => body))';
 const CLICK = `registration.getNotifications().then((all) =>

@@ -159,3 +159,25 @@ test.each([
 ])('the tries from %s count for %s', (remoteAddress, origin) => {
   expect(addressOf({ remoteAddress })).toBe(origin);
 });
+
+test('connections that wait together begin together', async () => {
+  const begun: number[] = [];
+  let turn = 0;
+  // The clock stands still, so that a slow machine does not end the wait.
+  const clock = jest.spyOn(performance, 'now').mockReturnValue(0);
+  listener = await listenForIrc(
+    PLACE,
+    () => {
+      begun.push(turn);
+      setImmediate(() => (turn += 1));
+      return SILENT;
+    },
+    warn,
+  );
+  const { port } = listener;
+  const clients = Array.from({ length: 20 }, () => connect(port, PLACE.host));
+  await until('all have begun', () => begun.length === clients.length);
+  clock.mockRestore();
+  for (const client of clients) client.destroy();
+  expect(new Set(begun).size).toBe(1);
+});

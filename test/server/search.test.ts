@@ -129,10 +129,10 @@ describe('in a cluster', () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
     await cluster.enter(leader, 1);
-    await cluster.say(leader, 1, 2, 200);
+    await cluster.say(leader, 1, 2, 300);
     await cluster.until(
       'all is indexed',
-      () => cluster.equal() && cluster.ids.every((id) => places(cluster, id, '"201"')?.length),
+      () => cluster.equal() && cluster.ids.every((id) => places(cluster, id, '"301"')?.length),
     );
     return { cluster, leader, other: (leader % 3) + 1 };
   }
@@ -140,7 +140,7 @@ describe('in a cluster', () => {
   test('a server that has missed an erasure builds its index again before it says that it has erased', async () => {
     const { cluster, leader, other } = await withLines();
     cluster.kill(other);
-    await cluster.do(leader, 1, 202, { type: 'delete', room: 'lobby', index: 76 });
+    await cluster.do(leader, 1, 302, { type: 'delete', room: 'lobby', index: 76 });
     await cluster.pass(5000);
     expect([leader, other].map((id) => places(cluster, id, '"77"')?.length)).toEqual([0, 1]);
     await cluster.startServer(other);
@@ -158,6 +158,17 @@ describe('in a cluster', () => {
     });
   });
 
+  test('a few lines give the index no work until somebody searches', async () => {
+    const cluster = await VirtualCluster.start({ limits });
+    const leader = cluster.leader();
+    const tasks = jest.spyOn(cluster.index(leader), 'run');
+    await cluster.enter(leader, 1);
+    await cluster.say(leader, 1, 2, 20);
+    await cluster.pass(20_000);
+    expect(tasks).not.toHaveBeenCalled();
+    expect(await cluster.ask(leader, 1, searchRequest('"21"'), 'found')).toMatchObject({ indexed: 100, runs: [{}] });
+  });
+
   test('on a busy machine, a search waits for the latest lines', async () => {
     const cluster = await VirtualCluster.start({ limits });
     const leader = cluster.leader();
@@ -172,14 +183,14 @@ describe('in a cluster', () => {
     const broken = jest
       .spyOn(cluster.index(leader), 'run')
       .mockReturnValue({ progress: NO_PROGRESS, isChecked: true, failure: 'disk full' });
-    await cluster.say(leader, 1, 202, 1);
+    await cluster.say(leader, 1, 302, 1);
     expect(await cluster.ask(leader, 1, searchRequest('line'), 'found')).toMatchObject({ indexed: 0, runs: [] });
     expect(broken.mock.calls.length).toBeLessThan(10);
     broken.mockRestore();
     await cluster.pass(6000);
-    expect(await cluster.ask(leader, 1, searchRequest('202'), 'found')).toMatchObject({
+    expect(await cluster.ask(leader, 1, searchRequest('302'), 'found')).toMatchObject({
       indexed: 100,
-      runs: [{ index: 201 }],
+      runs: [{ index: 301 }],
     });
   });
 });

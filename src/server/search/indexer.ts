@@ -4,7 +4,8 @@
  *   of another log, or has missed an erasure ─▶ clear       an erasure is due ─▶ erase
  *   the history has more ─▶ add                             otherwise ─▶ check, until all is checked
  *
- * Lines are added every few seconds, and not at all during a flood of posts. A search has them added at once.
+ * Lines are added every few seconds at most: not during a flood of posts, and not while only a few wait, so that the index's thread of
+ * a quiet chat can end. A search has them added at once.
  */
 import { isOfFile } from '../../chat/attachments';
 import { isBorn } from '../../chat/birth';
@@ -25,6 +26,8 @@ const STEP_EVENTS = 4096;
 const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
 const PAUSE_MS = 5000;
+/** Fewer events than this wait for more, or for a search. */
+const FEW_EVENTS = 256;
 /** With more events in a second, the processor is left to them. */
 const FLOOD_EVENTS = 5000;
 /** How long a search waits for an index that is being built, and for one that lacks only the latest lines. Milliseconds. */
@@ -95,7 +98,8 @@ export class Indexer {
     const then = this.running.get(id);
     this.running.delete(id);
     this.progress = progress;
-    this.isChecked = isChecked;
+    // Once is enough, though each new thread would check the file again.
+    this.isChecked ||= isChecked;
     if (failure !== undefined) this.onFailure(failure);
     then?.(result);
     this.tick();
@@ -132,7 +136,8 @@ export class Indexer {
     const { birth, lastErasure, position } = parts.chat;
     if (!isBorn(birth)) return undefined;
     const isDue = this.waiting.length > 0 || (nowMs >= this.addAtMs && !this.second.isFlood);
-    if (!progress) return isDue || lastErasure.round > 0 ? { type: 'look' } : undefined;
+    const hasWork = this.waiting.length > 0 || position - (progress?.position ?? 0) >= FEW_EVENTS;
+    if (!progress) return (isDue && hasWork) || lastErasure.round > 0 ? { type: 'look' } : undefined;
     const clear = () =>
       ({ type: 'clear', progress: { birth, position: 0, epoch: '', erased: lastErasure.round } }) as const;
     if (progress.birth !== birth) return clear();
@@ -145,7 +150,7 @@ export class Indexer {
     // After a start the index may be ahead, until the server has heard again which rounds are committed.
     if (!this.isOfThisLog(progress)) return this.isServing() && isDue ? clear() : undefined;
     if (!isDue) return undefined;
-    if (progress.position < position) return this.nextLines(progress.position, nowMs);
+    if (progress.position < position && hasWork) return this.nextLines(progress.position, nowMs);
     return this.isChecked ? undefined : { type: 'check' };
   }
 
