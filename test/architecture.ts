@@ -168,7 +168,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     storage: ['work'],
     config: ['problems'],
     'data-folder': 'types',
-    'gateway/irc': ['message', 'text'],
+    'gateway/irc': ['text'],
     client: ['text/emoji'],
   },
   cli: {

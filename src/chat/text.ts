@@ -62,6 +62,11 @@ export function excerpt(text: string): string {
   return [...text.slice(0, 128)].slice(0, 64).join('');
 }
 
+/** The beginning of a text that has at most so many UTF-8 bytes, in whole characters. */
+export function shorten(text: string, bytes: number): string {
+  return isLongerThan(text, bytes) ? text.slice(0, ENCODER.encodeInto(text, new Uint8Array(bytes)).read) : text;
+}
+
 /** A text of at most so many UTF-16 units. One that was longer ends with `…`. */
 export function clipped(text: string, units: number): string {
   // Joining makes a copy. A slice would keep all of the text in memory.

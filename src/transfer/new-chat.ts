@@ -19,8 +19,7 @@ import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS
 import { KEEP_ALL } from '../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type RoomRule } from '../chat/rooms';
 import { ChatState } from '../chat/state';
-import { isLongerThan, withReason } from '../chat/text';
-import { shorten } from '../gateway/irc/message';
+import { isLongerThan, shorten, withReason } from '../chat/text';
 import { splitLine } from '../gateway/irc/text';
 import { hexOf } from '../lib/format';
 import type { Machine } from '../lib/machine';

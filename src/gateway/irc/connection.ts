@@ -32,11 +32,12 @@ import { showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
 import type { OpenBatch } from './commands/talk';
 import { isAboutLine, readMissed } from './history';
-import { type Answer, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES, type Tags } from './message';
+import { type Answer, filterTags, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
 import {
   isOfTwo,
+  lineOfJoin,
   lineOfTyping,
   linesOfEvent,
   linesOfMessage,
@@ -218,8 +219,8 @@ export class Connection implements Handler, Recipient {
   private format(answers: readonly Answer[]): readonly string[] {
     return answers.flatMap((answer) => {
       if (answer.command === 'TAGMSG' && !this.capabilities.has('message-tags')) return [];
-      const tags: Tags = new Map([...(answer.tags ?? [])].filter(([name]) => this.understands(name)));
-      return formatMessage({ ...answer, tags });
+      const tags = filterTags(answer.tags ?? {}, (name) => this.understands(name));
+      return formatMessage({ source: this.server, ...answer, tags });
     });
   }
 
@@ -239,7 +240,7 @@ export class Connection implements Handler, Recipient {
 
   /** Sends a NOTICE for each text. */
   notice(...texts: readonly string[]): void {
-    for (const text of texts) this.write({ source: this.server, command: 'NOTICE', params: [this.nick || '*', text] });
+    for (const text of texts) this.write({ command: 'NOTICE', params: [this.nick || '*', text] });
   }
 
   // ---- What the client sends --------------------------------------------------------------------------------------
@@ -289,7 +290,7 @@ export class Connection implements Handler, Recipient {
     const message = parseMessage(text);
     // Other clients would take these bytes for the end of a line.
     const isBroken = line.includes(0) || line.includes(0x0d);
-    const reply = new Reply(this, (this.capabilities.has('labeled-response') && message?.tags.get('label')) || '');
+    const reply = new Reply(this, (this.capabilities.has('labeled-response') && message?.tags.label) || '');
     if (isTooLong(line)) reply.numeric(ERR.INPUTTOOLONG, 'The line is too long');
     else if (isBroken) reply.numeric(ERR.UNKNOWNERROR, '*', 'The line has a NUL or CR in it, and was ignored');
     else if (!message) return;
@@ -529,10 +530,7 @@ export class Connection implements Handler, Recipient {
     if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
     else this.unasked.add(fold(room));
     this.unshown.add(room);
-    const { account, realName } = this.cache.profileOf(this.me);
-    const more = this.capabilities.has('extended-join') ? [account || '*', realName] : [];
-    const tags = new Map([['time', timeText(time)]]);
-    const answer = { tags, source: this.source, command: 'JOIN', params: [targetOf(room), ...more] };
+    const answer = { ...lineOfJoin(this.me, room, this), tags: { time: timeText(time) } };
     const asked = this.joining.get(fold(room));
     if (asked) {
       asked.reply.begin();
@@ -623,11 +621,8 @@ export class Connection implements Handler, Recipient {
     for (const answer of linesOfMessage(line, this)) this.write(answer);
     // Clients ring for their own nick only.
     if (line.author !== this.me.author && !isOfTwo(line.room) && isForAllHere(line.text)) {
-      this.write({
-        source: this.server,
-        command: 'NOTICE',
-        params: [targetOf(line.room), `${this.nick}: ${line.nick} asks for all who are here`],
-      });
+      const text = `${this.nick}: ${line.nick} asks for all who are here`;
+      this.write({ command: 'NOTICE', params: [targetOf(line.room), text] });
     }
     this.onSent(line);
   }
@@ -897,7 +892,7 @@ export class Connection implements Handler, Recipient {
   }
 
   private leave(reason: string): void {
-    this.write({ source: this.server, command: 'ERROR', params: [`Closing link: ${reason}`] });
+    this.write({ command: 'ERROR', params: [`Closing link: ${reason}`] });
     this.stage = 'gone';
     this.output.close();
     this.gateway.connections.delete(this);

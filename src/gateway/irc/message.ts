@@ -1,7 +1,8 @@
 /** Lines of the IRC protocol: their parts, and how they are written (https://modern.ircdocs.horse, IRCv3 message tags). */
+import { shorten } from '../../chat/text';
 
 /** Tags by name. A tag without a value has ''. */
-export type Tags = ReadonlyMap<string, string>;
+export type Tags = Readonly<Record<string, string>>;
 
 export interface IrcMessage {
   readonly tags: Tags;
@@ -13,8 +14,8 @@ export interface IrcMessage {
 /** A message that the gateway sends. */
 export interface Answer {
   readonly tags?: Tags;
-  /** Who says it: a person or the server. */
-  readonly source: string;
+  /** Who says it: a person. Missing: the server. */
+  readonly source?: string;
   readonly command: string;
   readonly params: readonly string[];
 }
@@ -36,7 +37,7 @@ const WITH_TEXT: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE', 'TOPIC', 'P
 /** Reads a line without its end; undefined: it has no command. The source that a client may write is ignored. */
 export function parseMessage(line: string): IrcMessage | undefined {
   let rest = line;
-  let tags: Tags = new Map();
+  let tags: Tags = {};
   if (rest.startsWith('@')) {
     const end = rest.indexOf(' ');
     if (end < 0) return undefined;
@@ -54,16 +55,17 @@ export function parseMessage(line: string): IrcMessage | undefined {
 
 /** Reads tags as they stand between `@` and the space. */
 export function parseTags(text: string): Tags {
-  const tags = new Map<string, string>();
-  for (const tag of text.split(';')) {
-    const [, name = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(tag) ?? [];
-    if (name !== '') tags.set(name, unescapeValue(value));
-  }
-  return tags;
+  const tags = text.matchAll(/(?<=^|;)([^=;]+)=?([^;]*)/g);
+  return Object.fromEntries(Array.from(tags, ([, name, value = '']) => [name, unescapeValue(value)]));
 }
 
 export function formatTags(tags: Tags): string {
-  return Array.from(tags, ([name, value]) => (value === '' ? name : `${name}=${escapeValue(value)}`)).join(';');
+  const written = Object.entries(tags).map(([name, value]) => (value === '' ? name : `${name}=${escapeValue(value)}`));
+  return written.join(';');
+}
+
+export function filterTags(tags: Tags, isKept: (name: string) => boolean): Tags {
+  return Object.fromEntries(Object.entries(tags).filter(([name]) => isKept(name)));
 }
 
 function escapeValue(value: string): string {
@@ -79,7 +81,7 @@ function unescapeValue(value: string): string {
 }
 
 /** Writes a line without its end. What does not fit into a line of IRC is cut off. */
-export function formatMessage({ tags, source, command, params }: Answer): string {
+export function formatMessage({ tags = {}, source, command, params }: Answer & { readonly source: string }): string {
   const last = params.at(-1);
   const head = [`:${source}`, command, ...params.slice(0, -1)];
   if (last !== undefined) {
@@ -88,16 +90,23 @@ export function formatMessage({ tags, source, command, params }: Answer): string
   }
   // Topics and reasons from other clients of the chat may have line breaks.
   const line = shorten(head.join(' ').replace(/[\0\r\n]/g, ' '), LINE_BYTES - 2);
-  return tags === undefined || tags.size === 0 ? line : `@${formatTags(tags)} ${line}`;
+  const written = formatTags(tags);
+  return written === '' ? line : `@${written} ${line}`;
 }
 
-/** The beginning of a text that has at most so many bytes, in whole characters. */
-export function shorten(text: string, bytes: number): string {
-  if (text.length * 3 <= bytes) return text;
-  const encoded = Buffer.from(text);
-  if (encoded.length <= bytes) return text;
-  let end = bytes;
-  // In UTF-8, the bytes within a character begin with the bits 10.
-  while (end > 0 && ((encoded[end] as number) & 0xc0) === 0x80) end -= 1;
-  return encoded.toString('utf8', 0, end);
+/** How many more bytes fit into the line of a message. */
+export function bytesLeft(source: string, command: string, params: readonly string[]): number {
+  return LINE_BYTES - 2 - Buffer.byteLength(formatMessage({ source, command, params }));
+}
+
+/**
+ * Puts messages into a batch. Batches nest: a message that is in one already keeps its tag.
+ * @param start the message that opens the batch, without its id
+ */
+export function batchOf(id: string, start: Omit<Answer, 'command'>, answers: readonly Answer[]): readonly Answer[] {
+  return [
+    { ...start, command: 'BATCH', params: [`+${id}`, ...start.params] },
+    ...answers.map((answer) => ({ ...answer, tags: { batch: id, ...answer.tags } })),
+    { command: 'BATCH', params: [`-${id}`] },
+  ];
 }

@@ -1,4 +1,6 @@
 /** A push for an IRC client: one line of IRC. */
+
+import { shorten } from '../../chat/text';
 import type { MessageEvent } from '../../client/session/events';
 import { shownText } from '../../client/text/events';
 import type { DuePush, EndedCall } from '../../wire/pushes';
@@ -6,7 +8,7 @@ import { lineOf } from '../push/page-message';
 import type { PushMessage } from '../push/sender';
 import { GatewayCache } from './cache';
 import { idOfLine } from './ids';
-import { type Answer, formatMessage, LINE_BYTES, shorten } from './message';
+import { bytesLeft, formatMessage } from './message';
 import { isOfTwo, targetOf, timeText } from './relay';
 
 /** The client may use another gateway, so nothing is taken of what this one knows about people. */
@@ -16,7 +18,7 @@ const NOBODY_KNOWN = new GatewayCache();
 export function ircMessage(push: DuePush, server: string): PushMessage {
   const { form, nick, ended } = push;
   const line = lineOf(push);
-  if (line) return { payload: formatMessage(answerOf(line, nick)), ended: [] };
+  if (line) return { payload: payloadOf(line, nick), ended: [] };
   const isTold = ({ why }: EndedCall) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isTold);
   // One line tells of one deletion, or of all that was read in one room. The rest follows.
@@ -29,17 +31,15 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
   return { payload: formatMessage({ source: server, command, params: [targetOf(last.room), what] }), ended: positions };
 }
 
-function answerOf(line: MessageEvent, reader: string): Answer {
+function payloadOf(line: MessageEvent, reader: string): string {
   const { room, index, time, action, notice, invitation } = line;
-  const tags = new Map([
-    ['msgid', idOfLine(line, index)],
-    ['time', timeText(time)],
-  ]);
+  const tags = { msgid: idOfLine(line, index), time: timeText(time) };
   const source = NOBODY_KNOWN.sourceOf(line);
   const target = isOfTwo(room) ? reader : targetOf(room);
-  if (invitation !== undefined) return { tags, source, command: 'INVITE', params: [target, `#${invitation}`] };
+  if (invitation !== undefined)
+    return formatMessage({ tags, source, command: 'INVITE', params: [target, `#${invitation}`] });
   const command = notice ? 'NOTICE' : 'PRIVMSG';
   const params = (text: string) => [target, action ? `\u0001ACTION ${text}\u0001` : text];
-  const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage({ source, command, params: params('') }));
-  return { tags, source, command, params: params(shorten(shownText(line), Math.max(0, bytes))) };
+  const text = shorten(shownText(line), bytesLeft(source, command, params('')));
+  return formatMessage({ tags, source, command, params: params(text) });
 }

@@ -10,23 +10,19 @@ import { toDate } from '../../lib/format';
 import type { GatewayCache, Who } from './cache';
 import { MAX_LINES } from './capabilities';
 import { idOfEvent, idOfLine } from './ids';
-import { type Answer, formatMessage, formatTags, LINE_BYTES, parseTags, type Tags } from './message';
+import { type Answer, batchOf, bytesLeft, formatTags, parseTags } from './message';
 import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
 import { splitLine } from './text';
 
 /** The client for whom lines are written. */
 export interface Recipient {
-  readonly nick: string;
   readonly me: Who;
   readonly capabilities: ReadonlySet<string>;
-  /** The name of the server, which stands for the gateway. */
-  readonly server: string;
   readonly cache: GatewayCache;
   /** The last lines that it got. */
   readonly recent: RecentLines;
 }
 
-const NO_TAGS: Tags = new Map();
 /** Longer tags come only with the first part of a text. Otherwise one line could become a megabyte for each recipient. */
 const REPEATED_CHARS = 128;
 const LEFT_OUT = '[… too many lines: the window and the page show all of them]';
@@ -34,6 +30,8 @@ const LEFT_OUT = '[… too many lines: the window and the page show all of them]
 const EDIT_UNITS = 100;
 /** The tag with which the log has where a client has split a long line, as offsets. Clients do not see it. */
 export const JOINTS = '+synod/joints';
+/** In a multiline batch, the tag of a line that continues the one before it. */
+export const CONCAT = 'draft/multiline-concat';
 
 /** ISO 8601 with milliseconds, as IRCv3 wants it. @param time milliseconds since the epoch */
 export function timeText(time: number): string {
@@ -66,10 +64,9 @@ export function linesOfMessage(
   { isLate = false, resends = 0 } = {},
 ): readonly Answer[] {
   if (line.deleted) return [];
-  const marks = line.tags === undefined ? NO_TAGS : clientTags(parseTags(line.tags));
+  const { [JOINTS]: joints, ...marks } = clientTags(parseTags(line.tags ?? ''));
   const { action, notice, time, invitation } = line;
-  const tags = new Map([...[...marks].filter(([name]) => name !== JOINTS), ...replyTags(line)]);
-  if (resends > 0) tags.set('synod/resent', String(resends));
+  const tags = { ...marks, ...replyTags(line), ...(resends > 0 && { 'synod/resent': String(resends) }) };
   const { cache, capabilities } = recipient;
   const isQuoting = line.target !== undefined && !capabilities.has('message-tags');
   const quoted = isQuoting ? `[re ${quotation(line.target ?? 0, recipient.recent.targetOf(line))}] ` : '';
@@ -78,10 +75,8 @@ export function linesOfMessage(
   const isOwn = line.author === recipient.me.author;
   const target = addresseeOf(line, recipient);
   const { account, isBot } = cache.profileOf(line);
-  const shared = new Map([['time', timeText(time)]]);
-  if (account !== '') shared.set('account', account);
-  if (line.bot || isBot) shared.set('bot', '');
-  const first: Tags = new Map([['msgid', idOfLine(line, line.index)], ...shared, ...tags]);
+  const shared = { time: timeText(time), ...(account !== '' && { account }), ...((line.bot || isBot) && { bot: '' }) };
+  const first = { msgid: idOfLine(line, line.index), ...shared, ...tags };
   if (invitation !== undefined) {
     // Whoever invites somebody has got a reply to that.
     if (isOwn) return [];
@@ -90,32 +85,26 @@ export function linesOfMessage(
   const command = notice ? 'NOTICE' : 'PRIVMSG';
   const clock = isLate && !capabilities.has('server-time') ? `[${dateOf(time)} ${clockOf(time)}] ` : '';
   const params = (part: string) => [target, action ? `\u0001ACTION ${clock}${part}\u0001` : `${clock}${part}`];
-  const overhead = Buffer.byteLength(formatMessage({ source, command, params: params('') }));
-  const bytes = LINE_BYTES - 2 - overhead;
-  const lines = linesIn(text, text === line.text ? marks.get(JOINTS) : '');
+  const bytes = bytesLeft(source, command, params(''));
+  const lines = linesIn(text, text === line.text ? joints : '');
   if (!action && capabilities.has('draft/multiline')) {
     const parts = lines.flatMap(({ part, isConcat }) => {
       const [start = '', ...more] = splitLine(part, bytes, true);
       return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
     });
-    if (parts.length > 1)
-      return batchOf(
-        recipient,
-        `m${line.position.toString(36)}`,
-        { tags: first, source, command, params: [target] },
-        atMost(parts, { part: LEFT_OUT, isConcat: false }),
-      );
+    if (parts.length > 1) {
+      const answers = atMost(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): Answer => {
+        return { tags: isConcat ? { [CONCAT]: '' } : {}, source, command, params: [target, part] };
+      });
+      const start = { tags: first, source, params: ['draft/multiline', target] };
+      return batchOf(`m${line.position.toString(36)}`, start, answers);
+    }
   }
-  const later = formatTags(tags).length > REPEATED_CHARS ? shared : new Map([...shared, ...tags]);
-  return atMost(
-    lines.flatMap(({ part }) => splitLine(part, bytes)),
-    LEFT_OUT,
-  ).map((part, at) => ({
-    tags: at === 0 ? first : later,
-    source,
-    command,
-    params: params(part),
-  }));
+  const later = formatTags(tags).length > REPEATED_CHARS ? shared : { ...shared, ...tags };
+  const parts = lines.flatMap(({ part }) => splitLine(part, bytes));
+  return atMost(parts, LEFT_OUT).map((part, at) => {
+    return { tags: at === 0 ? first : later, source, command, params: params(part) };
+  });
 }
 
 /** @param rest stands for those that are left out */
@@ -144,49 +133,32 @@ function linesIn(text: string, joints = ''): readonly Part[] {
   return parts;
 }
 
-/** A text of several lines for clients that put it together again. @param batch its name */
-function batchOf(
-  recipient: Recipient,
-  batch: string,
-  { tags, source, command, params: [target = ''] }: Answer,
-  parts: readonly Part[],
-): readonly Answer[] {
-  const tagsOfPart = (isConcat: boolean): Tags => {
-    return new Map([['batch', batch], ...(isConcat ? ([['draft/multiline-concat', '']] as const) : [])]);
-  };
-  return [
-    { ...(tags && { tags }), source, command: 'BATCH', params: [`+${batch}`, 'draft/multiline', target] },
-    ...parts.map(({ part, isConcat }) => ({ tags: tagsOfPart(isConcat), source, command, params: [target, part] })),
-    { source: recipient.server, command: 'BATCH', params: [`-${batch}`] },
-  ];
+/** Somebody enters a room. */
+export function lineOfJoin(who: Who, room: string, { cache, capabilities }: Recipient): Answer {
+  const { account, realName } = cache.profileOf(who);
+  const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
+  return { source: cache.sourceOf(who), command: 'JOIN', params: [targetOf(room), ...more] };
 }
 
 /** Something that somebody else did in a room, or that happened to them. */
 export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly Answer[] {
   const { room, nick, text, time } = event;
-  const { cache, capabilities, server } = recipient;
+  const { cache, capabilities, me } = recipient;
   const source = cache.sourceOf(event);
-  const tags: Tags = new Map([
-    ['msgid', idOfEvent(event)],
-    ['time', timeText(time)],
-  ]);
+  const tags = { msgid: idOfEvent(event), time: timeText(time) };
   const target = targetOf(room);
   const line = (command: string, ...params: string[]): Answer => ({ tags, source, command, params });
   const byOperator = (by: string, command: string, ...params: string[]): Answer => {
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
   const inWords = (words = eventText(event)): Answer => {
-    const params = [isOfTwo(room) ? recipient.nick : target, words];
-    return { tags, source: server, command: 'NOTICE', params };
+    return { tags, command: 'NOTICE', params: [isOfTwo(room) ? me.nick : target, words] };
   };
   const own = tagsOf(event);
-  if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: new Map([...tags, ...own]) }];
+  if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: { ...tags, ...own } }];
   switch (event.event) {
-    case 'join': {
-      const { account, realName } = cache.profileOf(event);
-      const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
-      return [line('JOIN', target, ...more)];
-    }
+    case 'join':
+      return [{ ...lineOfJoin(event, room, recipient), tags }];
     case 'leave':
       return [line('PART', target, ...(text === '' ? [] : [text]))];
     case 'quit':
@@ -211,13 +183,13 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
     case 'edit': {
       // As a notice, so that no bot takes it for a new command.
       const params = [addresseeOf(event, recipient), `(edited) ${clipped(text.replace(/\s+/g, ' '), EDIT_UNITS)}`];
-      return [{ tags: new Map([...tags, ...replyTags(event)]), source, command: 'NOTICE', params }];
+      return [{ tags: { ...tags, ...replyTags(event) }, source, command: 'NOTICE', params }];
     }
     case 'delete':
       if (!capabilities.has('draft/message-redaction')) return [inWords(`${nick} deleted a line`)];
       return [line('REDACT', addresseeOf(event, recipient), idOfLine(event, event.target ?? 0))];
     case 'room-deleted':
-      return [line('KICK', target, recipient.nick, eventText(event))];
+      return [line('KICK', target, me.nick, eventText(event))];
     case 'online':
     case 'offline':
     case 'away':
@@ -228,14 +200,9 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
 }
 
 /** Somebody types, or has stopped. */
-export function lineOfTyping({ room, nick, author, on }: TypingEvent, { cache, nick: own }: Recipient): Answer {
-  const tags = new Map([[TYPING, on ? 'active' : 'done']]);
-  return {
-    tags,
-    source: cache.sourceOf({ nick, author }),
-    command: 'TAGMSG',
-    params: [isOfTwo(room) ? own : targetOf(room)],
-  };
+export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): Answer {
+  const params = [isOfTwo(event.room) ? me.nick : targetOf(event.room)];
+  return { tags: { [TYPING]: event.on ? 'active' : 'done' }, source: cache.sourceOf(event), command: 'TAGMSG', params };
 }
 
 /** The modes of a room, by the rules that they mean; `t` means that a rule is off. */

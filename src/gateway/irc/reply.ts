@@ -2,7 +2,7 @@
  * The answers to one command. If the client has labeled it, it can tell which they are: a single answer has the label, several are in
  * a batch, and if there are none, an ACK says so (IRCv3 labeled responses).
  */
-import { type Answer, formatMessage, LINE_BYTES } from './message';
+import { type Answer, bytesLeft, type Tags } from './message';
 import { joinWithin } from './text';
 
 /** What a reply needs of its connection. */
@@ -27,23 +27,23 @@ export class Reply {
 
   /** Sends a numeric reply. The nick is added as its first parameter. */
   numeric(command: string, ...params: readonly string[]): void {
-    this.send(this.numericOf(command, params));
+    this.send({ command, params: [this.client.nick || '*', ...params] });
   }
 
   /** Sends as many numeric replies as a list needs, which is their last parameter. None for an empty list. */
   list(command: string, params: readonly string[], items: readonly string[], separator = ' '): void {
-    const bytes = LINE_BYTES - 2 - Buffer.byteLength(formatMessage(this.numericOf(command, [...params, ''])));
+    const bytes = bytesLeft(this.client.server, command, [this.client.nick || '*', ...params, '']);
     for (const part of joinWithin(items, separator, bytes)) this.numeric(command, ...params, part);
   }
 
   /** Sends an IRCv3 standard reply. @param params its context, and then its description */
   fail(command: string, code: string, ...params: readonly string[]): void {
-    this.send({ source: this.client.server, command: 'FAIL', params: [command, code, ...params] });
+    this.send({ command: 'FAIL', params: [command, code, ...params] });
   }
 
   send(answer: Answer): void {
     if (this.label === '' || this.isOver) return this.client.write(answer);
-    if (this.batch !== '') return this.client.write(tagged(answer, 'batch', this.batch));
+    if (this.batch !== '') return this.client.write(tagged(answer, { batch: this.batch }));
     if (!this.first) {
       this.first = answer;
       return;
@@ -61,7 +61,7 @@ export class Reply {
       return;
     }
     this.isOver = true;
-    this.client.write(tagged(first, 'label', this.label));
+    this.client.write(tagged(first, { label: this.label }));
     for (const answer of rest) this.client.write(answer);
   }
 
@@ -69,8 +69,8 @@ export class Reply {
   begin(): void {
     if (this.label === '' || this.batch !== '' || this.isOver) return;
     this.batch = this.client.newBatch();
-    const start = { source: this.client.server, command: 'BATCH', params: [`+${this.batch}`, 'labeled-response'] };
-    this.client.write(tagged(start, 'label', this.label));
+    const start = { command: 'BATCH', params: [`+${this.batch}`, 'labeled-response'] };
+    this.client.write(tagged(start, { label: this.label }));
     const { first } = this;
     this.first = undefined;
     if (first) this.send(first);
@@ -79,19 +79,11 @@ export class Reply {
   end(): void {
     if (this.label === '' || this.isOver) return;
     this.isOver = true;
-    if (this.batch !== '')
-      this.client.write({ source: this.client.server, command: 'BATCH', params: [`-${this.batch}`] });
-    else
-      this.client.write(
-        tagged(this.first ?? { source: this.client.server, command: 'ACK', params: [] }, 'label', this.label),
-      );
-  }
-
-  private numericOf(command: string, params: readonly string[]): Answer {
-    return { source: this.client.server, command, params: [this.client.nick || '*', ...params] };
+    if (this.batch !== '') this.client.write({ command: 'BATCH', params: [`-${this.batch}`] });
+    else this.client.write(tagged(this.first ?? { command: 'ACK', params: [] }, { label: this.label }));
   }
 }
 
-function tagged(answer: Answer, name: string, value: string): Answer {
-  return { ...answer, tags: new Map([...(answer.tags ?? []), [name, value]]) };
+function tagged(answer: Answer, tags: Tags): Answer {
+  return { ...answer, tags: { ...answer.tags, ...tags } };
 }

@@ -4,7 +4,7 @@ import type { Command } from '../../chat/commands';
 import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { idOfLine, lineOfId } from './ids';
-import { formatTags, parseTags, type Tags } from './message';
+import { filterTags, formatTags, parseTags, type Tags } from './message';
 
 /** Never in the log. */
 export const TYPING = '+typing';
@@ -15,32 +15,32 @@ const REPLY = ['+reply', '+draft/reply'];
 
 /** @param room a name, or `@nick` @param tags those of the client */
 export function commandOf(room: string, tags: Tags): Command {
-  const emoji = tags.get(REACT) ?? tags.get(UNREACT) ?? '';
+  const emoji = tags[REACT] ?? tags[UNREACT] ?? '';
   const index = targetIn(room, tags);
   const isReaction = index !== undefined && emoji !== '' && emoji.length <= MAX_EMOJI_UNITS;
-  if (isReaction) return { type: 'react', room, index, emoji, on: tags.has(REACT) };
+  if (isReaction) return { type: 'react', room, index, emoji, on: REACT in tags };
   return { type: 'tags', room, text: formatTags(tags) };
 }
 
 /** The index of the line that tags answer; undefined: they name no line of this room. */
 export function targetIn(room: string, tags: Tags): number | undefined {
-  return lineOfId(room, REPLY.map((name) => tags.get(name)).find(Boolean) ?? '');
+  return lineOfId(room, REPLY.map((name) => tags[name]).find(Boolean) ?? '');
 }
 
 /** The tags that name the target of an event. */
-export function replyTags(event: MessageEvent | RoomEvent): readonly (readonly [string, string])[] {
+export function replyTags(event: MessageEvent | RoomEvent): Tags {
   const { target } = event;
-  return target === undefined ? [] : REPLY.map((name) => [name, idOfLine(event, target)]);
+  return target === undefined ? {} : Object.fromEntries(REPLY.map((name) => [name, idOfLine(event, target)]));
 }
 
 /** @returns undefined: the event is no TAGMSG */
 export function tagsOf(event: RoomEvent): Tags | undefined {
   if (event.event === 'tags') return clientTags(parseTags(event.text));
   if (event.event !== 'reaction') return undefined;
-  return new Map([...replyTags(event), [event.on ? REACT : UNREACT, event.emoji]]);
+  return { ...replyTags(event), [event.on ? REACT : UNREACT]: event.emoji };
 }
 
 /** The tags that clients may add: their names begin with `+`. Names cannot be escaped, and the log may have any text as one. */
 export function clientTags(tags: Tags): Tags {
-  return new Map([...tags].filter(([name]) => name !== TYPING && /^\+[\w./-]+$/.test(name)));
+  return filterTags(tags, (name) => name !== TYPING && /^\+[\w./-]+$/.test(name));
 }

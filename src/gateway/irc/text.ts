@@ -1,27 +1,20 @@
+// biome-ignore-all lint/suspicious/noControlCharactersInRegex: IRC marks styles and CTCP with control characters
 /** Texts of the chat as IRC has them: one line each, with other marks for bold letters and for `/me`. */
 import type { LineKind } from '../../chat/features/lines';
-import { shorten } from './message';
+import { shorten } from '../../chat/text';
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const ACTION = /^\u0001ACTION(?![^ \u0001]) ?(.*)$/s;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const CTCP = /^\u0001/;
 /** Colours: up to two numbers of up to two digits, or up to two of six hexadecimal digits. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const COLOURS = /\u0003(?:\d{1,2}(?:,\d{1,2})?)?|\u0004(?:[\da-fA-F]{6}(?:,[\da-fA-F]{6})?)?/g;
 /** What programs print for terminals: colours and moves of the cursor, links and titles, and the choice of a character set. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const ESCAPES = /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|\u001b[()][0-~]/g;
 /** Bold, italic and monospaced text become Markdown. Each ends with its own mark, or with the one that ends all styles. */
 const STYLES: readonly (readonly [RegExp, string])[] = [
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
   [/\u0002([^\u0002\u000f]*)[\u0002\u000f]/g, '**'],
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
   [/\u001d([^\u001d\u000f]*)[\u001d\u000f]/g, '*'],
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
   [/\u0011([^\u0011\u000f]*)[\u0011\u000f]/g, '`'],
 ];
-// biome-ignore lint/suspicious/noControlCharactersInRegex: IRC marks styles and questions with control characters
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;
 
 /** What a client posts. `ctcp`: it asks the other client something, which is no line of a chat. */

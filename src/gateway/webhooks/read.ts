@@ -2,7 +2,7 @@
  * Turns the body of a webhook into a message. Pure. A sender's `Content-Type` is often wrong, and `curl -d` calls everything a form. So
  * mostly the body decides what it is: JSON, a URL-encoded form, or bare text.
  */
-import { isLongerThan, utf8Length } from '../../chat/text';
+import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { inertWithTabs } from '../../client/text/inert';
 import { decodeText, type Unreadable } from './charset';
 import { jsonText, WORD_KEYS } from './formats';
@@ -29,7 +29,6 @@ const BAD_TYPE: Unreadable = {
   code: 'unsupported-type',
   message: 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.',
 };
-const ENCODER = new TextEncoder();
 
 /**
  * @param maxBytes the longest message; at least 64
@@ -123,6 +122,5 @@ function tidy(text: string): string {
 /** Cuts a text that has more than `maxBytes`, and marks that. @param isCut it was cut before, and needs the mark in any case */
 export function fitted(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
-  const { read } = ENCODER.encodeInto(text, new Uint8Array(maxBytes - utf8Length(CUT)));
-  return text.slice(0, read) + CUT;
+  return shorten(text, maxBytes - utf8Length(CUT)) + CUT;
 }

@@ -1,15 +1,9 @@
 /** Lines of IRC as they are read and written, whatever they contain. */
 import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
+import { shorten } from '../../../src/chat/text';
 import { IRC_LINE_BYTES } from '../../../src/gateway/connections';
-import {
-  formatMessage,
-  LINE_BYTES,
-  parseMessage,
-  parseTags,
-  shorten,
-  TAG_BYTES,
-} from '../../../src/gateway/irc/message';
+import { formatMessage, LINE_BYTES, parseMessage, parseTags, TAG_BYTES } from '../../../src/gateway/irc/message';
 import { LineReader } from '../../../src/gateway/irc/sockets';
 import { clientTags } from '../../../src/gateway/irc/tag-messages';
 
@@ -27,7 +21,7 @@ test.each(['', ' ', '@a=b', ':source', '@a=b '])('%j is no message', (line) => {
 });
 
 test('tags are read as they were written', () => {
-  expect([...parseTags('label=x;+y=a\\sb\\:c\\\\d\\q;z;;=w')]).toEqual([
+  expect(Object.entries(parseTags('label=x;+y=a\\sb\\:c\\\\d\\q;z;;=w'))).toEqual([
     ['label', 'x'],
     ['+y', 'a b;c\\dq'],
     ['z', ''],
@@ -45,9 +39,9 @@ test('whatever is written is read again', () => {
   fc.assert(
     fc.property(tags, fc.array(word, { maxLength: 4 }), text, (pairs, words, last) => {
       const params = [...words, last];
-      const line = formatMessage({ tags: new Map(pairs), source: 'a!b@c', command: 'PRIVMSG', params });
+      const line = formatMessage({ tags: Object.fromEntries(pairs), source: 'a!b@c', command: 'PRIVMSG', params });
       const read = parseMessage(line);
-      expect([...(read?.tags ?? [])]).toEqual(pairs);
+      expect(Object.entries(read?.tags ?? {})).toEqual(pairs);
       expect(read?.params).toEqual(params);
     }),
   );
@@ -106,13 +100,7 @@ test('a line that never ends takes little memory, and is still too long after it
 
 test('neither a text nor the name of a tag can forge a line', () => {
   const forged = ':boss PRIVMSG #a :pay';
-  const tags = clientTags(
-    new Map([
-      [`+a ${forged}`, ''],
-      ['+b\nc', ''],
-      ['+example.org/re-act', 'x'],
-    ]),
-  );
+  const tags = clientTags({ [`+a ${forged}`]: '', '+b\nc': '', '+example.org/re-act': 'x' });
   expect(formatMessage({ tags, source: 'eve', command: 'TOPIC', params: ['#a', `hi\n${forged}`] })).toBe(
     `@+example.org/re-act=x :eve TOPIC #a :hi ${forged}`,
   );

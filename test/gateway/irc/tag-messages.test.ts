@@ -11,13 +11,5 @@ test.each([
   ['lobby', `${ofLobby}-9`, 'tags'],
   ['lobby', 'abc-5', 'tags'],
 ])('in %s, a reaction to %s is sent as %s', (room, id, type) => {
-  expect(
-    commandOf(
-      room,
-      new Map([
-        ['+reply', id],
-        ['+draft/react', 'yes'],
-      ]),
-    ).type,
-  ).toBe(type);
+  expect(commandOf(room, { '+reply': id, '+draft/react': 'yes' }).type).toBe(type);
 });

@@ -23,10 +23,9 @@ export const GATEWAY_COMMANDS: Commands = {
   PING: {
     help: 'PING token: answered when everything before it is done',
     early: true,
-    run: (connection, { params: [token], reply }) => {
-      const { server } = connection;
+    run: ({ server }, { params: [token], reply }) => {
       if (token === undefined) reply.numeric(ERR.NOORIGIN, 'No token given');
-      else reply.send({ source: server, command: 'PONG', params: [server, token] });
+      else reply.send({ command: 'PONG', params: [server, token] });
     },
   },
   PONG: {
@@ -38,8 +37,7 @@ export const GATEWAY_COMMANDS: Commands = {
   LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },
   VERSION: {
     help: 'VERSION: what this is',
-    run: (connection, { reply }) =>
-      reply.numeric(RPL.VERSION, 'synod', connection.server, 'https://modern.ircdocs.horse'),
+    run: ({ server }, { reply }) => reply.numeric(RPL.VERSION, 'synod', server, 'https://modern.ircdocs.horse'),
   },
   TIME: {
     help: 'TIME: the time here',

@@ -7,7 +7,7 @@ import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Line, type Range, readLines } from '../history';
 import { type LogPlace, parseId } from '../ids';
-import { type Answer, parseTags, type Tags } from '../message';
+import { type Answer, batchOf, parseTags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
@@ -56,37 +56,27 @@ async function chatHistory(connection: Connection, { params, reply }: Call): Pro
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
   const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
   const answers = entries.flatMap((entry) => entry.answers);
-  reply.only(batchOf(connection, 'chathistory', [target], answers));
+  reply.only(batchOf(connection.newBatch(), { params: ['chathistory', target] }, answers));
 }
 
 /** soju.im/search. */
 async function search(connection: Connection, { params, reply }: Call): Promise<void> {
-  const { server: source, capabilities } = connection;
-  const given = parseTags(params.join(' '));
-  const [since = 0, through] = ['after', 'before'].map((name) =>
-    given.has(name) ? toDate(given.get(name) ?? '').getTime() : undefined,
-  );
-  const limit = given.has('limit') ? Math.min(numberIn(given.get('limit')), MAX_LINES) : DEFAULT_FOUND;
+  const { text = '', in: target = '', from = '', after, before, limit: max } = parseTags(params.join(' '));
+  const [since = 0, through] = [after, before].map((time) => (time === undefined ? time : toDate(time).getTime()));
+  const limit = max === undefined ? DEFAULT_FOUND : Math.min(numberIn(max), MAX_LINES);
   if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
     return reply.fail('SEARCH', 'INVALID_PARAMS', 'A time or number is not valid');
-  const target = given.get('in') ?? '';
   const room = target && roomOrNickIn(target);
-  const filters = { from: given.get('from') ?? '', since, until: through === undefined ? 0 : through + 1 };
-  const found = await connection.session.ask({
-    type: 'search',
-    text: given.get('text') ?? '',
-    room,
-    before: 0,
-    limit,
-    filters,
-  });
+  const filters = { from, since, until: through === undefined ? 0 : through + 1 };
+  const found = await connection.session.ask({ type: 'search', text, room, before: 0, limit, filters });
   if (found.type === 'error' && found.code !== 'no-such-room')
     return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
   const { lines = [], indexed } = found.type === 'found' ? found : {};
   const answers = entriesOf(connection, lines.toReversed(), () => false).flatMap((entry) => entry.answers);
   const warning = `The index is only ${indexed} % built; the latest lines are left out`;
-  if (indexed !== undefined) connection.write({ source, command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
-  if (capabilities.has('batch')) reply.only(batchOf(connection, 'soju.im/search', [], answers));
+  if (indexed !== undefined) connection.write({ command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
+  if (connection.capabilities.has('batch'))
+    reply.only(batchOf(connection.newBatch(), { params: ['soju.im/search'] }, answers));
   else for (const answer of answers) reply.send(answer);
 }
 
@@ -97,7 +87,7 @@ export function missedAnswers(connection: Connection, room: string, lines: reado
     (entry) => entry.answers,
   );
   if (answers.length === 0 || !capabilities.has('batch')) return answers;
-  return batchOf(connection, 'chathistory', [targetOf(room)], answers);
+  return batchOf(connection.newBatch(), { params: ['chathistory', targetOf(room)] }, answers);
 }
 
 /** A line of the past, or something else that the client wants to see. */
@@ -198,37 +188,19 @@ function entriesOf(
 ): readonly Entry[] {
   const repeats = new Repeats();
   const recent = new RecentLines(lines.length);
-  const { nick, me, capabilities, server, cache } = connection;
-  const recipient = { nick, me, capabilities, server, cache };
+  const { me, capabilities, cache } = connection;
   return lines.flatMap((line) => {
     const { index, position, time } = line;
     if (line.type === 'message') {
-      const answers = linesOfMessage(line, { ...recipient, recent }, { isLate: true });
+      const answers = linesOfMessage(line, { me, capabilities, cache, recent }, { isLate: true });
       recent.add(line);
       return line.deleted ? [] : [{ index, position: 0, time, answers }];
     }
-    const isRedaction = line.event === 'delete' && connection.capabilities.has('draft/message-redaction');
+    const isRedaction = line.event === 'delete' && capabilities.has('draft/message-redaction');
     const isWanted = isWithEvents(line) || isRedaction;
     const answers = repeats.isNew(line) && isWanted ? linesOfEvent(line, connection) : [];
     return answers.length === 0 ? [] : [{ index, position, time, answers }];
   });
-}
-
-function batchOf(
-  connection: Connection,
-  kind: string,
-  about: readonly string[],
-  answers: readonly Answer[],
-): readonly Answer[] {
-  const batch = connection.newBatch();
-  const source = connection.server;
-  // A text of several lines is a batch within this one.
-  const inBatch = (answer: Answer): Tags => new Map([['batch', batch], ...(answer.tags ?? [])]);
-  return [
-    { source, command: 'BATCH', params: [`+${batch}`, kind, ...about] },
-    ...answers.map((answer) => ({ ...answer, tags: inBatch(answer) })),
-    { source, command: 'BATCH', params: [`-${batch}`] },
-  ];
 }
 
 async function listTargets(
@@ -251,14 +223,12 @@ async function listTargets(
       return { target: targetOf(room), time: lines.findLast(({ type }) => type === 'message')?.time ?? 0 };
     }),
   );
-  const listed = latest
+  const answers = latest
     .filter(({ time }) => time > low && time < high)
     .sort((a, b) => a.time - b.time)
-    .slice(0, limit);
-  const answers = listed.map(({ target, time }) => {
-    return { source: connection.server, command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] };
-  });
-  reply.only(batchOf(connection, 'draft/chathistory-targets', [], answers));
+    .slice(0, limit)
+    .map(({ target, time }) => ({ command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] }));
+  reply.only(batchOf(connection.newBatch(), { params: ['draft/chathistory-targets'] }, answers));
 }
 
 // ---- How far the person has read ----------------------------------------------------------------------------------
@@ -279,7 +249,7 @@ async function markRead(connection: Connection, { params: [target, place], reply
     if (index > 0) session.markRead(room, index);
     for (const other of gateway.byPerson.get(session.person) ?? []) {
       if (other !== connection && other.isIn && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
-        other.write({ source: gateway.name, command: 'MARKREAD', params: [target, `timestamp=${written}`] });
+        other.write({ command: 'MARKREAD', params: [target, `timestamp=${written}`] });
       }
     }
   }
@@ -288,9 +258,9 @@ async function markRead(connection: Connection, { params: [target, place], reply
 
 /** The time of the last line that the person has read, or the later one that a client has named. */
 export async function tellReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const { cache, nick, session, server } = connection;
+  const { cache, nick, session } = connection;
   const room = roomOrNickIn(target);
-  const tell = (text: string) => reply.send({ source: server, command: 'MARKREAD', params: [target, text] });
+  const tell = (text: string) => reply.send({ command: 'MARKREAD', params: [target, text] });
   const markers = (await session.query('markers')) ?? [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
   const named = cache.readTimeOf(nick, room);

@@ -1,13 +1,13 @@
 /** Coming in and leaving: what a client can do, who it is, and its password. */
 
 import { badNick, fold, nickName } from '../../../chat/names';
+import { shorten } from '../../../chat/text';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { answerLines, invitationLines } from '../../../client/text/events';
 import type { GatewaySession } from '../../cluster-link';
 import { hostOf, userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
 import type { Connection } from '../connection';
-import { shorten } from '../message';
 import { ERR, RPL } from '../numerics';
 import type { Reply } from '../reply';
 import { plain } from '../text';
@@ -42,8 +42,7 @@ export const LOGIN_COMMANDS: Commands = {
 async function capabilities(connection: Connection, { params: [verb = '', list = ''], reply }: Call): Promise<void> {
   const { gateway, capabilities: active } = connection;
   const known = capabilitiesOf(gateway.textBytes);
-  const answer = (...params: string[]) =>
-    reply.send({ source: gateway.name, command: 'CAP', params: [connection.nick || '*', ...params] });
+  const answer = (...params: string[]) => reply.send({ command: 'CAP', params: [connection.nick || '*', ...params] });
   switch (verb.toUpperCase()) {
     case 'LS': {
       if (!connection.isIn) connection.isNegotiating = true;
@@ -167,7 +166,7 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
       return reply.numeric(ERR.SASLFAIL, 'Only PLAIN is possible');
     }
     connection.saslParts = [];
-    return reply.send({ source: connection.server, command: 'AUTHENTICATE', params: ['+'] });
+    return reply.send({ command: 'AUTHENTICATE', params: ['+'] });
   }
   if (part.length > SASL_PART || connection.saslParts.length >= MAX_PARTS) {
     const isPart = part.length > SASL_PART;

@@ -14,13 +14,13 @@ const FAILURES: Readonly<Record<string, string>> = {
 };
 
 async function webPush(connection: Connection, { params, reply }: Call): Promise<void> {
-  const { server: source, session, gateway, capabilities } = connection;
+  const { session, gateway, capabilities } = connection;
   const [verb = '', endpoint = '', keys = ''] = [params[0]?.toUpperCase(), ...params.slice(1)];
   const about = [verb, endpoint].map((word) => (/^[^\s:]\S*$/.test(word) ? word : '*'));
   const fail = (code: string, why: string) => reply.fail('WEBPUSH', code, ...about, why);
   const isValid = params.length === (verb === 'REGISTER' ? 3 : verb === 'UNREGISTER' ? 2 : -1);
   if (!isValid) return fail('INVALID_PARAMS', 'Use REGISTER endpoint keys, or UNREGISTER endpoint');
-  const [p256dh = '', auth = ''] = ['p256dh', 'auth'].map((name) => parseTags(keys).get(name)?.replace(/=+$/, ''));
+  const [p256dh = '', auth = ''] = ['p256dh', 'auth'].map((name) => parseTags(keys)[name]?.replace(/=+$/, ''));
   const form = capabilities.has('draft/message-redaction') ? 'irc-redact' : 'irc';
   const outcome = await session.post(
     verb === 'REGISTER'
@@ -28,5 +28,5 @@ async function webPush(connection: Connection, { params, reply }: Call): Promise
       : { type: 'unsubscribe', endpoint },
   );
   if (outcome.type === 'error') return fail(FAILURES[outcome.code] ?? 'INVALID_PARAMS', outcome.message);
-  reply.send({ source, command: 'WEBPUSH', params: [verb, endpoint] });
+  reply.send({ command: 'WEBPUSH', params: [verb, endpoint] });
 }

@@ -12,7 +12,7 @@ import type { Connection } from '../connection';
 import { lineOfId } from '../ids';
 import { formatTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
-import { JOINTS } from '../relay';
+import { CONCAT, JOINTS } from '../relay';
 import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
@@ -37,7 +37,6 @@ export interface OpenBatch {
 /** How many people and rooms one line can go to. */
 export const MAX_TARGETS = 8;
 const MULTILINE = 'draft/multiline';
-const CONCAT = 'draft/multiline-concat';
 const REDACT_FAILURES: Readonly<Record<string, string>> = {
   'not-in-room': 'INVALID_TARGET',
   'no-such-line': 'UNKNOWN_MSGID',
@@ -69,8 +68,7 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   const [targets = '', text = ''] = params;
   // Clients answer by themselves with a NOTICE.
   if (kind === 'message') connection.onActive();
-  const inBatch = tags.get('batch');
-  if (inBatch !== undefined) return addToBatch(connection, call, kind, inBatch);
+  if (tags.batch !== undefined) return addToBatch(connection, call, kind);
   // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
   const fail = (code: string, why: string) => {
     reply.numeric(code, why);
@@ -93,7 +91,7 @@ function post(
   targets: readonly string[],
   { text, kind }: { readonly text: string; readonly kind: LineKind },
 ): void {
-  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
+  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : {};
   const marks = formatTags(own);
   // The line matters more than its tags.
   const unfit = marks === '' ? undefined : refuseTags(marks, connection.gateway);
@@ -157,8 +155,8 @@ function refuseLine(connection: Connection, reply: Reply, target: string, error:
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
   const marks = clientTags(tags);
   const [first = ''] = listOf(targets);
-  if (tags.has(TYPING)) connection.session.typing(roomOrNickIn(first), tags.get(TYPING) === 'active');
-  if (marks.size === 0) return reply.end();
+  if (TYPING in tags) connection.session.typing(roomOrNickIn(first), tags[TYPING] === 'active');
+  if (Object.keys(marks).length === 0) return reply.end();
   const outcomes = targetsIn(reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomOrNickIn(target);
     const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
@@ -185,24 +183,19 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
 
 function postBatch(connection: Connection, { target, tags, reply, joints, kind, text }: OpenBatch): void {
   if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'There is no text');
-  const joined: Tags = new Map([...tags, [JOINTS, joints.join('.')]]);
+  const joined = { ...tags, [JOINTS]: joints.join('.') };
   // The tags of the client matter more than where it has split its lines.
   const fits = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
   post(connection, { tags: fits ? joined : tags, reply }, [target], { text, kind });
 }
 
-function addToBatch(
-  connection: Connection,
-  { params, tags, reply }: Call,
-  kind: Exclude<LineKind, 'action'>,
-  id: string,
-): void {
+function addToBatch(connection: Connection, { params, tags, reply }: Call, kind: OpenBatch['kind']): void {
   const { openBatch, gateway } = connection;
   const [target = '', styled = ''] = params;
   const line = plain(styled);
-  const isConcat = tags.has(CONCAT);
-  const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && styled === '');
-  if (!openBatch || !isValid)
+  const isConcat = CONCAT in tags;
+  const isValid = openBatch && openBatch.id === tags.batch && fold(openBatch.target) === fold(target);
+  if (!isValid || (isConcat && styled === ''))
     return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
   if (isConcat) openBatch.joints.push(openBatch.text.length);
   openBatch.text += isConcat || openBatch.lines === 0 ? line : `\n${line}`;

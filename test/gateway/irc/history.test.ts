@@ -1,0 +1,32 @@
+/** Which messages each kind of CHATHISTORY selects. */
+import { withGateway } from '../test-gateway';
+
+test('a range is named by ids or by times, and its limit counts from its first end', () =>
+  withGateway(async (gateway, enter, room) => {
+    const ann = gateway.client();
+    await ann.does(
+      'CAP REQ :batch echo-message message-tags server-time draft/chathistory',
+      'CAP END',
+      ...enter('ann'),
+    );
+    const ids: string[] = [];
+    for (let at = 0; at < 8; at += 1)
+      ids.push(/msgid=[^; ]+/.exec(String(await ann.does(`PRIVMSG ${room} :${at}`)))![0]);
+    const [early, late] = ['timestamp=2000-01-01T00:00:00.000Z', 'timestamp=2200-01-01T00:00:00.000Z'];
+    const selected = async (verb: string, ...params: unknown[]) => {
+      const lines = await ann.does(`CHATHISTORY ${verb} ${room} ${params.join(' ')}`);
+      return lines.flatMap((line) => / PRIVMSG \S+ :(.*)/.exec(line)?.[1] ?? []).join('');
+    };
+    expect(await selected('LATEST', '*', 3)).toBe('567');
+    expect(await selected('LATEST', ids[5], 3)).toBe('67');
+    expect(await selected('BEFORE', ids[5], 3)).toBe('234');
+    expect(await selected('BEFORE', late, 2)).toBe('67');
+    expect(await selected('AFTER', ids[1], 3)).toBe('234');
+    expect(await selected('AFTER', early, 2)).toBe('01');
+    expect(await selected('AROUND', ids[4], 3)).toBe('345');
+    expect(await selected('BETWEEN', ids[1], ids[6], 3)).toBe('234');
+    expect(await selected('BETWEEN', ids[6], ids[1], 3)).toBe('345');
+    expect(await selected('BETWEEN', ids[2], ids[2], 3)).toBe('');
+    expect(await selected('BETWEEN', early, ids[2], 9)).toBe('01');
+    expect(await selected('BETWEEN', late, early, 2)).toBe('67');
+  }));
