@@ -8,6 +8,7 @@ import { availableParallelism } from 'node:os';
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import type { Machine } from '../lib/machine';
+import { addTo, removeFrom } from '../lib/multimap';
 import { keyOfSeed } from '../lib/secret-keys';
 import { KEY_BYTES } from '../lib/signer';
 import { remember } from './remember';
@@ -83,23 +84,17 @@ export class Guesses {
       await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
       this.waiting.delete(place);
     }
-    const counted = check().then((verdict) => {
-      if (verdict === 'right') this.onRight(here);
-      if (verdict === 'wrong') for (const key of keys) this.add(key);
-      return verdict;
-    });
-    return this.track(keys, counted);
-  }
-
-  private track(keys: readonly string[], attempt: Promise<Verdict>): Promise<Verdict> {
-    const tracked = attempt.finally(() => {
-      for (const key of keys) {
-        this.running.get(key)?.delete(tracked);
-        if (this.running.get(key)?.size === 0) this.running.delete(key);
-      }
-    });
-    for (const key of keys) this.running.set(key, (this.running.get(key) ?? new Set()).add(tracked));
-    return tracked;
+    const attempt: Promise<Verdict> = check()
+      .then((verdict) => {
+        if (verdict === 'right') this.onRight(here);
+        if (verdict === 'wrong') for (const key of keys) this.add(key);
+        return verdict;
+      })
+      .finally(() => {
+        for (const key of keys) removeFrom(this.running, key, attempt);
+      });
+    for (const key of keys) addTo(this.running, key, attempt);
+    return attempt;
   }
 
   private onRight(here: string): void {

@@ -1,4 +1,5 @@
 /** Shares memory and turns among owners, such as addresses or files, so that a greedy owner harms only itself. */
+import { deferred } from '../../lib/deferred';
 import { addTo, removeFrom } from '../../lib/multimap';
 
 /** A limit on bytes. When it is exceeded, the owner with the most bytes loses its oldest holder. */
@@ -40,10 +41,8 @@ export class FairQueue {
   /** @returns the result of the task, and a function that withdraws it unless it has started */
   add<Result>(group: string, owner: string, task: () => Promise<Result>): [Promise<Result>, () => void] {
     const owners = this.groups.get(group) ?? new Map<string, Set<() => void>>();
-    let start = () => {};
-    const result = new Promise<void>((resolve) => {
-      start = resolve;
-    }).then(task);
+    const { promise: turn, resolve: start } = deferred();
+    const result = turn.then(task);
     const onDone = () => {
       this.freeSlots += 1;
       this.startNext();

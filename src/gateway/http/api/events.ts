@@ -3,6 +3,7 @@
  * in the log, so `Last-Event-ID` resumes at any gateway. Each stream has a session of its own, which reads no faster than its client.
  */
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
+import { deferred } from '../../../lib/deferred';
 import type { Cancel, Machine } from '../../../lib/machine';
 import { TokenBucket } from '../../../lib/rate';
 import { SchemaError } from '../../../lib/schema';
@@ -63,7 +64,7 @@ export class Streams {
     const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;
     const end = (message: string, code = 'unavailable') => request.abort({ code, message });
     let stopComments: Cancel | undefined;
-    let resume = () => {};
+    let drained = deferred();
     let stuck = 0;
     const comment = () => {
       stuck = isFull() ? stuck + 1 : 0;
@@ -87,12 +88,11 @@ export class Streams {
         outgoing.write(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
       } else if (event.type === 'error' && isOtherLog(event.code)) end(event.message);
     };
-    const drained = () =>
-      new Promise<void>((resolve) => {
-        resume = resolve;
-      });
-    outgoing.on('drain', () => resume());
-    const session = caller.openSession({ after, onEvent, ready: () => (isFull() ? drained() : undefined) });
+    outgoing.on('drain', () => {
+      drained.resolve();
+      drained = deferred();
+    });
+    const session = caller.openSession({ after, onEvent, ready: () => (isFull() ? drained.promise : undefined) });
     try {
       throw new HttpError(await request.wait(session.ended));
     } finally {
@@ -101,7 +101,7 @@ export class Streams {
         outgoing.end();
         closeSoon(incoming.socket);
       }
-      resume();
+      drained.resolve();
       void session.close();
     }
   }

@@ -3,7 +3,7 @@
  * only if they have the same Idempotency-Key: equal bodies are two messages.
  */
 import { safeName } from '../../../chat/attachments';
-import type { PlainCommand } from '../../../chat/commands';
+import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
 import { fitted, readForm, readWebhook } from '../../webhooks/read';
@@ -41,7 +41,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, textB
     const own = key && { ...key, key: at === 0 ? key.key : caller.hashOf(key.key, String(at)) };
     return caller.session.post(own ? { type: 'once', ...own, request: digest, command } : command);
   };
-  const stored: string[] = [];
+  const stored: CommandOf<'share'>[] = [];
   try {
     const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, textBytes) : [say(text)];
     request.markSubmitted();
@@ -52,7 +52,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, textB
     throw new HttpError(isPartlyPosted ? { code: 'unconfirmed', message: failed.message } : failed);
   } finally {
     // Frees the quota of files that got no message. It does nothing to the others.
-    for (const file of stored) void caller.session.post({ type: 'cancel-upload', file });
+    for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
   }
 }
 
@@ -61,7 +61,7 @@ function say(text: string): PlainCommand {
 }
 
 /**
- * @param stored gets the id of each file that the servers have
+ * @param stored gets the message for each file that the servers have
  * @returns a message for each file, the first with the text. If a file is refused, the text alone with a note, so that no alert is lost
  */
 async function storeFiles(
@@ -69,22 +69,20 @@ async function storeFiles(
   caller: Caller,
   text: string,
   files: Form['files'],
-  stored: string[],
+  stored: CommandOf<'share'>[],
   textBytes: number,
 ): Promise<readonly PlainCommand[]> {
-  const names = files.map(({ name }) => safeName(name));
   try {
-    for (const [at, { content }] of files.entries()) {
-      const file = { room: OWN_ROOM, name: names[at] as string, ...inMemory(content) };
-      stored.push(await storeFile(request, caller.session, file));
+    for (const { name: wanted, content } of files) {
+      const place = { room: OWN_ROOM, name: safeName(wanted) };
+      const file = await storeFile(request, caller.session, { ...place, ...inMemory(content) });
+      stored.push({ type: 'share', ...place, file, text: stored.length === 0 ? text : '' });
     }
+    return stored;
   } catch (error) {
     if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
     return [say(fitted(`${text}\n[files were left out: ${error.message}]`, textBytes))];
   }
-  return stored.map((file, at) => {
-    return { type: 'share', room: OWN_ROOM, file, name: names[at] as string, text: at === 0 ? text : '' };
-  });
 }
 
 /** Alertmanager wants exactly `ok`. Senders for Discord that pass `wait=true` want a message object of Discord's. */
