@@ -80,7 +80,11 @@ describe('a rule sees what breaks it', () => {
       `import { LINE_BYTES } from '../irc/message';`,
       'gateway/http may not import gateway/irc',
     ],
-    ['gateway/worker.ts', `import type { Connection } from './irc/connection';`, 'gateway may not import gateway/irc'],
+    [
+      'gateway/connections.ts',
+      `import type { Connection } from './irc/connection';`,
+      'gateway may not import gateway/irc',
+    ],
     ['nowhere/file.ts', `import { invariant } from '../lib/assert';`, 'nowhere may not import lib'],
     ['server/process.ts', `import { Dealer } from 'zeromq';`, 'zeromq lives in transport/'],
     ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in transport/'],

@@ -96,7 +96,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   // Each of a gateway's people is a client. What gateways share knows no protocol, and IRC and the web do not know each other.
   gateway: {
     lib: 'all',
-    client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
+    client: ['session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
     keys: ['token'],
     wire: ['bundles', 'frames'],
@@ -104,6 +104,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/push': {
     lib: 'all',
+    gateway: ['remember'],
     client: ['session/', 'text/notes'],
     chat: ['events'],
     wire: ['pushes'],
@@ -112,7 +113,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     gateway: 'all',
     'gateway/push': ['page-message'],
-    client: ['session/saved-session', 'commands/devices', 'text/'],
+    client: ['session/chat-session', 'commands/devices', 'text/'],
     wire: 'types',
     chat: [...NAMES_AND_SAID, 'features/'],
   },

@@ -7,9 +7,10 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { statusKeys } from '../../src/cli/security';
+import { ChatSession } from '../../src/client/session/chat-session';
 import { loadConfig } from '../../src/config/load';
 import { keyOfPassword } from '../../src/gateway/accounts';
-import { connectOver, GatewaySession } from '../../src/gateway/cluster-link';
+import { connectOver } from '../../src/gateway/cluster-link';
 import { GatewayLink } from '../../src/gateway/link';
 import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
@@ -79,7 +80,7 @@ export class Synod extends RealCluster implements Chat {
     const register = async (nick: string) => {
       const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
       const connect = connectOver({ ...where, sharedLink }, () => ({ signer: signerOfKey(key) }));
-      const session = new GatewaySession(connect, { nick, key, guest: false }, { onEvent: () => {} });
+      const session = new ChatSession((hooks) => connect({ nick, key, guest: false }, hooks), { onEvent: () => {} });
       this.keys.set(nick, key);
       await session.opened;
       await session.close();

@@ -1,7 +1,7 @@
 /** How a gateway is a client of the cluster: each of its people has a session, and all share one link to a balancer. */
 
 import type { Balancers, SharedLink } from '../client/session/balancers';
-import { ChatSession, type SessionHooks } from '../client/session/chat-session';
+import type { SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
 import type { IdentityOptions } from '../client/session/identity';
 import type { ClientLimits } from '../client/session/limits';
@@ -25,15 +25,4 @@ export function connectOver(link: ClusterLink, ownKeys: (nick: string) => Pick<I
     const keys = key === '' ? ownKeys(nick) : { signer: signerOfKey(key) };
     return new Client({ ...shared, ...keys, code, ...hooks, nick, guest, named: nick !== '' && !guest });
   };
-}
-
-/** A session at a gateway. It keeps the credentials that opened it. */
-export class GatewaySession extends ChatSession {
-  constructor(
-    connect: Connect,
-    readonly credentials: Credentials,
-    hooks: SessionHooks,
-  ) {
-    super((own) => connect(credentials, own), hooks);
-  }
 }

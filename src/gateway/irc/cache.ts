@@ -116,10 +116,6 @@ export class GatewayCache {
     return this.most;
   }
 
-  knowsMembers(room: string): boolean {
-    return this.members.has(fold(room));
-  }
-
   setMembers(room: string, nicks: readonly string[]): void {
     remember(this.members, fold(room), new Set(nicks.map(fold)));
     // The list may be from before them.

@@ -8,6 +8,7 @@
 import type { Command } from '../../chat/commands';
 import { isForAllHere } from '../../chat/mentions';
 import { badNick, conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
+import { ChatSession } from '../../client/session/chat-session';
 import type {
   AckEvent,
   ClientEvent,
@@ -18,13 +19,14 @@ import type {
 } from '../../client/session/events';
 import { answerLines, erasedText, outageText } from '../../client/text/events';
 import { RecentLines } from '../../client/text/recent';
+import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { addTo, removeFrom } from '../../lib/multimap';
 import type { Credentials } from '../authenticator';
-import { GatewaySession } from '../cluster-link';
 import { type Handler, RESTARTING } from '../connections';
 import type { Output } from '../output';
 import type { GatewayCache, Who } from './cache';
+import type { Refusal } from './commands/entry';
 import { showWelcome } from './commands/gateway';
 import { missedAnswers } from './commands/history';
 import { HOW_TO_LOG_IN, logInByPass } from './commands/login';
@@ -64,8 +66,8 @@ const NO_SERVER = 'The chat has no server for you yet; you are let in as soon as
 const SILENCE_MS = 40_000;
 /** A client that does not answer for so long counts as gone. */
 const PONG_MS = 140_000;
-/** How long the servers may take to hear that somebody leaves. */
-const GOODBYE_MS = 2000;
+/** How long a connection waits for what it can do without, such as the confirmation that somebody has left. */
+const BRIEF_MS = 2000;
 /** How long a client may read nothing at all, and how long its last lines may wait after it has closed. */
 const STUCK_MS = 120_000;
 
@@ -86,8 +88,6 @@ export class Connection implements Handler, Recipient {
   readonly capabilities = new Set<string>();
   /** The rooms that the client knows to be in, by folded name. */
   readonly rooms = new Map<string, string>();
-  /** Those whose topic and people it has not been told yet. */
-  readonly unshown = new Set<string>();
   /** The folded names of those that it was put into, and has not asked for yet. Programs wait for an answer to their own JOIN. */
   readonly unasked = new Set<string>();
   /** The nicks whose coming and going the client wants to know, by folded nick. */
@@ -114,7 +114,7 @@ export class Connection implements Handler, Recipient {
   /** The name with which the person has logged in; '' for none. */
   account = '';
   /** The session of somebody who has logged in, or who is in. */
-  chat: GatewaySession | undefined;
+  chat: ChatSession | undefined;
   /** Joins that the client has asked for, by folded room: the replies go with them. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
   /** Parts of the answer of a client that is logging in; undefined: it is not. */
@@ -122,7 +122,7 @@ export class Connection implements Handler, Recipient {
   /** The text of several lines that the client is sending. */
   openBatch: OpenBatch | undefined;
   /** Changes of the nick, and tags, that this client has posted and that it has not seen in the log yet. */
-  private readonly expected: Expected[] = [];
+  private readonly expected = new Set<Expected>();
   /** Lines of a room that wait until the client has got those that it missed. */
   private readonly held = new Map<string, (MessageEvent | RoomEvent)[]>();
 
@@ -136,8 +136,8 @@ export class Connection implements Handler, Recipient {
   private person = 0;
   /** When the client has closed, or its last line since then was done. */
   private closedMs: number | undefined;
-  /** With what it has last tried to get in without logging in. */
-  private tried: Credentials | undefined;
+  /** The credentials with which it is in, or has last tried to get in, without logging in. */
+  private anonymous: Credentials | undefined;
   private isLeaving = false;
   /** Called with the answer to the PING that `shutdown` sends. */
   private onLastPong = () => {};
@@ -200,8 +200,8 @@ export class Connection implements Handler, Recipient {
   }
 
   /** The session of somebody who is in. */
-  get session(): GatewaySession {
-    return this.chat as GatewaySession;
+  get session(): ChatSession {
+    return this.chat as ChatSession;
   }
 
   newBatch(): string {
@@ -313,10 +313,10 @@ export class Connection implements Handler, Recipient {
         if (!entry.posts || this.posts.size >= MAX_POSTS) await this.settled();
         if (this.isGone) return;
         await entry.run(this, { params, tags, reply });
-        if (entry.posts) return;
       }
     }
-    reply.end();
+    // The reply to a post ends with its outcome, and so does that to the start of a batch.
+    if (!this.posts.has(reply) && this.openBatch?.reply !== reply) reply.end();
   }
 
   /** The person has written or read something by hand. Whatever a client sends by itself does not count. */
@@ -327,6 +327,11 @@ export class Connection implements Handler, Recipient {
   /** Resolves when all posts have an outcome. */
   private async settled(): Promise<void> {
     await Promise.all(this.posts.values());
+  }
+
+  /** Waits for a promise, but at most `BRIEF_MS`. */
+  private briefly(promise: Promise<unknown>): Promise<void> {
+    return settledWithin(BRIEF_MS, promise, this.gateway.machine);
   }
 
   /** Notes posts that have no outcome yet, and ends their reply when all have one. */
@@ -340,16 +345,12 @@ export class Connection implements Handler, Recipient {
 
   /** Posts a command whose event is the answer to it. @param what the kind of that event; `tags` for any TAGMSG */
   async postExpecting(command: Command, reply: Reply, what: string = command.type): Promise<AckEvent | ErrorEvent> {
-    let onSeen = () => {};
-    const seen = new Promise<void>((resolve) => {
-      onSeen = resolve;
-    });
-    const expected: Expected = { what, reply, onSeen };
-    this.expected.push(expected);
+    const seen = deferred();
+    const expected: Expected = { what, reply, onSeen: seen.resolve };
+    this.expected.add(expected);
     const outcome = await this.session.post(command);
-    if (outcome.type === 'ack') await settledWithin(GOODBYE_MS, seen, this.gateway.machine);
-    const at = this.expected.indexOf(expected);
-    if (at >= 0) this.expected.splice(at, 1);
+    if (outcome.type === 'ack') await this.briefly(seen.promise);
+    this.expected.delete(expected);
     return outcome;
   }
 
@@ -358,8 +359,8 @@ export class Connection implements Handler, Recipient {
     const { session, room } = happened;
     const event = tagsOf(happened) ? 'tags' : happened.event;
     const isOwn = session === this.session.id || (event === 'nick' && room === '');
-    const at = isOwn ? this.expected.findIndex(({ what }) => what === event) : -1;
-    return at < 0 ? undefined : this.expected.splice(at, 1)[0];
+    const expected = isOwn ? [...this.expected].find(({ what }) => what === event) : undefined;
+    return expected && this.expected.delete(expected) ? expected : undefined;
   }
 
   // ---- Coming in --------------------------------------------------------------------------------------------------
@@ -381,9 +382,9 @@ export class Connection implements Handler, Recipient {
     if (this.isGone) return;
     const { gateway, wantedNick, address } = this;
     // An opening that was sent twice may be refused first and accepted later. Then the nick is this client's own.
-    if (!this.chat && this.tried?.nick !== wantedNick)
-      this.tried = gateway.authenticator.anonymous(wantedNick, address);
-    this.chat ??= this.openSession(this.tried as Credentials);
+    if (!this.chat && this.anonymous?.nick !== wantedNick)
+      this.anonymous = gateway.authenticator.anonymous(wantedNick, address);
+    this.chat ??= this.openSession(this.anonymous as Credentials);
     const opened = await this.opening(this.chat);
     // The client may have gone meanwhile.
     if (this.isGone) return;
@@ -396,18 +397,18 @@ export class Connection implements Handler, Recipient {
 
   /** Puts the client into the rooms and conversations of its person. */
   private async showOwnRooms(opened: WelcomeEvent): Promise<void> {
-    for (const room of [...this.session.rooms, ...opened.rooms.filter(isConversation)]) {
-      if (this.rooms.has(fold(room))) continue;
-      this.held.set(room, []);
-      if (!isOfTwo(room)) this.enterRoom(room, this.session.time, false);
-    }
+    const rooms = new Set([...this.session.rooms, ...opened.rooms.filter(isConversation)]);
+    const added = [...rooms].filter((room) => !this.rooms.has(fold(room)));
+    const channels = added.filter((room) => !isOfTwo(room));
+    for (const room of added) this.held.set(room, []);
     if (this.capabilities.has('draft/chathistory')) this.held.clear();
-    await this.showRooms([...this.unshown]);
+    for (const room of channels) this.enterRoom(room, this.session.time, false);
+    for (const room of channels) await showRoom(this, room);
+    await this.showMissed();
   }
 
-  /** Tells the client who is in these rooms, and what it has missed anywhere. */
-  private async showRooms(rooms: readonly string[]): Promise<void> {
-    for (const room of rooms) await showRoom(this, room);
+  /** Sends what the client has missed in the rooms whose events are held, and then those events. */
+  private async showMissed(): Promise<void> {
     if (this.held.size > 0) await this.markElsewhere();
     for (const [room, events] of this.held) {
       if (isGroup(room)) await this.enterGroup(room);
@@ -431,13 +432,13 @@ export class Connection implements Handler, Recipient {
       other.receipts.mark();
       return other.chat?.marked;
     });
-    await settledWithin(GOODBYE_MS, Promise.all(marked), this.gateway.machine);
+    await this.briefly(Promise.all(marked));
   }
 
   /** Opens a session, whose events count while it is that of this client. */
-  openSession(credentials: Credentials): GatewaySession {
-    const { output } = this;
-    const session: GatewaySession = new GatewaySession(this.gateway.connect, credentials, {
+  openSession(credentials: Credentials): ChatSession {
+    const { gateway, output } = this;
+    const session: ChatSession = new ChatSession((hooks) => gateway.connect(credentials, hooks), {
       onEvent: (event) => session === this.chat && this.onEvent(event),
       // While the client does not read, nothing more is read for it from the cluster.
       ready: () => (output.isFull ? output.drained() : undefined),
@@ -446,7 +447,7 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Resolves when the session is open or refused. Until then the client may have to wait, and is told so. */
-  async opening(session: GatewaySession): Promise<WelcomeEvent | ErrorEvent> {
+  async opening(session: ChatSession): Promise<WelcomeEvent | ErrorEvent> {
     const stopWaiting = this.gateway.machine.timers.after(WAIT_MS, () => this.notice(NO_SERVER));
     const opened = await session.opened;
     stopWaiting();
@@ -457,7 +458,7 @@ export class Connection implements Handler, Recipient {
    * The person has logged in. Whoever is in as somebody else keeps their rooms, if they may be there.
    * @param confirm tells the client, before it hears of rooms
    */
-  async logIn(session: GatewaySession, account: string, confirm: () => void): Promise<void> {
+  async logIn(session: ChatSession, account: string, confirm: () => void): Promise<void> {
     const { chat: before, isIn } = this;
     const rooms = [...this.rooms.values()].filter((room) => !isConversation(room));
     this.wantedNick = this.nick;
@@ -471,7 +472,7 @@ export class Connection implements Handler, Recipient {
       return confirm();
     }
     this.stage = 'entering';
-    await settledWithin(GOODBYE_MS, before.close(`is now ${account}`), this.gateway.machine);
+    await this.briefly(before.close(`is now ${account}`));
     const opened = await session.opened;
     if (this.isGone) return;
     this.stage = 'in';
@@ -481,9 +482,7 @@ export class Connection implements Handler, Recipient {
     const shown = opened.type === 'welcome' && this.showOwnRooms(opened);
     for (const room of rooms) {
       const outcome = await session.post({ type: 'join', room });
-      if (outcome.type === 'ack') continue;
-      this.rooms.delete(fold(room));
-      this.write({ source: this.source, command: 'PART', params: [`#${room}`, outcome.message] });
+      if (outcome.type === 'error') this.leaveRoom(room, outcome.message);
     }
     await shown;
   }
@@ -506,7 +505,7 @@ export class Connection implements Handler, Recipient {
     return this.stage === 'gone';
   }
 
-  private onRefused({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): void {
+  private onRefused({ code, message }: Refusal): void {
     this.chat = undefined;
     this.stage = 'new';
     // The client is about to log in, and is judged after that.
@@ -529,7 +528,6 @@ export class Connection implements Handler, Recipient {
     this.rooms.set(fold(room), room);
     if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
     else this.unasked.add(fold(room));
-    this.unshown.add(room);
     const answer = { ...lineOfJoin(this.me, room, this), tags: { time: timeText(time) } };
     const asked = this.joining.get(fold(room));
     if (asked) {
@@ -546,8 +544,9 @@ export class Connection implements Handler, Recipient {
     await showRoom(this, room);
   }
 
-  /** Closes that channel. @returns false if the client does not have it */
-  leaveGroup(room: string, why: string): boolean {
+  /** Tells the client that it has left a room. @returns false if it was not there */
+  leaveRoom(room: string, why: string): boolean {
+    this.unasked.delete(fold(room));
     if (!this.rooms.delete(fold(room))) return false;
     this.write({ source: this.source, command: 'PART', params: [targetOf(room), why] });
     return true;
@@ -666,7 +665,7 @@ export class Connection implements Handler, Recipient {
     if (room === '' && what !== 'nick') return this.onPersonChanged(event);
     if (what === 'nick' && isGroup(room) && !isOwn) {
       const before = conversationName(nicksIn(room).map((one) => (one === event.text ? nick : one)));
-      if (fold(before) !== fold(room) && this.leaveGroup(before, `it is now called ${targetOf(room)}`))
+      if (fold(before) !== fold(room) && this.leaveRoom(before, `it is now called ${targetOf(room)}`))
         void this.enterGroup(room);
     }
     this.recent.add(event);
@@ -705,9 +704,7 @@ export class Connection implements Handler, Recipient {
 
   /** IRC has no common word for that. So the client leaves the old name, and joins the new one. */
   private onRenamed({ room, text: name, time }: RoomEvent): void {
-    if (fold(room) === fold(name) || !this.rooms.delete(fold(room))) return;
-    this.unasked.delete(fold(room));
-    this.write({ source: this.source, command: 'PART', params: [`#${room}`, `it is now called #${name}`] });
+    if (fold(room) === fold(name) || !this.leaveRoom(room, `it is now called #${name}`)) return;
     if (this.rooms.has(fold(name))) return;
     this.enterRoom(name, time, false);
     void showRoom(this, name);
@@ -751,9 +748,10 @@ export class Connection implements Handler, Recipient {
     if (this.monitored.has(after) && !this.online.has(after)) this.tellHere(who);
   }
 
-  private tellHere(who: Who): void {
+  /** Tells the client that somebody whom it monitors is here. */
+  tellHere(who: Who, reply = this.unlabeled): void {
     this.online.add(fold(who.nick));
-    this.unlabeled.numeric(RPL.MONONLINE, this.cache.sourceOf(who));
+    reply.numeric(RPL.MONONLINE, this.cache.sourceOf(who));
   }
 
   private tellGone(nick: string): void {
@@ -828,20 +826,14 @@ export class Connection implements Handler, Recipient {
    * A client that does not answer gets its unconfirmed messages again when it returns.
    */
   async shutdown(): Promise<void> {
-    const { machine } = this.gateway;
     if (this.isIn && !this.isLeaving && this.closedMs === undefined) {
       this.isLeaving = true;
-      const answered = new Promise<void>((resolve) => {
-        this.onLastPong = resolve;
-      }).then(() => this.receipts.settle());
+      const pong = deferred();
+      this.onLastPong = pong.resolve;
       this.ping(LAST_PING);
-      await settledWithin(GOODBYE_MS, answered, machine);
+      await this.briefly(pong.promise.then(() => this.receipts.settle()));
     }
-    await settledWithin(
-      GOODBYE_MS,
-      this.work.then(() => this.settled()),
-      machine,
-    );
+    await this.briefly(this.work.then(() => this.settled()));
     if (this.posts.size + this.jobs > 0)
       this.notice('your last messages were not confirmed; check whether they have arrived');
     this.end(RESTARTING);
@@ -850,25 +842,20 @@ export class Connection implements Handler, Recipient {
 
   /** The link is gone. A guest keeps their place if they can return. */
   private lose(reason: string): void {
-    const { chat, nick, isIn, gateway, address } = this;
-    if (!isIn || !chat?.credentials.guest || !gateway.authenticator.onLost({ ...chat.credentials, nick }, address))
-      return this.end(reason);
+    const { anonymous, nick, gateway, address } = this;
+    const isAnonymous = this.isIn && this.account === '' && anonymous;
+    if (!isAnonymous || !gateway.authenticator.onLost({ ...anonymous, nick }, address)) return this.end(reason);
     this.leave(reason);
-    void this.endSession(() => settledWithin(GOODBYE_MS, chat.marked, gateway.machine).then(() => chat.drop()));
+    void this.endSession((chat) => this.briefly(chat.marked).then(() => chat.drop()));
   }
 
   /** The client leaves. @param text what a guest says to their rooms */
   async quit(text: string): Promise<void> {
-    const { machine } = this.gateway;
     this.isLeaving = true;
-    await settledWithin(GOODBYE_MS, this.output.drained(), machine);
+    await this.briefly(this.output.drained());
     this.receipts.settle();
     // A guest's nick is free when the client is told.
-    await settledWithin(
-      GOODBYE_MS,
-      this.endSession((chat) => chat.close(text)),
-      machine,
-    );
+    await this.briefly(this.endSession((chat) => chat.close(text)));
     this.end(text || 'bye');
   }
 
@@ -880,7 +867,7 @@ export class Connection implements Handler, Recipient {
   }
 
   /** When its turn has come, tells the log what the client has got, and ends the session. */
-  private async endSession(end: (chat: GatewaySession) => Promise<void>): Promise<void> {
+  private async endSession(end: (chat: ChatSession) => Promise<void>): Promise<void> {
     const { chat, gateway } = this;
     if (chat) {
       await gateway.turnstile.pass('out', () => {

@@ -177,7 +177,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
       return [byOperator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
     case 'rule':
     case 'no-rule': {
-      const { mode, when } = MODES[event.rule] ?? {};
+      const { mode, when } = MODES.find(({ rule }) => rule === event.rule) ?? {};
       return [mode ? line('MODE', target, `${(event.event === 'rule') === when ? '+' : '-'}${mode}`) : inWords()];
     }
     case 'edit': {
@@ -205,12 +205,12 @@ export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): Answ
   return { tags: { [TYPING]: event.on ? 'active' : 'done' }, source: cache.sourceOf(event), command: 'TAGMSG', params };
 }
 
-/** The modes of a room, by the rules that they mean; `t` means that a rule is off. */
-export const MODES: Readonly<Record<string, { readonly mode: string; readonly when: boolean }>> = {
-  'invite-only': { mode: 'i', when: true },
-  moderated: { mode: 'm', when: true },
-  'free-topic': { mode: 't', when: false },
-};
+/** The modes of a room. Each is set `when` its rule is on, or off. */
+export const MODES = [
+  { mode: 'i', rule: 'invite-only', when: true },
+  { mode: 'm', rule: 'moderated', when: true },
+  { mode: 't', rule: 'free-topic', when: false },
+] as const;
 
 /** Leaves out what reaches an IRC client once, though each room has an event of it. */
 export class Repeats {

@@ -6,8 +6,8 @@ import { freshRandom, type Machine } from '../../lib/machine';
 import type { Random } from '../../lib/prng';
 import { Guesses } from '../accounts';
 import type { Authenticator } from '../authenticator';
-import type { Connect, GatewaySession } from '../cluster-link';
-import type { OpenHandler } from '../connections';
+import type { Connect } from '../cluster-link';
+import type { Output } from '../output';
 import type { PushSender } from '../push/sender';
 import { Turnstile } from '../turnstile';
 import { GatewayCache } from './cache';
@@ -46,13 +46,7 @@ export interface Gateway extends IrcOptions {
   readonly random: Random;
 }
 
-export interface IrcService {
-  readonly open: OpenHandler;
-  /** The session of the client that has this token for its uploads. */
-  sessionOf(token: string): GatewaySession | undefined;
-}
-
-export function ircService(options: IrcOptions): IrcService {
+export function ircService(options: IrcOptions) {
   const gateway: Gateway = {
     ...options,
     since: options.machine.clock.wallMs(),
@@ -65,7 +59,9 @@ export function ircService(options: IrcOptions): IrcService {
     sharedLines: new SharedLines(),
   };
   return {
-    open: (address, output) => new Connection(gateway, address, output),
-    sessionOf: (token) => [...gateway.connections].find(({ isIn, uploadToken }) => isIn && uploadToken === token)?.chat,
+    open: (address: string, output: Output) => new Connection(gateway, address, output),
+    /** The session of the client that has this token for its uploads. */
+    sessionOf: (token: string) =>
+      [...gateway.connections].find(({ isIn, uploadToken }) => isIn && uploadToken === token)?.chat,
   };
 }

@@ -3,6 +3,7 @@
 import { createHmac } from 'node:crypto';
 import { systemClock } from '../../lib/machine';
 import type { DuePush } from '../../wire/pushes';
+import { remember } from '../remember';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 import type { Delivery } from './sender';
 
@@ -73,8 +74,6 @@ function signature(name: string, sign: () => object): object {
   const [known, nowMs] = [signatures.get(name), systemClock.wallMs()];
   const isFresh = known && Math.abs(nowMs - known.madeMs) < SIGNATURE_MS;
   const latest = isFresh ? known : { header: sign(), madeMs: nowMs };
-  signatures.delete(name);
-  signatures.set(name, latest);
-  if (signatures.size > MAX_SIGNATURES) signatures.delete(signatures.keys().next().value as string);
+  remember(signatures, name, latest, MAX_SIGNATURES);
   return latest.header;
 }

@@ -1,6 +1,7 @@
 /** What a command of IRC is. */
 
 import { conversationName } from '../../../chat/names';
+import type { ErrorEvent } from '../../../client/session/events';
 import type { Connection } from '../connection';
 import type { Tags } from '../message';
 import { ERR } from '../numerics';
@@ -20,7 +21,7 @@ export interface CommandEntry {
   readonly least?: number;
   /** Whether a client may send it before it is in. */
   readonly early?: true;
-  /** Whether it posts lines: then the next command need not wait for the outcome, and the command ends the reply itself. */
+  /** Whether it posts lines: then the next command need not wait for the outcome. */
   readonly posts?: true;
   run(connection: Connection, call: Call): void | Promise<void>;
 }
@@ -48,10 +49,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
 };
 
 /** Why the chat refused a command. */
-export interface Refusal {
-  readonly code: string;
-  readonly message: string;
-}
+export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
 
 /** @param about what the command was about, as the client wrote it */
 export function refuse(reply: Reply, { code, message }: Refusal, ...about: string[]): void {

@@ -35,26 +35,24 @@ export const HISTORY_COMMANDS: Commands = {
 };
 
 /** A place in the past, as a client names it. */
-type Place = { readonly position: number; readonly index: number } | { readonly time: number };
+type Place = LogPlace | { readonly time: number };
 
 async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
   const verb = params[0]?.toUpperCase() ?? '';
   const fail = (code: string, why: string, ...about: string[]) => reply.fail('CHATHISTORY', code, verb, ...about, why);
   if (verb === 'TARGETS') return listTargets(connection, params, reply);
-  const isBetween = verb === 'BETWEEN';
   if (!['LATEST', 'BEFORE', 'AFTER', 'AROUND', 'BETWEEN'].includes(verb))
     return fail('INVALID_PARAMS', 'Unknown kind of question');
-  if (params.length < (isBetween ? 5 : 4)) return fail('INVALID_PARAMS', 'Not enough parameters');
-  const [, target = '', from = '', to = ''] = params;
-  const limit = Math.min(numberIn(params[isBetween ? 4 : 3]), MAX_LINES);
-  const places = (isBetween ? [from, to] : [from]).map((text) =>
-    text === '*' && verb === 'LATEST' ? undefined : placeOf(text),
-  );
-  if (limit === 0 || places.includes('bad')) return fail('INVALID_PARAMS', 'A place or number is not valid');
+  const limitAt = verb === 'BETWEEN' ? 4 : 3;
+  if (params.length <= limitAt) return fail('INVALID_PARAMS', 'Not enough parameters');
+  const [, target = '', from] = params;
+  const limit = Math.min(numberIn(params[limitAt]), MAX_LINES);
+  const places = verb === 'LATEST' && from === '*' ? [] : params.slice(2, limitAt).map(placeOf);
+  if (limit === 0 || places.includes(undefined)) return fail('INVALID_PARAMS', 'A place or number is not valid');
   const room = roomOrNickIn(target);
   const isOutside = !isConversation(room) && !connection.rooms.has(fold(room));
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
-  const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
+  const entries = await select(connection, room, verb, places, limit);
   const answers = entries.flatMap((entry) => entry.answers);
   reply.only(batchOf(connection.newBatch(), { params: ['chathistory', target] }, answers));
 }
@@ -111,52 +109,41 @@ async function select(
     entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
   if (!one) return (await read({ after: -1, limit: limit + 1 })).slice(-limit);
   const near = await indexNear(connection, room, one);
+  const isAfter = (entry: Entry) => compare(entry, one) > 0;
+  const isBefore = (entry: Entry) => compare(entry, one) < 0;
   switch (verb) {
     case 'LATEST':
-      return (await read({ after: near - 2, limit: limit + 1 })).filter(isAfter(one)).slice(-limit);
+      return (await read({ after: near - 2, limit: limit + 1 })).filter(isAfter).slice(-limit);
     case 'BEFORE':
-      return (await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore(one)).slice(-limit);
+      return (await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore).slice(-limit);
     case 'AFTER':
-      return (await read(upFrom(near, limit))).filter(isAfter(one)).slice(0, limit);
+      return (await read(upFrom(near, limit))).filter(isAfter).slice(0, limit);
     case 'AROUND': {
       const half = Math.floor(limit / 2);
       const entries = await read(upFrom(near - half, limit));
-      const middle = entries.findIndex((entry) => !isBefore(one)(entry));
-      const start = Math.max(0, (middle < 0 ? entries.length : middle) - half);
+      const start = Math.max(0, entries.filter(isBefore).length - half);
       return entries.slice(start, start + limit);
     }
   }
   if (!other) return [];
   // The entries next to the first place come first, on whichever side of the second one it is.
   const end = await indexNear(connection, room, other);
-  const isUp = near === end ? isEarlier(one, other) : near < end;
-  const [low, high] = isUp ? [one, other] : [other, one];
-  const range = isUp
-    ? { ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) }
-    : { after: end - 2, before: near + 1, limit: limit + 2 };
-  const between = (await read(range)).filter((entry) => isAfter(low)(entry) && isBefore(high)(entry));
-  return isUp ? between.slice(0, limit) : between.slice(-limit);
+  if ((near - end || compare(one, other)) <= 0) {
+    const entries = await read({ ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) });
+    return entries.filter((entry) => isAfter(entry) && compare(entry, other) < 0).slice(0, limit);
+  }
+  const entries = await read({ after: end - 2, before: near + 1, limit: limit + 2 });
+  return entries.filter((entry) => isBefore(entry) && compare(entry, other) > 0).slice(-limit);
 }
 
 function upFrom(index: number, limit: number): Range {
   return { after: index - 2, before: Math.max(1, index + limit + 2), limit: limit + 3 };
 }
 
-function isEarlier(one: Place, other: Place): boolean {
-  if ('time' in one) return !('time' in other) || one.time < other.time;
-  return 'time' in other || compare(one, other) < 0;
-}
-
-function compare(one: LogPlace, other: LogPlace): number {
-  return one.index - other.index || one.position - other.position;
-}
-
-function isAfter(place: Place): (entry: Entry) => boolean {
-  return (entry) => ('time' in place ? entry.time > place.time : compare(entry, place) > 0);
-}
-
-function isBefore(place: Place): (entry: Entry) => boolean {
-  return (entry) => ('time' in place ? entry.time < place.time : compare(entry, place) < 0);
+/** Negative if `one` is earlier, and positive if it is later. A time and an id cannot be compared: 0. */
+function compare(one: Place, other: Place): number {
+  if ('time' in one && 'time' in other) return one.time - other.time;
+  return 'index' in one && 'index' in other ? one.index - other.index || one.position - other.position : 0;
 }
 
 /** The index of the line at a place, or of the first one after it. */
@@ -173,12 +160,16 @@ function numberIn(text = ''): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 0;
 }
 
-/** `msgid=…`, `timestamp=…` */
-function placeOf(text: string): Place | 'bad' {
-  const [, kind, value = ''] = /^(msgid|timestamp)=(.+)$/.exec(text) ?? [];
-  if (kind === 'msgid') return parseId(value) ?? 'bad';
-  const time = kind === 'timestamp' ? toDate(value).getTime() : Number.NaN;
-  return Number.isNaN(time) ? 'bad' : { time: Math.max(0, time) };
+/** Reads `timestamp=…`. @returns milliseconds since the epoch; undefined: it is no time */
+function timeIn(text = ''): number | undefined {
+  const time = toDate(/^timestamp=(.+)$/.exec(text)?.[1] ?? '').getTime();
+  return Number.isNaN(time) ? undefined : Math.max(0, time);
+}
+
+/** Reads `msgid=…` or `timestamp=…`. */
+function placeOf(text: string): Place | undefined {
+  const time = timeIn(text);
+  return time === undefined ? parseId(/^msgid=(.+)$/.exec(text)?.[1] ?? '') : { time };
 }
 
 function entriesOf(
@@ -203,17 +194,10 @@ function entriesOf(
   });
 }
 
-async function listTargets(
-  connection: Connection,
-  [, from = '', to = '', most]: readonly string[],
-  reply: Reply,
-): Promise<void> {
-  const [one, other] = [placeOf(from), placeOf(to)];
-  const limit = numberIn(most);
-  if (one === 'bad' || other === 'bad' || !('time' in one) || !('time' in other) || limit === 0) {
+async function listTargets(connection: Connection, params: readonly string[], reply: Reply): Promise<void> {
+  const [one, other, limit] = [timeIn(params[1]), timeIn(params[2]), numberIn(params[3])];
+  if (one === undefined || other === undefined || limit === 0)
     return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'A time or number is not valid');
-  }
-  const [low, high] = one.time < other.time ? [one.time, other.time] : [other.time, one.time];
   const { session } = connection;
   const found = await session.query('conversations');
   const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
@@ -224,7 +208,7 @@ async function listTargets(
     }),
   );
   const answers = latest
-    .filter(({ time }) => time > low && time < high)
+    .filter(({ time }) => time > Math.min(one, other) && time < Math.max(one, other))
     .sort((a, b) => a.time - b.time)
     .slice(0, limit)
     .map(({ target, time }) => ({ command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] }));
@@ -236,14 +220,14 @@ async function listTargets(
 async function markRead(connection: Connection, { params: [target, place], reply }: Call): Promise<void> {
   if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Name a room or person');
   if (place === undefined) return tellReadMarker(connection, target, reply);
-  const time = placeOf(place);
-  if (time === 'bad' || !('time' in time)) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'That is no time');
+  const time = timeIn(place);
+  if (time === undefined) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'That is no time');
   const room = roomOrNickIn(target);
   const { cache, nick, session, gateway } = connection;
   const before = cache.readTimeOf(nick, room);
-  const written = timeText(time.time);
+  const written = timeText(time);
   if (!before || before.time < written) {
-    const index = (await indexNear(connection, room, { time: time.time + 1 })) - 1;
+    const index = (await indexNear(connection, room, { time: time + 1 })) - 1;
     cache.setReadTime(nick, room, { index, time: written });
     connection.onActive();
     if (index > 0) session.markRead(room, index);

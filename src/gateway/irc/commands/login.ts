@@ -2,9 +2,7 @@
 
 import { badNick, fold, nickName } from '../../../chat/names';
 import { shorten } from '../../../chat/text';
-import { devices as parseDevices } from '../../../client/commands/devices';
-import { answerLines, invitationLines } from '../../../client/text/events';
-import type { GatewaySession } from '../../cluster-link';
+import type { ChatSession } from '../../../client/session/chat-session';
 import { hostOf, userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
 import type { Connection } from '../connection';
@@ -27,10 +25,6 @@ export const LOGIN_COMMANDS: Commands = {
   PASS: { help: 'PASS [name:]password: log in', early: true, least: 1, run: pass },
   NICK: { help: 'NICK name: say or change how you are called', early: true, run: nick },
   USER: { help: 'USER name 0 * :real name', early: true, least: 4, run: user },
-  DEVICES: {
-    help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
-    run: devices,
-  },
   QUIT: {
     help: 'QUIT [:why]: leave; only guests leave their rooms with it',
     early: true,
@@ -99,25 +93,6 @@ async function user(connection: Connection, { params, reply }: Call): Promise<vo
   return connection.enterIfReady();
 }
 
-/** A password is a device, too. So whoever has only that can get another one, and remove the old one. */
-async function devices(connection: Connection, { params }: Call): Promise<void> {
-  const { session } = connection;
-  const action = parseDevices(params.join(' '));
-  if (action.type === 'problem') return connection.notice(action.message);
-  if (action.type === 'invite') {
-    const invited = await session.invite(action.invitation);
-    return invited.type === 'error'
-      ? connection.notice(invited.message)
-      : connection.notice(...invitationLines(invited));
-  }
-  if (action.type === 'command') {
-    const outcome = await session.post(action.command);
-    return connection.notice(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
-  }
-  const found = await session.query('devices');
-  if (found) connection.notice(...answerLines({ type: 'answer', what: 'devices', name: '', rows: found }));
-}
-
 // ---- PASS ---------------------------------------------------------------------------------------------------------
 
 /** The password is tried when the client has sent its nick, too. */
@@ -175,13 +150,14 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
   }
   connection.saslParts.push(part === '+' ? '' : part);
   if (part.length === SASL_PART) return;
-  const { name = '', password = '' } = readPlain(connection.saslParts.join('')) ?? {};
-  const session = name === '' ? 'That is no name and password' : await openAccount(connection, name, password);
+  const login = readPlain(connection.saslParts.join(''));
   connection.saslParts = undefined;
+  if (!login) return reply.numeric(ERR.SASLFAIL, 'That is no name and password');
+  const session = await openAccount(connection, login.name, login.password);
   if (typeof session === 'string') return reply.numeric(ERR.SASLFAIL, session);
   if (connection.isGone) return void session.close();
   const { nick: before, source, isIn } = connection;
-  await connection.logIn(session, name, () => {
+  await connection.logIn(session, login.name, () => {
     tellLoggedIn(connection, reply);
     reply.numeric(RPL.SASLSUCCESS, 'Login successful');
     const { nick: called } = connection;
@@ -190,10 +166,10 @@ async function authenticate(connection: Connection, { params: [part = ''], reply
 }
 
 /** @returns the session, or why there is none */
-async function openAccount(connection: Connection, name: string, password: string): Promise<GatewaySession | string> {
+async function openAccount(connection: Connection, name: string, password: string): Promise<ChatSession | string> {
   // Wrong passwords are counted by name, so it must not be any text.
   if (nickName(name, connection.gateway.names) === undefined) return WRONG;
-  let opened: GatewaySession | undefined;
+  let opened: ChatSession | undefined;
   const verdict = await connection.gateway.guesses.attempt(fold(name), connection.address, async () => {
     if (connection.isGone) return 'not-tried';
     const credentials = await connection.gateway.authenticator.login(name, password);

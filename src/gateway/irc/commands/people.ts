@@ -166,11 +166,9 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
 }
 
 async function tellPresence(connection: Connection, nicks: readonly string[], reply: Reply): Promise<void> {
-  const { online, cache } = connection;
   for (const nick of nicks) {
     const found = await stateOf(connection, nick);
-    if (found) online.add(fold(nick));
-    if (found) reply.numeric(RPL.MONONLINE, cache.sourceOf(found));
+    if (found) connection.tellHere(found, reply);
     else reply.numeric(RPL.MONOFFLINE, nick);
   }
 }
@@ -195,8 +193,7 @@ async function userHost(connection: Connection, { params, reply }: Call): Promis
 }
 
 async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
-  const nicks = params.flatMap((text) => text.split(' '));
-  const states: (Who | undefined)[] = [];
-  for (const nick of nicks) states.push(await stateOf(connection, nick));
-  reply.numeric(RPL.ISON, nicks.filter((_, at) => states[at] !== undefined).join(' '));
+  const here: string[] = [];
+  for (const nick of params.join(' ').split(' ')) if (await stateOf(connection, nick)) here.push(nick);
+  reply.numeric(RPL.ISON, here.join(' '));
 }

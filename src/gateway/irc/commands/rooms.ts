@@ -12,6 +12,7 @@ import {
   nicksIn,
   roomName,
 } from '../../../chat/names';
+import { deferred } from '../../../lib/deferred';
 import { type Profile, whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
@@ -44,7 +45,7 @@ export const ROOM_COMMANDS: Commands = {
   MODE: {
     help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for operators; operators, speakers. I: who is invited',
     least: 1,
-    run: mode,
+    run: (connection, call) => (roomIn(call.params[0] ?? '') ? roomMode : userMode)(connection, call),
   },
 };
 
@@ -57,17 +58,13 @@ export async function showRoom(connection: Connection, room: string, reply = con
   sendNames(connection, target, rows, reply);
   if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, target, reply);
   reply.numeric(RPL.ENDOFNAMES, target, 'End of /NAMES');
-  connection.unshown.delete(room);
 }
 
 /** Asks who is in a room, and notes it for all connections. */
 async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly PersonRow[]> {
-  // Others have other names for a conversation, and the same name for other ones.
-  if (isConversation(room)) return (await session.query('names', room)) ?? [];
-  // So that other connections know that somebody asks.
-  if (!cache.knowsMembers(room)) cache.setMembers(room, []);
   const rows = await session.query('names', room);
-  if (!rows) return [];
+  // Others have other names for a conversation, and the same name for other ones.
+  if (!rows || isConversation(room)) return rows ?? [];
   cache.setMembers(
     room,
     rows.map(({ name }) => name),
@@ -109,27 +106,25 @@ async function join(connection: Connection, { params: [targets = ''], reply }: C
 }
 
 async function joinOne(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const group = isGroup(roomIn(target) ?? '') ? conversationName(nicksIn(roomIn(target) ?? ''), connection.nick) : '';
+  const named = roomIn(target) ?? '';
+  const group = isGroup(named) ? conversationName(nicksIn(named), connection.nick) : '';
   if (isGroup(group)) return joinGroup(connection, group, reply);
-  const room = roomIn(target) && roomName(target, connection.gateway.names);
+  const room = named && roomName(target, connection.gateway.names);
   if (!room) {
     const why = target.startsWith('#') ? badRoom(target, connection.gateway.names).message : `rooms begin with #`;
     return reply.numeric(ERR.BADCHANMASK, target, why);
   }
   const key = fold(room);
   if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.unasked.has(key))) return;
-  let onJoined = () => {};
-  const joined = new Promise<string>((resolve) => {
-    onJoined = () => resolve(connection.rooms.get(key) ?? room);
-  });
-  connection.joining.set(key, { reply, onJoined });
+  const joined = deferred<string>();
+  connection.joining.set(key, { reply, onJoined: () => joined.resolve(connection.rooms.get(key) ?? room) });
   const outcome = await connection.session.post({ type: 'join', room });
   if (outcome.type === 'error') refuse(reply, outcome, target);
   else {
     // The person was in the room already, so no event will come.
     if (connection.unasked.has(key))
       connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
-    await showRoom(connection, await joined, reply);
+    await showRoom(connection, await joined.promise, reply);
   }
   connection.joining.delete(key);
 }
@@ -144,12 +139,10 @@ async function joinGroup(connection: Connection, group: string, reply: Reply): P
 
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
   for (const target of targetsIn(reply, targets, MAX_ROOMS)) {
+    const room = roomIn(target);
     // Nobody leaves a conversation. Its next line opens the channel again.
-    if (isGroup(roomIn(target) ?? '') && connection.leaveGroup(roomIn(target) ?? '', text)) continue;
-    const outcome = await connection.postExpecting(
-      { type: 'leave', room: roomIn(target) ?? target, text: plain(text) },
-      reply,
-    );
+    if (room && isGroup(room) && connection.leaveRoom(room, text)) continue;
+    const outcome = await connection.postExpecting({ type: 'leave', room: room ?? target, text: plain(text) }, reply);
     if (outcome.type === 'error') refuse(reply, outcome, target);
   }
 }
@@ -238,10 +231,9 @@ async function refuseIn(connection: Connection, reply: Reply, target: string, wh
 
 // ---- Modes --------------------------------------------------------------------------------------------------------
 
-async function mode(connection: Connection, { params, reply }: Call): Promise<void> {
+async function roomMode(connection: Connection, { params, reply }: Call): Promise<void> {
   const [target = '', changes, ...people] = params;
-  const room = roomIn(target);
-  if (room === undefined) return userMode(connection, target, changes, reply);
+  const room = roomIn(target) ?? '';
   if (changes === undefined) return showModes(connection, target, reply);
   if (/^\+?I$/.test(changes) && people.length === 0) return showInvited(connection, target, reply);
   let on = true;
@@ -286,21 +278,16 @@ async function refusesStranger(connection: Connection, reply: Reply, target: str
 function commandOf(letter: string, on: boolean, room: string, who: string): Command | undefined {
   if (letter === 'o') return { type: 'appoint', room, who, on };
   if (letter === 'v') return { type: 'let-speak', room, who, on };
-  for (const [rule, { mode: sign, when }] of Object.entries(MODES)) {
-    if (sign === letter) return { type: 'set-rule', room, rule: rule as 'moderated', on: on === when };
-  }
-  return undefined;
+  const known = MODES.find(({ mode }) => mode === letter);
+  return known && { type: 'set-rule', room, rule: known.rule, on: on === known.when };
 }
 
 async function showModes(connection: Connection, target: string, reply: Reply): Promise<void> {
   const found = await connection.session.query('rules', roomIn(target) ?? '');
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
-  const rules = new Set(found.map(({ name }): string => name));
-  const signs = Object.entries(MODES).flatMap(([rule, { mode: sign, when }]) =>
-    rules.has(rule) === when ? [sign] : [],
-  );
+  const set = MODES.filter(({ rule, when }) => found.some(({ name }) => name === rule) === when);
   // Only people in a room can post there.
-  reply.numeric(RPL.CHANNELMODEIS, target, `+${['n', ...signs].join('')}`);
+  reply.numeric(RPL.CHANNELMODEIS, target, `+n${set.map(({ mode }) => mode).join('')}`);
 }
 
 async function showInvited(connection: Connection, target: string, reply: Reply): Promise<void> {
@@ -311,12 +298,7 @@ async function showInvited(connection: Connection, target: string, reply: Reply)
 }
 
 /** `i`: WHOIS does not tell strangers in which rooms they are. `B`: a bot, which one of the chat always is. */
-async function userMode(
-  connection: Connection,
-  target: string,
-  changes: string | undefined,
-  reply: Reply,
-): Promise<void> {
+async function userMode(connection: Connection, { params: [target = '', changes], reply }: Call): Promise<void> {
   const { cache, nick, me, source } = connection;
   if (fold(target) !== fold(nick)) {
     return reply.numeric(ERR.USERSDONTMATCH, 'You can only see and change your own modes');

@@ -2,11 +2,10 @@
 
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
-import { ATTENTION_COMMANDS } from './attention';
 import type { Call, CommandEntry, Commands } from './entry';
+import { EXTRA_COMMANDS } from './extras';
 import { GATEWAY_COMMANDS } from './gateway';
 import { HISTORY_COMMANDS } from './history';
-import { LOCK_COMMANDS } from './locks';
 import { LOGIN_COMMANDS } from './login';
 import { PEOPLE_COMMANDS } from './people';
 import { PUSH_COMMANDS } from './push';
@@ -19,8 +18,7 @@ const COMMANDS: Commands = {
   ...ROOM_COMMANDS,
   ...PEOPLE_COMMANDS,
   ...HISTORY_COMMANDS,
-  ...ATTENTION_COMMANDS,
-  ...LOCK_COMMANDS,
+  ...EXTRA_COMMANDS,
   ...PUSH_COMMANDS,
   ...GATEWAY_COMMANDS,
   HELP: { help: 'HELP [command]: the commands, or one of them', run: help },

@@ -2,8 +2,7 @@
 
 import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
-import type { LineKind } from '../../../chat/features/lines';
-import { refuseTags } from '../../../chat/features/lines';
+import { type LineKind, refuseTags } from '../../../chat/features/lines';
 import { fold, isConversation, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
@@ -70,17 +69,10 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   if (kind === 'message') connection.onActive();
   if (tags.batch !== undefined) return addToBatch(connection, call, kind);
   // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
-  const fail = (code: string, why: string) => {
-    reply.numeric(code, why);
-    reply.end();
-  };
-  if (listOf(targets).length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
-  if (text === '') return fail(ERR.NOTEXTTOSEND, 'There is no text');
+  if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
+  if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'There is no text');
   const read = readText(text, kind);
-  if (read === 'ctcp') {
-    connection.notice('questions from client to client (CTCP) are not passed on');
-    return reply.end();
-  }
+  if (read === 'ctcp') return connection.notice('questions from client to client (CTCP) are not passed on');
   post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
 }
 
@@ -111,10 +103,7 @@ function post(
       : plainLine;
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
     if (outcome.type === 'error') return refuseLine(connection, reply, target, outcome);
-    if (unfit) {
-      const message = `posted without its tags: ${unfit.message}`;
-      refuse(reply, { code: unfit.code, message }, target);
-    }
+    if (unfit) refuse(reply, { ...unfit, message: `posted without its tags: ${unfit.message}` }, target);
     const [other] =
       (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
     if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
@@ -156,7 +145,7 @@ function tagMessage(connection: Connection, { params: [targets = ''], tags, repl
   const marks = clientTags(tags);
   const [first = ''] = listOf(targets);
   if (TYPING in tags) connection.session.typing(roomOrNickIn(first), tags[TYPING] === 'active');
-  if (Object.keys(marks).length === 0) return reply.end();
+  if (Object.keys(marks).length === 0) return;
   const outcomes = targetsIn(reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomOrNickIn(target);
     const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
@@ -176,7 +165,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
     connection.openBatch = { id: name.slice(1), target, tags, reply, joints: [], lines: 0, kind: 'message', text: '' };
     return;
   }
-  if (!openBatch || name !== `-${openBatch.id}`) return reply.end();
+  if (!openBatch || name !== `-${openBatch.id}`) return;
   connection.openBatch = undefined;
   postBatch(connection, openBatch);
 }
@@ -205,7 +194,6 @@ function addToBatch(connection: Connection, { params, tags, reply }: Call, kind:
     return failBatch(connection, reply, 'MULTILINE_MAX_LINES', String(MAX_LINES), 'Too many lines');
   if (Buffer.byteLength(openBatch.text) > gateway.textBytes)
     return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', String(gateway.textBytes), 'The text is too long');
-  reply.end();
 }
 
 function failBatch(connection: Connection, reply: Reply, code: string, ...params: string[]): void {

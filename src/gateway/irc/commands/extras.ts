@@ -1,0 +1,74 @@
+/** Devices, notifications and locks. IRC has no commands for them, so the answers are notices. */
+
+import { LEVELS } from '../../../chat/levels';
+import type { QueryKind } from '../../../chat/queries';
+import { devices as parseDevices } from '../../../client/commands/devices';
+import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
+import type { Connection } from '../connection';
+import { ERR } from '../numerics';
+import { plain } from '../text';
+import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './entry';
+
+export const EXTRA_COMMANDS: Commands = {
+  DEVICES: {
+    help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
+    run: devices,
+  },
+  INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
+  LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the page', run: level },
+  LOCK: { help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in line for it', least: 1, run: lock },
+  UNLOCK: {
+    help: 'UNLOCK name [nick]: give up a lock or your place in line, or end that of nick',
+    least: 1,
+    run: unlock,
+  },
+  LOCKS: {
+    help: 'LOCKS [name]: who holds which lock, and who waits',
+    run: (connection, { params: [name] }) => showQuery(connection, 'locks', name),
+  },
+};
+
+async function showQuery(connection: Connection, what: QueryKind, name = ''): Promise<void> {
+  const answer = await connection.session.ask({ type: 'query', what, name });
+  connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
+}
+
+/** A password is a device, too. So whoever has only that can get another one, and remove the old one. */
+async function devices(connection: Connection, { params }: Call): Promise<void> {
+  const action = parseDevices(params.join(' '));
+  if (action.type === 'problem') return connection.notice(action.message);
+  if (action.type === 'invite') {
+    const invited = await connection.session.invite(action.invitation);
+    return connection.notice(...(invited.type === 'error' ? [invited.message] : invitationLines(invited)));
+  }
+  if (action.type !== 'command') return showQuery(connection, 'devices');
+  const outcome = await connection.session.post(action.command);
+  connection.notice(outcome.type === 'error' ? outcome.message : `${params.slice(1).join(' ')} is removed`);
+}
+
+async function inbox(connection: Connection): Promise<void> {
+  const answer = await connection.session.ask({ type: 'inbox' });
+  connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, []) : [answer.message]));
+}
+
+async function level(connection: Connection, { params: [target, word], reply }: Call): Promise<void> {
+  if (target === undefined) return showQuery(connection, 'levels');
+  const chosen = LEVELS.find((one) => one === word?.toLowerCase());
+  if (!chosen) return connection.notice('LEVEL takes a room, and all, mentions or muted');
+  const outcome = await connection.session.post({ type: 'level', room: roomOrNickIn(target), level: chosen });
+  return outcome.type === 'error' ? refuse(reply, outcome, target) : showQuery(connection, 'levels');
+}
+
+async function lock(connection: Connection, { params, reply }: Call): Promise<void> {
+  const room = roomIn(params[0] ?? '');
+  const [name, ...why] = params.slice(room === undefined ? 0 : 1);
+  if (!name) return reply.numeric(ERR.NEEDMOREPARAMS, 'LOCK', 'Not enough parameters');
+  const claim = { name, claim: '', room: room ?? '', text: plain(why.join(' ')), leaseMs: 0, wait: true };
+  const outcome = await connection.session.post({ type: 'lock', ...claim });
+  if (outcome.type === 'error') connection.notice(outcome.message);
+}
+
+async function unlock(connection: Connection, { params: [name = '', nick = ''] }: Call): Promise<void> {
+  const outcome = await connection.session.post({ type: 'unlock', name, claim: '', nick });
+  if (outcome.type === 'error') connection.notice(outcome.message);
+}
