@@ -7,7 +7,7 @@ import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Line, type Range, readLines } from '../history';
 import { type LogPlace, parseId } from '../ids';
-import { type Answer, parseTags, type Tags } from '../message';
+import { type Answer, batchOf, parseTags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
@@ -35,58 +35,46 @@ export const HISTORY_COMMANDS: Commands = {
 };
 
 /** A place in the past, as a client names it. */
-type Place = { readonly position: number; readonly index: number } | { readonly time: number };
+type Place = LogPlace | { readonly time: number };
 
 async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
   const verb = params[0]?.toUpperCase() ?? '';
   const fail = (code: string, why: string, ...about: string[]) => reply.fail('CHATHISTORY', code, verb, ...about, why);
   if (verb === 'TARGETS') return listTargets(connection, params, reply);
-  const isBetween = verb === 'BETWEEN';
   if (!['LATEST', 'BEFORE', 'AFTER', 'AROUND', 'BETWEEN'].includes(verb))
     return fail('INVALID_PARAMS', 'Unknown kind of question');
-  if (params.length < (isBetween ? 5 : 4)) return fail('INVALID_PARAMS', 'Not enough parameters');
-  const [, target = '', from = '', to = ''] = params;
-  const limit = Math.min(numberIn(params[isBetween ? 4 : 3]), MAX_LINES);
-  const places = (isBetween ? [from, to] : [from]).map((text) =>
-    text === '*' && verb === 'LATEST' ? undefined : placeOf(text),
-  );
-  if (limit === 0 || places.includes('bad')) return fail('INVALID_PARAMS', 'A place or number is not valid');
+  const limitAt = verb === 'BETWEEN' ? 4 : 3;
+  if (params.length <= limitAt) return fail('INVALID_PARAMS', 'Not enough parameters');
+  const [, target = '', from] = params;
+  const limit = Math.min(numberIn(params[limitAt]), MAX_LINES);
+  const places = verb === 'LATEST' && from === '*' ? [] : params.slice(2, limitAt).map(placeOf);
+  if (limit === 0 || places.includes(undefined)) return fail('INVALID_PARAMS', 'A place or number is not valid');
   const room = roomOrNickIn(target);
   const isOutside = !isConversation(room) && !connection.rooms.has(fold(room));
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
-  const entries = await select(connection, room, verb, places as readonly (Place | undefined)[], limit);
+  const entries = await select(connection, room, verb, places, limit);
   const answers = entries.flatMap((entry) => entry.answers);
-  reply.only(batchOf(connection, 'chathistory', [target], answers));
+  reply.only(batchOf(connection.newBatch(), { params: ['chathistory', target] }, answers));
 }
 
 /** soju.im/search. */
 async function search(connection: Connection, { params, reply }: Call): Promise<void> {
-  const { server: source, capabilities } = connection;
-  const given = parseTags(params.join(' '));
-  const [since = 0, through] = ['after', 'before'].map((name) =>
-    given.has(name) ? toDate(given.get(name) ?? '').getTime() : undefined,
-  );
-  const limit = given.has('limit') ? Math.min(numberIn(given.get('limit')), MAX_LINES) : DEFAULT_FOUND;
+  const { text = '', in: target = '', from = '', after, before, limit: max } = parseTags(params.join(' '));
+  const [since = 0, through] = [after, before].map((time) => (time === undefined ? time : toDate(time).getTime()));
+  const limit = max === undefined ? DEFAULT_FOUND : Math.min(numberIn(max), MAX_LINES);
   if (limit === 0 || !(since >= 0 && (through ?? 0) >= 0))
     return reply.fail('SEARCH', 'INVALID_PARAMS', 'A time or number is not valid');
-  const target = given.get('in') ?? '';
   const room = target && roomOrNickIn(target);
-  const filters = { from: given.get('from') ?? '', since, until: through === undefined ? 0 : through + 1 };
-  const found = await connection.session.ask({
-    type: 'search',
-    text: given.get('text') ?? '',
-    room,
-    before: 0,
-    limit,
-    filters,
-  });
+  const filters = { from, since, until: through === undefined ? 0 : through + 1 };
+  const found = await connection.session.ask({ type: 'search', text, room, before: 0, limit, filters });
   if (found.type === 'error' && found.code !== 'no-such-room')
     return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
   const { lines = [], indexed } = found.type === 'found' ? found : {};
   const answers = entriesOf(connection, lines.toReversed(), () => false).flatMap((entry) => entry.answers);
   const warning = `The index is only ${indexed} % built; the latest lines are left out`;
-  if (indexed !== undefined) connection.write({ source, command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
-  if (capabilities.has('batch')) reply.only(batchOf(connection, 'soju.im/search', [], answers));
+  if (indexed !== undefined) connection.write({ command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
+  if (connection.capabilities.has('batch'))
+    reply.only(batchOf(connection.newBatch(), { params: ['soju.im/search'] }, answers));
   else for (const answer of answers) reply.send(answer);
 }
 
@@ -97,7 +85,7 @@ export function missedAnswers(connection: Connection, room: string, lines: reado
     (entry) => entry.answers,
   );
   if (answers.length === 0 || !capabilities.has('batch')) return answers;
-  return batchOf(connection, 'chathistory', [targetOf(room)], answers);
+  return batchOf(connection.newBatch(), { params: ['chathistory', targetOf(room)] }, answers);
 }
 
 /** A line of the past, or something else that the client wants to see. */
@@ -121,52 +109,41 @@ async function select(
     entriesOf(connection, (await readLines(connection.session, room, range)).lines, isWithEvents);
   if (!one) return (await read({ after: -1, limit: limit + 1 })).slice(-limit);
   const near = await indexNear(connection, room, one);
+  const isAfter = (entry: Entry) => compare(entry, one) > 0;
+  const isBefore = (entry: Entry) => compare(entry, one) < 0;
   switch (verb) {
     case 'LATEST':
-      return (await read({ after: near - 2, limit: limit + 1 })).filter(isAfter(one)).slice(-limit);
+      return (await read({ after: near - 2, limit: limit + 1 })).filter(isAfter).slice(-limit);
     case 'BEFORE':
-      return (await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore(one)).slice(-limit);
+      return (await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore).slice(-limit);
     case 'AFTER':
-      return (await read(upFrom(near, limit))).filter(isAfter(one)).slice(0, limit);
+      return (await read(upFrom(near, limit))).filter(isAfter).slice(0, limit);
     case 'AROUND': {
       const half = Math.floor(limit / 2);
       const entries = await read(upFrom(near - half, limit));
-      const middle = entries.findIndex((entry) => !isBefore(one)(entry));
-      const start = Math.max(0, (middle < 0 ? entries.length : middle) - half);
+      const start = Math.max(0, entries.filter(isBefore).length - half);
       return entries.slice(start, start + limit);
     }
   }
   if (!other) return [];
   // The entries next to the first place come first, on whichever side of the second one it is.
   const end = await indexNear(connection, room, other);
-  const isUp = near === end ? isEarlier(one, other) : near < end;
-  const [low, high] = isUp ? [one, other] : [other, one];
-  const range = isUp
-    ? { ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) }
-    : { after: end - 2, before: near + 1, limit: limit + 2 };
-  const between = (await read(range)).filter((entry) => isAfter(low)(entry) && isBefore(high)(entry));
-  return isUp ? between.slice(0, limit) : between.slice(-limit);
+  if ((near - end || compare(one, other)) <= 0) {
+    const entries = await read({ ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) });
+    return entries.filter((entry) => isAfter(entry) && compare(entry, other) < 0).slice(0, limit);
+  }
+  const entries = await read({ after: end - 2, before: near + 1, limit: limit + 2 });
+  return entries.filter((entry) => isBefore(entry) && compare(entry, other) > 0).slice(-limit);
 }
 
 function upFrom(index: number, limit: number): Range {
   return { after: index - 2, before: Math.max(1, index + limit + 2), limit: limit + 3 };
 }
 
-function isEarlier(one: Place, other: Place): boolean {
-  if ('time' in one) return !('time' in other) || one.time < other.time;
-  return 'time' in other || compare(one, other) < 0;
-}
-
-function compare(one: LogPlace, other: LogPlace): number {
-  return one.index - other.index || one.position - other.position;
-}
-
-function isAfter(place: Place): (entry: Entry) => boolean {
-  return (entry) => ('time' in place ? entry.time > place.time : compare(entry, place) > 0);
-}
-
-function isBefore(place: Place): (entry: Entry) => boolean {
-  return (entry) => ('time' in place ? entry.time < place.time : compare(entry, place) < 0);
+/** Negative if `one` is earlier, and positive if it is later. A time and an id cannot be compared: 0. */
+function compare(one: Place, other: Place): number {
+  if ('time' in one && 'time' in other) return one.time - other.time;
+  return 'index' in one && 'index' in other ? one.index - other.index || one.position - other.position : 0;
 }
 
 /** The index of the line at a place, or of the first one after it. */
@@ -183,12 +160,16 @@ function numberIn(text = ''): number {
   return /^\d{1,9}$/.test(text) ? Number(text) : 0;
 }
 
-/** `msgid=…`, `timestamp=…` */
-function placeOf(text: string): Place | 'bad' {
-  const [, kind, value = ''] = /^(msgid|timestamp)=(.+)$/.exec(text) ?? [];
-  if (kind === 'msgid') return parseId(value) ?? 'bad';
-  const time = kind === 'timestamp' ? toDate(value).getTime() : Number.NaN;
-  return Number.isNaN(time) ? 'bad' : { time: Math.max(0, time) };
+/** Reads `timestamp=…`. @returns milliseconds since the epoch; undefined: it is no time */
+function timeIn(text = ''): number | undefined {
+  const time = toDate(/^timestamp=(.+)$/.exec(text)?.[1] ?? '').getTime();
+  return Number.isNaN(time) ? undefined : Math.max(0, time);
+}
+
+/** Reads `msgid=…` or `timestamp=…`. */
+function placeOf(text: string): Place | undefined {
+  const time = timeIn(text);
+  return time === undefined ? parseId(/^msgid=(.+)$/.exec(text)?.[1] ?? '') : { time };
 }
 
 function entriesOf(
@@ -198,50 +179,25 @@ function entriesOf(
 ): readonly Entry[] {
   const repeats = new Repeats();
   const recent = new RecentLines(lines.length);
-  const { nick, me, capabilities, server, cache } = connection;
-  const recipient = { nick, me, capabilities, server, cache };
+  const { me, capabilities, cache } = connection;
   return lines.flatMap((line) => {
     const { index, position, time } = line;
     if (line.type === 'message') {
-      const answers = linesOfMessage(line, { ...recipient, recent }, { isLate: true });
+      const answers = linesOfMessage(line, { me, capabilities, cache, recent }, { isLate: true });
       recent.add(line);
       return line.deleted ? [] : [{ index, position: 0, time, answers }];
     }
-    const isRedaction = line.event === 'delete' && connection.capabilities.has('draft/message-redaction');
+    const isRedaction = line.event === 'delete' && capabilities.has('draft/message-redaction');
     const isWanted = isWithEvents(line) || isRedaction;
     const answers = repeats.isNew(line) && isWanted ? linesOfEvent(line, connection) : [];
     return answers.length === 0 ? [] : [{ index, position, time, answers }];
   });
 }
 
-function batchOf(
-  connection: Connection,
-  kind: string,
-  about: readonly string[],
-  answers: readonly Answer[],
-): readonly Answer[] {
-  const batch = connection.newBatch();
-  const source = connection.server;
-  // A text of several lines is a batch within this one.
-  const inBatch = (answer: Answer): Tags => new Map([['batch', batch], ...(answer.tags ?? [])]);
-  return [
-    { source, command: 'BATCH', params: [`+${batch}`, kind, ...about] },
-    ...answers.map((answer) => ({ ...answer, tags: inBatch(answer) })),
-    { source, command: 'BATCH', params: [`-${batch}`] },
-  ];
-}
-
-async function listTargets(
-  connection: Connection,
-  [, from = '', to = '', most]: readonly string[],
-  reply: Reply,
-): Promise<void> {
-  const [one, other] = [placeOf(from), placeOf(to)];
-  const limit = numberIn(most);
-  if (one === 'bad' || other === 'bad' || !('time' in one) || !('time' in other) || limit === 0) {
+async function listTargets(connection: Connection, params: readonly string[], reply: Reply): Promise<void> {
+  const [one, other, limit] = [timeIn(params[1]), timeIn(params[2]), numberIn(params[3])];
+  if (one === undefined || other === undefined || limit === 0)
     return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'A time or number is not valid');
-  }
-  const [low, high] = one.time < other.time ? [one.time, other.time] : [other.time, one.time];
   const { session } = connection;
   const found = await session.query('conversations');
   const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
@@ -251,14 +207,12 @@ async function listTargets(
       return { target: targetOf(room), time: lines.findLast(({ type }) => type === 'message')?.time ?? 0 };
     }),
   );
-  const listed = latest
-    .filter(({ time }) => time > low && time < high)
+  const answers = latest
+    .filter(({ time }) => time > Math.min(one, other) && time < Math.max(one, other))
     .sort((a, b) => a.time - b.time)
-    .slice(0, limit);
-  const answers = listed.map(({ target, time }) => {
-    return { source: connection.server, command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] };
-  });
-  reply.only(batchOf(connection, 'draft/chathistory-targets', [], answers));
+    .slice(0, limit)
+    .map(({ target, time }) => ({ command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] }));
+  reply.only(batchOf(connection.newBatch(), { params: ['draft/chathistory-targets'] }, answers));
 }
 
 // ---- How far the person has read ----------------------------------------------------------------------------------
@@ -266,20 +220,20 @@ async function listTargets(
 async function markRead(connection: Connection, { params: [target, place], reply }: Call): Promise<void> {
   if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Name a room or person');
   if (place === undefined) return tellReadMarker(connection, target, reply);
-  const time = placeOf(place);
-  if (time === 'bad' || !('time' in time)) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'That is no time');
+  const time = timeIn(place);
+  if (time === undefined) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'That is no time');
   const room = roomOrNickIn(target);
   const { cache, nick, session, gateway } = connection;
   const before = cache.readTimeOf(nick, room);
-  const written = timeText(time.time);
+  const written = timeText(time);
   if (!before || before.time < written) {
-    const index = (await indexNear(connection, room, { time: time.time + 1 })) - 1;
+    const index = (await indexNear(connection, room, { time: time + 1 })) - 1;
     cache.setReadTime(nick, room, { index, time: written });
     connection.onActive();
     if (index > 0) session.markRead(room, index);
     for (const other of gateway.byPerson.get(session.person) ?? []) {
       if (other !== connection && other.isIn && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
-        other.write({ source: gateway.name, command: 'MARKREAD', params: [target, `timestamp=${written}`] });
+        other.write({ command: 'MARKREAD', params: [target, `timestamp=${written}`] });
       }
     }
   }
@@ -288,9 +242,9 @@ async function markRead(connection: Connection, { params: [target, place], reply
 
 /** The time of the last line that the person has read, or the later one that a client has named. */
 export async function tellReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const { cache, nick, session, server } = connection;
+  const { cache, nick, session } = connection;
   const room = roomOrNickIn(target);
-  const tell = (text: string) => reply.send({ source: server, command: 'MARKREAD', params: [target, text] });
+  const tell = (text: string) => reply.send({ command: 'MARKREAD', params: [target, text] });
   const markers = (await session.query('markers')) ?? [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
   const named = cache.readTimeOf(nick, room);

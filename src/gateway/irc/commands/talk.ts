@@ -2,8 +2,7 @@
 
 import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
-import type { LineKind } from '../../../chat/features/lines';
-import { refuseTags } from '../../../chat/features/lines';
+import { type LineKind, refuseTags } from '../../../chat/features/lines';
 import { fold, isConversation, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
@@ -12,7 +11,7 @@ import type { Connection } from '../connection';
 import { lineOfId } from '../ids';
 import { formatTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
-import { JOINTS } from '../relay';
+import { CONCAT, JOINTS } from '../relay';
 import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
@@ -37,7 +36,6 @@ export interface OpenBatch {
 /** How many people and rooms one line can go to. */
 export const MAX_TARGETS = 8;
 const MULTILINE = 'draft/multiline';
-const CONCAT = 'draft/multiline-concat';
 const REDACT_FAILURES: Readonly<Record<string, string>> = {
   'not-in-room': 'INVALID_TARGET',
   'no-such-line': 'UNKNOWN_MSGID',
@@ -69,20 +67,12 @@ function talk(connection: Connection, call: Call, kind: Exclude<LineKind, 'actio
   const [targets = '', text = ''] = params;
   // Clients answer by themselves with a NOTICE.
   if (kind === 'message') connection.onActive();
-  const inBatch = tags.get('batch');
-  if (inBatch !== undefined) return addToBatch(connection, call, kind, inBatch);
+  if (tags.batch !== undefined) return addToBatch(connection, call, kind);
   // By the RFCs nothing answers a NOTICE. But programs send alerts that way, and a line that is lost must not look delivered.
-  const fail = (code: string, why: string) => {
-    reply.numeric(code, why);
-    reply.end();
-  };
-  if (listOf(targets).length === 0) return fail(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
-  if (text === '') return fail(ERR.NOTEXTTOSEND, 'There is no text');
+  if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'Nobody is named to whom this goes');
+  if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'There is no text');
   const read = readText(text, kind);
-  if (read === 'ctcp') {
-    connection.notice('questions from client to client (CTCP) are not passed on');
-    return reply.end();
-  }
+  if (read === 'ctcp') return connection.notice('questions from client to client (CTCP) are not passed on');
   post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
 }
 
@@ -93,7 +83,7 @@ function post(
   targets: readonly string[],
   { text, kind }: { readonly text: string; readonly kind: LineKind },
 ): void {
-  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : new Map<string, string>();
+  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : {};
   const marks = formatTags(own);
   // The line matters more than its tags.
   const unfit = marks === '' ? undefined : refuseTags(marks, connection.gateway);
@@ -113,10 +103,7 @@ function post(
       : plainLine;
     const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
     if (outcome.type === 'error') return refuseLine(connection, reply, target, outcome);
-    if (unfit) {
-      const message = `posted without its tags: ${unfit.message}`;
-      refuse(reply, { code: unfit.code, message }, target);
-    }
+    if (unfit) refuse(reply, { ...unfit, message: `posted without its tags: ${unfit.message}` }, target);
     const [other] =
       (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
     if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
@@ -157,8 +144,8 @@ function refuseLine(connection: Connection, reply: Reply, target: string, error:
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
   const marks = clientTags(tags);
   const [first = ''] = listOf(targets);
-  if (tags.has(TYPING)) connection.session.typing(roomOrNickIn(first), tags.get(TYPING) === 'active');
-  if (marks.size === 0) return reply.end();
+  if (TYPING in tags) connection.session.typing(roomOrNickIn(first), tags[TYPING] === 'active');
+  if (Object.keys(marks).length === 0) return;
   const outcomes = targetsIn(reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomOrNickIn(target);
     const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
@@ -178,31 +165,26 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
     connection.openBatch = { id: name.slice(1), target, tags, reply, joints: [], lines: 0, kind: 'message', text: '' };
     return;
   }
-  if (!openBatch || name !== `-${openBatch.id}`) return reply.end();
+  if (!openBatch || name !== `-${openBatch.id}`) return;
   connection.openBatch = undefined;
   postBatch(connection, openBatch);
 }
 
 function postBatch(connection: Connection, { target, tags, reply, joints, kind, text }: OpenBatch): void {
   if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'There is no text');
-  const joined: Tags = new Map([...tags, [JOINTS, joints.join('.')]]);
+  const joined = { ...tags, [JOINTS]: joints.join('.') };
   // The tags of the client matter more than where it has split its lines.
   const fits = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
   post(connection, { tags: fits ? joined : tags, reply }, [target], { text, kind });
 }
 
-function addToBatch(
-  connection: Connection,
-  { params, tags, reply }: Call,
-  kind: Exclude<LineKind, 'action'>,
-  id: string,
-): void {
+function addToBatch(connection: Connection, { params, tags, reply }: Call, kind: OpenBatch['kind']): void {
   const { openBatch, gateway } = connection;
   const [target = '', styled = ''] = params;
   const line = plain(styled);
-  const isConcat = tags.has(CONCAT);
-  const isValid = openBatch?.id === id && fold(openBatch.target) === fold(target) && !(isConcat && styled === '');
-  if (!openBatch || !isValid)
+  const isConcat = CONCAT in tags;
+  const isValid = openBatch && openBatch.id === tags.batch && fold(openBatch.target) === fold(target);
+  if (!isValid || (isConcat && styled === ''))
     return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line is not part of the text');
   if (isConcat) openBatch.joints.push(openBatch.text.length);
   openBatch.text += isConcat || openBatch.lines === 0 ? line : `\n${line}`;
@@ -212,7 +194,6 @@ function addToBatch(
     return failBatch(connection, reply, 'MULTILINE_MAX_LINES', String(MAX_LINES), 'Too many lines');
   if (Buffer.byteLength(openBatch.text) > gateway.textBytes)
     return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', String(gateway.textBytes), 'The text is too long');
-  reply.end();
 }
 
 function failBatch(connection: Connection, reply: Reply, code: string, ...params: string[]): void {
