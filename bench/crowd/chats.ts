@@ -79,7 +79,7 @@ export class Synod extends RealCluster implements Chat {
     const secret = Buffer.from(readFileSync(path.join(config.keys, 'irc.secret'), 'utf8').trim(), 'hex');
     const register = async (nick: string) => {
       const key = way === 'page' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
-      const connect = connectOver({ ...where, sharedLink }, () => ({ signer: signerOfKey(key) }));
+      const connect = connectOver({ ...where, sharedLink });
       const session = new ChatSession((hooks) => connect({ nick, key, guest: false }, hooks), { onEvent: () => {} });
       this.keys.set(nick, key);
       await session.opened;

@@ -49,7 +49,8 @@ export interface EditableSession extends Editable<Omit<Session, 'outcomes'>> {
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
-  return { ...opened, server: 0, attachment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList() };
+  // The spread comes last, or each session would get a hidden class of its own (findings/node-spread-classes.sh).
+  return { server: 0, attachment: '', online: false, lastSeq: 0, lines: 0, outcomes: new OutcomeList(), ...opened };
 }
 
 /** A copy that can be changed without changing the original. */

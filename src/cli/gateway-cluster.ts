@@ -18,7 +18,6 @@ import {
   vapidKeysOf,
 } from '../keys/gateway-secret';
 import { DEFAULT_URL } from '../keys/link';
-import { unreachable } from '../lib/assert';
 import { type Logger, logOf } from '../lib/log';
 import { freshRandom, thisMachine } from '../lib/machine';
 import { createZeroMqTransport } from '../transport/zeromq';
@@ -43,8 +42,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     names: limits.chat,
     textBytes: limits.client.textBytes,
     authenticator: new Authenticator(secret, thisMachine.timers),
-    // The authenticator gives all credentials a key.
-    connect: connectOver(link, (nick) => unreachable(nick as never)),
+    connect: connectOver(link),
     machine: thisMachine,
     log,
   });

@@ -44,6 +44,7 @@ const SHUTDOWN_MS = 7000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
 export async function gateway(flags: GatewayFlags): Promise<number> {
+  checkPlace(flags);
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
@@ -52,7 +53,6 @@ export async function gateway(flags: GatewayFlags): Promise<number> {
 
 /** @throws ConfigError, ExitError */
 export async function startGateway(flags: GatewayFlags, target: Target): Promise<Running> {
-  checkPlace(flags);
   const log = logOf('gateway');
   const certificates = new Certificates(thisMachine, log);
   const tls = tlsOf(flags, certificates, log);
@@ -138,7 +138,7 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
 }
 
 /** @throws ExitError if the flags do not fit together, or if strangers could read passwords on their way */
-function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
+export function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
     throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))

@@ -39,8 +39,11 @@ const HEAPS = { MALLOC_ARENA_MAX: '2' };
  *   memory. The bytes of posts count as old objects, so long ones need this most.
  */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
-/** A gateway has thousands of sessions, so its heap is not small, and must not grow as much. Its cores are busy without helper threads. */
-const GATEWAY_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=40', '--no-parallel-scavenge'];
+/**
+ * A gateway has thousands of sessions, so its heap is not small, and must not grow as much. Its requests live for a round of the log, and
+ * in a small semi-space they would be copied several times. Its cores are busy without helper threads.
+ */
+const GATEWAY_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=40', '--no-parallel-scavenge'];
 
 /** A program and its arguments. */
 export type CommandLine = readonly [program: string, ...args: string[]];

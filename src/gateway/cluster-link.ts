@@ -3,7 +3,6 @@
 import type { Balancers, SharedLink } from '../client/session/balancers';
 import type { SessionHooks } from '../client/session/chat-session';
 import { Client } from '../client/session/client';
-import type { IdentityOptions } from '../client/session/identity';
 import type { ClientLimits } from '../client/session/limits';
 import { signerOfKey } from '../lib/secret-keys';
 import type { Credentials } from './authenticator';
@@ -18,11 +17,10 @@ export interface ClusterLink extends Balancers {
 /** Connects a client of the chat. */
 export type Connect = (credentials: Credentials, options: SessionHooks) => Client;
 
-/** @param ownKeys the keys of this machine for a nick, for credentials without a key */
-export function connectOver(link: ClusterLink, ownKeys: (nick: string) => Pick<IdentityOptions, 'signer'>): Connect {
-  const shared = { ...link, device: 'IRC', history: 0, tags: true };
+export function connectOver(link: ClusterLink): Connect {
   return ({ nick, key, guest, code = '' }, hooks) => {
-    const keys = key === '' ? ownKeys(nick) : { signer: signerOfKey(key) };
-    return new Client({ ...shared, ...keys, code, ...hooks, nick, guest, named: nick !== '' && !guest });
+    const who = { signer: signerOfKey(key), code, nick, guest, named: nick !== '' && !guest };
+    // The spreads come last, or each client's options would get a hidden class of their own (findings/node-spread-classes.sh).
+    return new Client({ device: 'IRC', history: 0, tags: true, ...link, ...who, ...hooks });
   };
 }

@@ -63,8 +63,8 @@ export class Client {
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
     this.session = new ClientSession({
-      ...options,
       endpoint,
+      ...options,
       random: freshRandom(machine),
       newSalt,
       balancerKey,

@@ -124,7 +124,7 @@ export class Questions {
     }
     this.lastId += 1;
     const id = this.lastId;
-    this.pending.set(id, { ...asking, question: { ...question, id }, after, origin, isSent: false });
+    this.pending.set(id, { ...asking, question: Object.assign({}, question, { id }), after, origin, isSent: false });
     this.again.arm(this.nowMs());
     this.sendNext();
     return id;
@@ -205,7 +205,7 @@ export class Questions {
     if (!asked) return;
     if (asked.onAnswer) return asked.onAnswer(answer);
     const event = this.eventFor(asked.question, answer);
-    if (event) this.out.emit({ ...event, ...idOf(asked.origin) });
+    if (event) this.out.emit(Object.assign({}, event, idOf(asked.origin)));
   }
 
   /** An error about a question, or (with the id 0) about something else. */

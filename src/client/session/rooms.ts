@@ -297,9 +297,10 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
     return { ...line, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }
   if (kind === 'deleted') return { ...line, ...more, deleted: true };
-  if (LINES.has(kind)) return { ...line, ...more, ...marksOf(kind) };
+  // Not with spreads, which would give each event a hidden class of its own (findings/node-spread-classes.sh).
+  if (LINES.has(kind)) return Object.assign(line, more, marksOf(kind));
   const happened = { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
-  return details && ({ ...happened, ...more } as RoomEvent);
+  return details && (Object.assign(happened, more) as RoomEvent);
 }
 
 /** A line with what the events that have it as their target make of it. */

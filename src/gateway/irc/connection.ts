@@ -528,7 +528,7 @@ export class Connection implements Handler, Recipient {
     this.rooms.set(fold(room), room);
     if (isAsked || this.isIrssi) this.unasked.delete(fold(room));
     else this.unasked.add(fold(room));
-    const answer = { ...lineOfJoin(this.me, room, this), tags: { time: timeText(time) } };
+    const answer = { tags: { time: timeText(time) }, ...lineOfJoin(this.me, room, this) };
     const asked = this.joining.get(fold(room));
     if (asked) {
       asked.reply.begin();

@@ -158,7 +158,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
   if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: { ...tags, ...own } }];
   switch (event.event) {
     case 'join':
-      return [{ ...lineOfJoin(event, room, recipient), tags }];
+      return [{ tags, ...lineOfJoin(event, room, recipient) }];
     case 'leave':
       return [line('PART', target, ...(text === '' ? [] : [text]))];
     case 'quit':
