@@ -4,8 +4,8 @@ import { isLoopback } from '../gateway/addresses';
 import { Connections } from '../gateway/connections';
 import type { HttpHandler } from '../gateway/http/server';
 import { listenForIrc } from '../gateway/irc/sockets';
-import type { Listener, OnClient, Place } from '../gateway/listen';
-import { GatewayTls } from '../gateway/tls';
+import type { ListenAddress, Listener, OnClient } from '../gateway/listen';
+import { GatewayTls, readTls } from '../gateway/tls';
 import { EXIT, ExitError } from '../lib/exit';
 import { type Logger, logOf } from '../lib/log';
 import { settledWithin, thisMachine } from '../lib/machine';
@@ -44,7 +44,7 @@ const SHUTDOWN_MS = 7000;
 
 /** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
 export async function gateway(flags: GatewayFlags): Promise<number> {
-  checkPlace(flags);
+  checkGateway(flags);
   exitWithParent();
   if (flags.keygen) await keygen({ config: configOf(flags).file });
   const target = targetOf(flags);
@@ -103,8 +103,8 @@ async function listen(
 ): Promise<readonly Listener[]> {
   const place = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
   const warn = (text: string) => log.warn(text);
-  const forIrc = (where: Place) => listenForIrc(where, onClient, warn);
-  const forWeb = async (where: Place) =>
+  const forIrc = (where: ListenAddress) => listenForIrc(where, onClient, warn);
+  const forWeb = async (where: ListenAddress) =>
     (await import('../gateway/http/server')).listenForWeb(where, onClient, warn, onRequest as HttpHandler);
   const irc = await whenFree(place, log, forIrc);
   const secure = tlsPort !== undefined && (await whenFree({ ...place, host: '::', port: tlsPort, tls }, log, forIrc));
@@ -119,7 +119,11 @@ async function listen(
 }
 
 /** Opens a port. While something else uses it, the gateway waits: the cluster that it belongs to must not end for that. */
-async function whenFree(place: Place, log: Logger, open: (place: Place) => Promise<Listener>): Promise<Listener> {
+async function whenFree(
+  place: ListenAddress,
+  log: Logger,
+  open: (place: ListenAddress) => Promise<Listener>,
+): Promise<Listener> {
   const where = `${place.host} port ${place.port}`;
   for (let tries = 0; ; tries += 1) {
     try {
@@ -137,8 +141,15 @@ async function whenFree(place: Place, log: Logger, open: (place: Place) => Promi
   }
 }
 
+/** Checks all that can be checked before a start. @throws ExitError */
+export function checkGateway(flags: GatewayFlags): void {
+  checkPlace(flags);
+  const { tlsCert: cert, tlsKey: key } = flags;
+  if (cert !== undefined && key !== undefined) readTls({ cert, key });
+}
+
 /** @throws ExitError if the flags do not fit together, or if strangers could read passwords on their way */
-export function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
+function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
     throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))

@@ -22,7 +22,12 @@ const REPORT_MS = 4000;
 const UNREADY_REPORT_MS = 200;
 
 /** The health of each part that runs in this process. */
-const reported: (() => Health)[] = [];
+const reported: { readonly part: Part; health(): Health }[] = [];
+
+/** What a child tells `synod run`. */
+export interface Report extends Health {
+  readonly isServerReady: boolean;
+}
 
 export function isBelowRun(): boolean {
   return process.env[REPORTS] !== undefined;
@@ -36,7 +41,7 @@ export function isBelowRun(): boolean {
 export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Promise<(started: Watched) => void> {
   let watched = STARTING;
   const health = () => watched.health();
-  if (isBelowRun() && reported.push(health) === 1) keepReporting();
+  if (isBelowRun() && reported.push({ part, health }) === 1) keepReporting();
   const metrics = async () => [
     ...commonMetrics(part, VERSION, PROTOCOL_VERSION, health()),
     ...(await watched.metrics()),
@@ -58,9 +63,10 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
 
 /** Reports the part that is worst off. */
 function keepReporting(): void {
-  const all = reported.map((health) => health());
+  const all = reported.map(({ health }) => health());
+  const isServerReady = reported.some(({ part, health }) => part === 'server' && health().isReady);
   const worst = all.find(({ isAlive }) => !isAlive) ?? all.find(({ isReady }) => !isReady) ?? (all[0] as Health);
-  process.send?.(worst, () => {});
+  process.send?.({ isServerReady, ...worst } satisfies Report, () => {});
   systemTimers.after(worst.isReady ? REPORT_MS : UNREADY_REPORT_MS, keepReporting);
 }
 

@@ -5,7 +5,7 @@
 import type { ClusterConfig } from '../config/schema';
 import { startBalancer } from './balancer';
 import { configOf } from './context';
-import { checkPlace, startGateway } from './gateway';
+import { checkGateway, startGateway } from './gateway';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { type Running, untilSignal } from './lifetime';
 import { startServer } from './server';
@@ -26,7 +26,7 @@ async function startAll(parts: readonly HostPart[], config: ClusterConfig): Prom
   const failures: Promise<Error>[] = [];
   for (const part of parts.toReversed()) {
     if (part.kind === 'gateway') {
-      checkPlace(part.flags);
+      checkGateway(part.flags);
       // It may wait long for its ports, and the others must not.
       const starting = startGateway(part.flags, targetOf(part.flags)).then((gateway) => running.unshift(gateway));
       failures.push(starting.then(() => new Promise<never>(() => {})));

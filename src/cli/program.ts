@@ -27,7 +27,7 @@ stopped with all that it has started. The exit status is its own, or else
 const RUN_NOTES = `
 Each is a process of its own; with only one server, all share one process.
 A process is started again if it crashes or is stuck.
-SIGHUP reloads certificate, configuration and program. No line is lost.
+SIGHUP reloads certificate, configuration and program.
 With --metrics, the server takes that port, balancer and gateway the next two.
 `;
 const MEMBERS_EXAMPLES = `
@@ -241,7 +241,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the page and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'what the gateway calls itself (default: the name of the cluster and .synod)')
-    // Every gateway is shared now. Units and scripts written for 0.2.0 still pass this flag.
+    // Has no effect. With it, a command line of 0.2.0 needs only the new name of the command.
     .addOption(new Option('--shared').hideHelp())
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
     .option('--tls-key <file>', 'the key of the certificate')

@@ -18,7 +18,7 @@ import { keepNotifying, systemdNotify } from '../monitor/systemd';
 import { chatCommand, configOf } from './context';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import type { EndingSignal } from './lifetime';
-import { REPORTS } from './monitor';
+import { REPORTS, type Report } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
 
 /** A process that misses so many looks is stuck. They are counted, so that a pause of this process makes nobody seem so. */
@@ -80,7 +80,7 @@ class Host {
     process.env[REPORTS] = '1';
     const inOneProcess = onlyServerOf(this.config, this.wanted);
     if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
-    else for (const { name, kind, flags } of this.wanted) this.add(name, commandOf(kind, flags));
+    else this.addEach(this.wanted);
     systemTimers.every(LOOK_MS, () => {
       for (const part of this.parts.values()) part.look();
     });
@@ -103,35 +103,48 @@ class Host {
     );
   }
 
-  /** The gateway restarts only with the cluster, and after it, so that its clients reconnect once. */
+  /** @throws before anything is stopped, if the configuration cannot be used */
   private async reloadNow(): Promise<void> {
     const config = configOf(this.flags);
     const wanted = partsOf(config, this.flags);
+    const gateway = wanted.find((part) => part.kind === 'gateway');
+    if (gateway) (await import('./gateway')).checkGateway(gateway.flags);
     const state = stateOfFiles(config);
     const hasChanged = state !== this.loaded;
     this.loaded = state;
-    if (!onlyServerOf(config, wanted)) await this.retire(ALL);
-    if (hasChanged) await this.restartCluster(config);
-    if (this.status !== undefined) return;
-    const gateway = this.parts.get(GATEWAY) ?? this.parts.get(ALL);
-    for (const { name, kind, flags } of this.parts.has(ALL) ? [] : wanted) {
-      const [running, command] = [this.parts.get(name), commandOf(kind, flags)];
-      if (!running) this.add(name, command, false);
-      else if (running === gateway && running.command.join() !== command.join())
-        log.warn('changes of "door" count only after a restart');
-    }
-    if (hasChanged) this.parts.get(GATEWAY)?.replace();
-    else gateway?.process.signal('SIGHUP');
-    log.info('reloaded');
+    const all = this.parts.get(ALL);
+    if (!all) await this.reloadParts(config, wanted, hasChanged);
+    else if (!onlyServerOf(config, wanted)) await this.split(all, wanted);
+    else if (hasChanged) await this.restartCluster(config);
+    else all.process.signal('SIGHUP');
+    if (!this.isEnding) log.info('reloaded');
   }
 
-  /** Stops a process, if it runs, without ending the others. */
-  private async retire(name: string): Promise<void> {
-    const part = this.parts.get(name);
-    if (!part) return;
-    part.isRetired = true;
-    part.process.stop('SIGTERM');
-    await part.process.ended;
+  /** The gateway restarts only with the cluster, and after it, so that its clients reconnect once. */
+  private async reloadParts(config: ClusterConfig, wanted: readonly HostPart[], hasChanged: boolean): Promise<void> {
+    if (hasChanged) await this.restartCluster(config);
+    if (this.isEnding) return;
+    const gateway = this.parts.get(GATEWAY);
+    for (const { name, kind, flags } of wanted) {
+      const command = commandOf(kind, flags);
+      if (!this.parts.has(name)) this.add(name, command, false);
+      else if (name === GATEWAY && gateway?.command.join() !== command.join())
+        log.warn('changes of "door" count only after a restart');
+    }
+    if (hasChanged) gateway?.replace();
+    else gateway?.process.signal('SIGHUP');
+  }
+
+  /** The cluster has grown, so each part gets a process of its own. */
+  private async split(all: Part, wanted: readonly HostPart[]): Promise<void> {
+    all.isSplit = true;
+    all.process.stop('SIGTERM');
+    await all.process.ended;
+    if (!this.isEnding) this.addEach(wanted);
+  }
+
+  private addEach(wanted: readonly HostPart[]): void {
+    for (const { name, kind, flags } of wanted) this.add(name, commandOf(kind, flags));
   }
 
   /** All at once, as those of a new version may not talk to the old ones. */
@@ -150,13 +163,21 @@ class Host {
     part.process.start();
     void part.process.ended.then((status) => {
       this.parts.delete(name);
-      if (this.status === undefined && part.isRetired) return;
-      // Its balancer and its gateway still serve the other servers.
-      if (this.status === undefined && name === ALL && status === EXIT.removed) return this.reload();
-      if (this.status === undefined && (status === EXIT.removed || !isNeeded) && this.parts.size > 0)
-        return log.warn(`goes on without ${name}`);
-      if (this.status === undefined || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
+      if (!this.isEnding && (part.isSplit || this.goesOnWithout(name, status, isNeeded))) return;
+      if (!this.isEnding || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
     });
+  }
+
+  private goesOnWithout(name: string, status: number, isNeeded: boolean): boolean {
+    // The server was removed from a cluster that has grown. Its balancer and its gateway still serve the others.
+    if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
+    const goesOn = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
+    if (goesOn) log.warn(`goes on without ${name === ALL ? 'its server' : name}`);
+    return goesOn;
+  }
+
+  private get isEnding(): boolean {
+    return this.status !== undefined;
   }
 
   private health(): Health {
@@ -171,7 +192,7 @@ class Host {
 
   private async welcome(): Promise<void> {
     const { config } = this;
-    await this.until(() => this.status === undefined && this.health().isReady);
+    await this.until(() => !this.isEnding && this.health().isReady);
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config, {})}`);
     if (!hasGateway || config.firstNick === undefined) return;
@@ -184,7 +205,8 @@ class Host {
 class Part {
   readonly process: Supervised;
   isReady = false;
-  isRetired = false;
+  /** Whether it is stopped because other processes take its place. */
+  isSplit = false;
   private child: ChildProcess | undefined;
   /** Undefined until its first report: a start may take long. */
   private silentLooks: number | undefined;
@@ -195,7 +217,7 @@ class Part {
   ) {
     const onStart = (child: ChildProcess) => {
       this.child = child;
-      child.on('message', (health: Health) => child === this.child && this.onHealth(health));
+      child.on('message', (report: Report) => child === this.child && this.onReport(report));
       child.once('exit', () => child === this.child && this.forget());
     };
     this.process = new Supervised('synod', name, synod(command), { finalAtFirst: TAKEN, onStart });
@@ -214,10 +236,10 @@ class Part {
     this.process.signal('SIGKILL');
   }
 
-  private onHealth({ isAlive, isReady }: Health): void {
+  private onReport({ isAlive, isReady, isServerReady }: Report): void {
     this.isReady = isReady;
     // Reading a long journal may hold a server up, so it is watched from when it has served.
-    if (isReady || (isAlive && this.silentLooks !== undefined)) this.silentLooks = 0;
+    if (isReady || (isAlive && (isServerReady || this.silentLooks !== undefined))) this.silentLooks = 0;
   }
 
   private forget(): void {

@@ -9,7 +9,7 @@ import { peerOf, Senders } from './senders';
 import type { GatewayTls } from './tls';
 
 /** Where to listen. Port 0: any free one. */
-export interface Place {
+export interface ListenAddress {
   readonly host: string;
   readonly port: number;
   readonly tls?: GatewayTls | undefined;
@@ -34,13 +34,13 @@ export class Listener {
   private readonly sockets = new Set<Socket>();
   /** The connections that have not logged in, by `peerOf`. If there are too many, the oldest is closed, so that silent ones keep nobody out. */
   private readonly newcomers = new Map<string, Socket>();
-  /** Accepted, and not read from yet. */
+  /** Accepted connections that `startTogether` has not passed on yet. */
   private readonly arrived: Socket[] = [];
   private readonly closed: Promise<void>;
 
   constructor(
     private readonly server: Server,
-    private readonly place: Place,
+    private readonly place: ListenAddress,
     private readonly warn: (text: string) => void,
   ) {
     this.senders = new Senders(place.proxies ?? [], warn);
@@ -105,13 +105,15 @@ export class Listener {
     await nextTurn();
     for (let seen = 0; seen < this.arrived.length && performance.now() < endMs; await nextTurn())
       seen = this.arrived.length;
-    for (const socket of this.arrived.splice(0)) start(socket);
+    for (const socket of this.arrived.splice(0)) if (!socket.destroyed) start(socket);
   }
 
   private track(socket: Socket): void {
     const setAdmitted = this.admissionOf(socket);
     setAdmitted(false);
     this.sockets.add(socket);
+    // A reset may come before the connection has a handler. `close` follows it.
+    socket.on('error', () => {});
     socket.once('close', () => {
       setAdmitted(true);
       this.sockets.delete(socket);

@@ -91,10 +91,7 @@ export class Senders {
       // TLS takes the socket over, with what waits in it.
       if (!hasTls) socket.resume();
     };
-    socket
-      .on('data', onData)
-      .on('end', giveUp)
-      .on('error', () => {});
+    socket.on('data', onData).on('end', giveUp);
     socket.once('close', () => {
       clearTimeout(timer);
       this.named.delete(peer);

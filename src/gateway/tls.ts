@@ -21,7 +21,7 @@ interface Pems {
 const LOOK_MS = 5000;
 
 /** @throws ExitError that names the file */
-function readTls(files: TlsFiles): Pems {
+export function readTls(files: TlsFiles): Pems {
   const cert = readPem(files.cert, 'a certificate', (pem) => createSecureContext({ cert: pem }));
   const key = readPem(files.key, 'a private key without a passphrase', (pem) => createPrivateKey(pem));
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))

@@ -263,6 +263,10 @@ testWith(
     host.child.kill('SIGHUP');
     await host.says(/nothing is reloaded/);
     writeFileSync(config, right);
+    configure(({ door: gateway }) => Object.assign(gateway, { tlsKey: '../missing.key' }));
+    host.child.kill('SIGHUP');
+    await host.says(/missing.key.*nothing is reloaded/);
+    writeFileSync(config, right);
     certify('gateway', 0);
     host.child.kill('SIGHUP');
     await host.says(/the certificate of \S+gateway.pem has run out/);

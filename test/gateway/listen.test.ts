@@ -1,7 +1,8 @@
 /** The sockets of a gateway, with real clients. */
 import { once } from 'node:events';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { devNull } from 'node:os';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import WebSocket from 'ws';
 import { gateway } from '../../src/cli/gateway';
 import { addressOf } from '../../src/gateway/addresses';
@@ -180,4 +181,28 @@ test('connections that wait together begin together', async () => {
   clock.mockRestore();
   for (const client of clients) client.destroy();
   expect(new Set(begun).size).toBe(1);
+});
+
+test('a connection that is reset while it waits for others is forgotten', async () => {
+  let open = 0;
+  const clock = jest.spyOn(performance, 'now').mockReturnValue(0);
+  listener = await listenForIrc(
+    PLACE,
+    () => {
+      open += 1;
+      return { ...SILENT, onClose: () => (open -= 1) };
+    },
+    warn,
+  );
+  const { port } = listener;
+  const clients = Array.from({ length: 50 }, () => connect(port, PLACE.host));
+  await once(clients[0] as Socket, 'connect');
+  // As the health check of a proxy does. The others are still being accepted.
+  await nextTurn();
+  await nextTurn();
+  clients[0]?.resetAndDestroy();
+  await until('the others have begun', () => open >= 49);
+  clock.mockRestore();
+  for (const client of clients) client.destroy();
+  await until('all have ended', () => open === 0);
 });

@@ -156,17 +156,25 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
 
 /**
  * Sends a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
+ * @param cancel aborting it gives the file up, and the request goes on
  * @returns its id, for the command `share` or `cancel-upload` @throws HttpError
  */
-export async function storeFile(request: PendingRequest, session: Pick<ChatSession, 'upload'>, file: FileToSend) {
-  const cancel = new AbortController();
+export async function storeFile(
+  request: PendingRequest,
+  session: Pick<ChatSession, 'upload'>,
+  file: FileToSend,
+  cancel = new AbortController(),
+) {
   let id = '';
   const onStep = (step: { readonly file: string }) => {
     id = step.file;
     request.setTimeout(STALL_MS, STALLED);
   };
   const uploaded = session.upload({ ...file, isUnposted: true }, onStep, cancel.signal);
-  const outcome = await request.wait(uploaded).finally(() => cancel.abort());
+  const outcome = await request.wait(uploaded).catch((error) => {
+    cancel.abort();
+    throw error;
+  });
   request.setTimeout();
   if (outcome.type === 'error') throw new HttpError(outcome);
   return id;

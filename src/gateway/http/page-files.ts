@@ -1,6 +1,6 @@
-/** The files of the web app (src/page), which the build has bundled and compressed. Each is read from disk when it is requested. */
+/** The files of the web app (src/page), which the build has bundled and compressed. */
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Context, Hono } from 'hono';
 import { ROOT } from '../../lib/version';
@@ -13,6 +13,10 @@ const TYPES: Readonly<Record<string, string>> = {
   '.json': 'application/manifest+json; charset=utf-8',
   '.png': 'image/png',
 };
+
+const CACHE_MS = 1000;
+
+let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
 
 export const pageFiles = new Hono()
   .get('/', sendIndex)
@@ -52,8 +56,23 @@ function send(context: Context, content: Buffer<ArrayBuffer>, headers: Readonly<
   return context.body(content, 200, { ...headers, etag });
 }
 
-function read(name: string): Promise<Buffer<ArrayBuffer> | undefined> {
-  return readFile(path.join(FOLDER, name)).catch(() => undefined);
+/**
+ * Anybody may ask for these files, and reading them takes threads that a server in this process needs for its journal. So each is read
+ * at most once a second, which still notices an upgrade.
+ */
+async function read(name: string): Promise<Buffer<ArrayBuffer> | undefined> {
+  if (!cache) {
+    cache = { names: readdir(FOLDER).catch(() => []), files: new Map() };
+    setTimeout(() => (cache = undefined), CACHE_MS).unref();
+  }
+  const { names, files } = cache;
+  if (!(await names).includes(name)) return undefined;
+  if (!files.has(name))
+    files.set(
+      name,
+      readFile(path.join(FOLDER, name)).catch(() => undefined),
+    );
+  return files.get(name);
 }
 
 function hashOf(content: Buffer): string {

@@ -3,7 +3,7 @@ import { createServer as createHttpServer, type IncomingMessage, type ServerResp
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
-import { Listener, type OnClient, type Place } from '../listen';
+import { type ListenAddress, Listener, type OnClient } from '../listen';
 import { KEEP_ALIVE_MS } from '../senders';
 import { acceptWebSockets } from '../websockets';
 import { FairBudget } from './fairness';
@@ -46,7 +46,7 @@ const HEADERS = Object.entries({
 
 /** @throws the system's error if the port cannot be opened */
 export async function listenForWeb(
-  place: Place,
+  place: ListenAddress,
   onClient: OnClient,
   warn: (text: string) => void,
   handler: HttpHandler,

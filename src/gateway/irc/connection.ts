@@ -34,7 +34,7 @@ import { showRoom } from './commands/rooms';
 import { findCommand } from './commands/table';
 import type { OpenBatch } from './commands/talk';
 import { isAboutLine, readMissed } from './history';
-import { type Answer, filterTags, formatMessage, LINE_BYTES, parseMessage, TAG_BYTES } from './message';
+import { filterTags, formatMessage, LINE_BYTES, type OutgoingMessage, parseMessage, TAG_BYTES } from './message';
 import { ERR, RPL } from './numerics';
 import { Receipts } from './receipts';
 import {
@@ -212,11 +212,11 @@ export class Connection implements Handler, Recipient {
   // ---- Answers ----------------------------------------------------------------------------------------------------
 
   /** Sends a line, with the tags that the client understands. */
-  write(answer: Answer): void {
+  write(answer: OutgoingMessage): void {
     if (this.stage !== 'gone') for (const line of this.format([answer])) this.output.send(line);
   }
 
-  private format(answers: readonly Answer[]): readonly string[] {
+  private format(answers: readonly OutgoingMessage[]): readonly string[] {
     return answers.flatMap((answer) => {
       if (answer.command === 'TAGMSG' && !this.capabilities.has('message-tags')) return [];
       const tags = filterTags(answer.tags ?? {}, (name) => this.understands(name));
@@ -225,7 +225,10 @@ export class Connection implements Handler, Recipient {
   }
 
   /** Passes on what all in a room get alike. @returns the copy of the event that all share */
-  private passOn<Event extends MessageEvent | RoomEvent>(event: Event, answers: () => readonly Answer[]): Event {
+  private passOn<Event extends MessageEvent | RoomEvent>(
+    event: Event,
+    answers: () => readonly OutgoingMessage[],
+  ): Event {
     const shared = this.gateway.sharedLines.of(event, this.capabilities, () => this.format(answers()));
     // While a crowd comes, a client is told of many at once.
     const canWait = event.type === 'presence' && this.gateway.turnstile.isCrowded;

@@ -12,7 +12,7 @@ export interface IrcMessage {
 }
 
 /** A message that the gateway sends. */
-export interface Answer {
+export interface OutgoingMessage {
   readonly tags?: Tags;
   /** Who says it: a person. Missing: the server. */
   readonly source?: string;
@@ -81,7 +81,12 @@ function unescapeValue(value: string): string {
 }
 
 /** Writes a line without its end. What does not fit into a line of IRC is cut off. */
-export function formatMessage({ tags = {}, source, command, params }: Answer & { readonly source: string }): string {
+export function formatMessage({
+  tags = {},
+  source,
+  command,
+  params,
+}: OutgoingMessage & { readonly source: string }): string {
   const last = params.at(-1);
   const head = [`:${source}`, command, ...params.slice(0, -1)];
   if (last !== undefined) {
@@ -103,7 +108,11 @@ export function bytesLeft(source: string, command: string, params: readonly stri
  * Puts messages into a batch. Batches nest: a message that is in one already keeps its tag.
  * @param start the message that opens the batch, without its id
  */
-export function batchOf(id: string, start: Omit<Answer, 'command'>, answers: readonly Answer[]): readonly Answer[] {
+export function batchOf(
+  id: string,
+  start: Omit<OutgoingMessage, 'command'>,
+  answers: readonly OutgoingMessage[],
+): readonly OutgoingMessage[] {
   return [
     { ...start, command: 'BATCH', params: [`+${id}`, ...start.params] },
     ...answers.map((answer) => ({ ...answer, tags: { batch: id, ...answer.tags } })),

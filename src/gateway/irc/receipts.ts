@@ -11,7 +11,7 @@ const ASK_MS = 5000;
 const ASK_MS_FOR_EACH = 4;
 /** The same for a client that fetches what it missed: its answer only moves the read marker. */
 const ASK_FETCHER_MS = 60_000;
-/** So long after its answer the log is told. */
+/** Delay between a PONG and writing the read marker. */
 const MARK_MS = 60_000;
 /** The same at a crowded gateway, for each of its clients. That is about 40 of them a second. */
 const MARK_MS_FOR_EACH = 30;

@@ -10,7 +10,7 @@ import { toDate } from '../../lib/format';
 import type { GatewayCache, Who } from './cache';
 import { MAX_LINES } from './capabilities';
 import { idOfEvent, idOfLine } from './ids';
-import { type Answer, batchOf, bytesLeft, formatTags, parseTags } from './message';
+import { batchOf, bytesLeft, formatTags, type OutgoingMessage, parseTags } from './message';
 import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
 import { splitLine } from './text';
 
@@ -62,7 +62,7 @@ export function linesOfMessage(
   line: MessageEvent,
   recipient: Recipient,
   { isLate = false, resends = 0 } = {},
-): readonly Answer[] {
+): readonly OutgoingMessage[] {
   if (line.deleted) return [];
   const { [JOINTS]: joints, ...marks } = clientTags(parseTags(line.tags ?? ''));
   const { action, notice, time, invitation } = line;
@@ -93,7 +93,7 @@ export function linesOfMessage(
       return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
     });
     if (parts.length > 1) {
-      const answers = atMost(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): Answer => {
+      const answers = atMost(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): OutgoingMessage => {
         return { tags: isConcat ? { [CONCAT]: '' } : {}, source, command, params: [target, part] };
       });
       const start = { tags: first, source, params: ['draft/multiline', target] };
@@ -134,24 +134,24 @@ function linesIn(text: string, joints = ''): readonly Part[] {
 }
 
 /** Somebody enters a room. */
-export function lineOfJoin(who: Who, room: string, { cache, capabilities }: Recipient): Answer {
+export function lineOfJoin(who: Who, room: string, { cache, capabilities }: Recipient): OutgoingMessage {
   const { account, realName } = cache.profileOf(who);
   const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
   return { source: cache.sourceOf(who), command: 'JOIN', params: [targetOf(room), ...more] };
 }
 
 /** Something that somebody else did in a room, or that happened to them. */
-export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly Answer[] {
+export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly OutgoingMessage[] {
   const { room, nick, text, time } = event;
   const { cache, capabilities, me } = recipient;
   const source = cache.sourceOf(event);
   const tags = { msgid: idOfEvent(event), time: timeText(time) };
   const target = targetOf(room);
-  const line = (command: string, ...params: string[]): Answer => ({ tags, source, command, params });
-  const byOperator = (by: string, command: string, ...params: string[]): Answer => {
+  const line = (command: string, ...params: string[]): OutgoingMessage => ({ tags, source, command, params });
+  const byOperator = (by: string, command: string, ...params: string[]): OutgoingMessage => {
     return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
   };
-  const inWords = (words = eventText(event)): Answer => {
+  const inWords = (words = eventText(event)): OutgoingMessage => {
     return { tags, command: 'NOTICE', params: [isOfTwo(room) ? me.nick : target, words] };
   };
   const own = tagsOf(event);
@@ -200,7 +200,7 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly A
 }
 
 /** Somebody types, or has stopped. */
-export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): Answer {
+export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): OutgoingMessage {
   const params = [isOfTwo(event.room) ? me.nick : targetOf(event.room)];
   return { tags: { [TYPING]: event.on ? 'active' : 'done' }, source: cache.sourceOf(event), command: 'TAGMSG', params };
 }

@@ -2,19 +2,19 @@
  * The answers to one command. If the client has labeled it, it can tell which they are: a single answer has the label, several are in
  * a batch, and if there are none, an ACK says so (IRCv3 labeled responses).
  */
-import { type Answer, bytesLeft, type Tags } from './message';
+import { bytesLeft, type OutgoingMessage, type Tags } from './message';
 import { joinWithin } from './text';
 
 /** What a reply needs of its connection. */
 interface Client {
   readonly server: string;
   readonly nick: string;
-  write(answer: Answer): void;
+  write(answer: OutgoingMessage): void;
   newBatch(): string;
 }
 
 export class Reply {
-  private first: Answer | undefined;
+  private first: OutgoingMessage | undefined;
   /** The batch that has the answers; '' until there are several. */
   private batch = '';
   private isOver = false;
@@ -41,7 +41,7 @@ export class Reply {
     this.send({ command: 'FAIL', params: [command, code, ...params] });
   }
 
-  send(answer: Answer): void {
+  send(answer: OutgoingMessage): void {
     if (this.label === '' || this.isOver) return this.client.write(answer);
     if (this.batch !== '') return this.client.write(tagged(answer, { batch: this.batch }));
     if (!this.first) {
@@ -53,7 +53,7 @@ export class Reply {
   }
 
   /** These are all answers, and they belong together: one line, or the lines of one batch. */
-  only(answers: readonly Answer[]): void {
+  only(answers: readonly OutgoingMessage[]): void {
     const [first, ...rest] = answers;
     const isOne = rest.length === 0 || first?.command === 'BATCH';
     if (!first || this.label === '' || this.isOver || this.first || this.batch !== '' || !isOne) {
@@ -84,6 +84,6 @@ export class Reply {
   }
 }
 
-function tagged(answer: Answer, tags: Tags): Answer {
+function tagged(answer: OutgoingMessage, tags: Tags): OutgoingMessage {
   return { ...answer, tags: { ...answer.tags, ...tags } };
 }

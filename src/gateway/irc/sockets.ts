@@ -2,11 +2,15 @@
 import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { IRC_LINE_BYTES } from '../connections';
-import { closeSoon, Listener, type OnClient, type Place } from '../listen';
+import { closeSoon, type ListenAddress, Listener, type OnClient } from '../listen';
 import type { Senders } from '../senders';
 
 /** @throws the system's error if the port cannot be opened */
-export function listenForIrc(place: Place, onClient: OnClient, warn: (text: string) => void): Promise<Listener> {
+export function listenForIrc(
+  place: ListenAddress,
+  onClient: OnClient,
+  warn: (text: string) => void,
+): Promise<Listener> {
   const accept = (socket: Socket) => serve(socket, listener, onClient);
   const listener = new Listener(
     place.tls ? createTlsServer(place.tls.pems, accept) : createServer(accept),

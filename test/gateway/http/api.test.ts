@@ -1,4 +1,5 @@
 /** Webhooks and the API over real HTTP, with a gateway on a real cluster. */
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
@@ -8,6 +9,7 @@ import type { Invitation } from '../../../src/client/session/invitations';
 import { COMMENT_MS } from '../../../src/gateway/http/api/events';
 import { BODY_MS } from '../../../src/gateway/http/api/input';
 import { OPERATIONS } from '../../../src/gateway/http/api/operations';
+import { FILES_MS } from '../../../src/gateway/http/api/webhooks';
 import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { until } from '../../transport/until';
@@ -214,6 +216,18 @@ describe('a hook', () => {
         200, 507,
       ]);
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: a: no space]']);
+    }));
+
+  test('whose file takes too long still posts its text, with a note', () =>
+    withPrograms(async ({ gateway, hook, hookPath, texts }) => {
+      await hook('before');
+      const { session } = gateway.http.callers.get(hookPath.replace('/hooks/', ''), '');
+      // The uploads of a session take turns, and this one never ends.
+      void session.upload({ room: 'own', name: 'slow', bytes: 1, read: () => new Promise(() => {}) }, () => {});
+      const answer = hook(formOf({ text: 'alert', file: new File(['x'], 'a') }));
+      await gateway.ring(FILES_MS);
+      expect((await answer).status).toBe(200);
+      expect(await texts()).toEqual(['before', 'alert\n[files were left out: they took too long]']);
     }));
 });
 

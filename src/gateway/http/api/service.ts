@@ -24,8 +24,8 @@ interface Route {
 }
 
 /** @param url the address of the web app */
-export function apiRoutes({ machine, limits }: ClusterLink, requests: Requests, callers: Callers, url: string) {
-  const streams = new Streams(machine);
+export function apiRoutes(link: ClusterLink, requests: Requests, callers: Callers, url: string) {
+  const streams = new Streams(link.machine);
   const routes = new Map<string, Route[]>([
     ['/api/events', [{ method: 'GET', serve: (request, caller) => streams.serve(request, caller) }]],
     ['/api/upload', [{ method: 'POST', serve: (request, caller) => upload(request, caller, url) }]],
@@ -39,7 +39,7 @@ export function apiRoutes({ machine, limits }: ClusterLink, requests: Requests, 
       // Senders for Discord add a word after the token.
       const [, , token = ''] = req.path.split('/');
       const post = (request: PendingRequest) =>
-        callers.serve(token, request, (caller) => postWebhook(request, caller, limits.textBytes));
+        callers.serve(token, request, (caller) => postWebhook(request, caller, link));
       return requests.run(env, post, webhookProblem);
     })
     .all('/api/openapi.json', ({ req }) => {

@@ -2,10 +2,12 @@
  * Incoming webhooks (ADR 43). Most senders never retry, so a request is posted even if its sender has hung up. Two requests are merged
  * only if they have the same Idempotency-Key: equal bodies are two messages.
  */
+
 import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
+import type { ClusterLink } from '../../cluster-link';
 import { fitted, readForm, readWebhook } from '../../webhooks/read';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
@@ -16,6 +18,8 @@ import { keyOf } from './operations';
 
 /** The servers take any name of a room for the webhook's own. */
 const OWN_ROOM = 'own';
+/** How long the text of a form waits for its files, which may be queued behind other uploads of this webhook. */
+export const FILES_MS = 15_000;
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this address belongs to no room; add a new webhook' };
 
@@ -24,8 +28,9 @@ export function webhookProblem(why: Problem): Response {
   return problem(why.code === 'bad-token' ? NO_WEBHOOK : why.code === NO_ROOM.code ? NO_ROOM : why);
 }
 
-/** @param textBytes a longer text is cut @throws HttpError, SchemaError */
-export async function postWebhook(request: PendingRequest, caller: Caller, textBytes: number): Promise<Response> {
+/** A text that is longer than a message is cut. @throws HttpError, SchemaError */
+export async function postWebhook(request: PendingRequest, caller: Caller, link: ClusterLink): Promise<Response> {
+  const { textBytes } = link.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const body = await readBody(request, caller);
@@ -43,7 +48,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller, textB
   };
   const stored: CommandOf<'share'>[] = [];
   try {
-    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, textBytes) : [say(text)];
+    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored, link) : [say(text)];
     request.markSubmitted();
     const outcomes = await Promise.all(commands.map(post));
     const failed = outcomes.find((one) => one.type === 'error');
@@ -62,7 +67,7 @@ function say(text: string): PlainCommand {
 
 /**
  * @param stored gets the message for each file that the servers have
- * @returns a message for each file, the first with the text. If a file is refused, the text alone with a note, so that no alert is lost
+ * @returns a message for each file, the first with the text. If a file is refused or late, the text alone with a note, so that no alert is lost
  */
 async function storeFiles(
   request: PendingRequest,
@@ -70,18 +75,23 @@ async function storeFiles(
   text: string,
   files: Form['files'],
   stored: CommandOf<'share'>[],
-  textBytes: number,
+  { limits, machine }: ClusterLink,
 ): Promise<readonly PlainCommand[]> {
+  const late = new AbortController();
+  const cancelTimeout = machine.timers.after(FILES_MS, () => text === '' || late.abort());
   try {
     for (const { name: wanted, content } of files) {
       const place = { room: OWN_ROOM, name: safeName(wanted) };
-      const file = await storeFile(request, caller.session, { ...place, ...inMemory(content) });
+      const file = await storeFile(request, caller.session, { ...place, ...inMemory(content) }, late);
       stored.push({ type: 'share', ...place, file, text: stored.length === 0 ? text : '' });
     }
     return stored;
   } catch (error) {
     if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
-    return [say(fitted(`${text}\n[files were left out: ${error.message}]`, textBytes))];
+    const why = error.code === 'cancelled' ? 'they took too long' : error.message;
+    return [say(fitted(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
+  } finally {
+    cancelTimeout();
   }
 }
 

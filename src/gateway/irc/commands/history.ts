@@ -7,7 +7,7 @@ import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type Line, type Range, readLines } from '../history';
 import { type LogPlace, parseId } from '../ids';
-import { type Answer, batchOf, parseTags } from '../message';
+import { batchOf, type OutgoingMessage, parseTags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
@@ -79,7 +79,11 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
 }
 
 /** What a client has missed in a room. In a batch, if it knows them: so bots can tell old commands from new ones. */
-export function missedAnswers(connection: Connection, room: string, lines: readonly Line[]): readonly Answer[] {
+export function missedAnswers(
+  connection: Connection,
+  room: string,
+  lines: readonly Line[],
+): readonly OutgoingMessage[] {
   const { capabilities } = connection;
   const answers = entriesOf(connection, lines, (event) => capabilities.has('message-tags') || !tagsOf(event)).flatMap(
     (entry) => entry.answers,
@@ -91,7 +95,7 @@ export function missedAnswers(connection: Connection, room: string, lines: reado
 /** A line of the past, or something else that the client wants to see. */
 interface Entry extends LogPlace {
   readonly time: number;
-  readonly answers: readonly Answer[];
+  readonly answers: readonly OutgoingMessage[];
 }
 
 /** The entries that a client asks for. Reads some lines more than that: other events have the index of the line before. */
