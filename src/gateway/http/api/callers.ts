@@ -126,7 +126,7 @@ export class Caller {
     private readonly secret: string,
     private readonly link: ClusterLink,
     private readonly budgets: Budgets,
-    private isValid: boolean,
+    public isValid: boolean,
     private readonly onEnd: () => void,
   ) {
     this.signer = signerOfKey(keyOfToken(secret));

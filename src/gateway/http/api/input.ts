@@ -65,7 +65,7 @@ export async function readBody(request: PendingRequest, caller: Caller): Promise
     caller.hold(request, REQUEST_BYTES + bytes);
   };
   const declared = Number(request.http.incoming.headers['content-length'] ?? 0);
-  if (declared > EAGER_BYTES && declared <= maxBytes) {
+  if (!caller.isValid && declared > EAGER_BYTES && declared <= maxBytes) {
     hold(EAGER_BYTES);
     await caller.until('valid', request);
   }
