@@ -40,11 +40,24 @@ export class PendingRequest {
   private cancelTimeout: Cancel | undefined;
 
   constructor(
-    readonly http: Bindings,
+    private bindings: Bindings | undefined,
     private readonly timers: Timers,
     private readonly format: Format,
-    private readonly send: (response: Response) => void,
+    private send: ((response: Response) => void) | undefined,
   ) {}
+
+  /** Only while its handler runs. */
+  get http(): Bindings {
+    return this.bindings as Bindings;
+  }
+
+  /**
+   * Drops all that the request refers to, when its handler has ended. V8 keeps the former tables of a long-lived Set or Map, with their
+   * entries, until a full collection. So every request with its buffers would move to the old generation, which took a sixth of the CPU.
+   */
+  release(): void {
+    this.bindings = this.send = this.interrupt = this.cancelTimeout = undefined;
+  }
 
   /** Aborts the request after so long. Replaces the previous timeout. */
   setTimeout(ms = HOLD_MS, why = NO_MAJORITY): void {
@@ -91,7 +104,7 @@ export class PendingRequest {
     const { incoming, outgoing } = this.http;
     // The rest of the body is discarded, so that a client which is still sending gets to read the response.
     if (!incoming.readableEnded) incoming.removeAllListeners('data').removeAllListeners('readable').resume();
-    this.send(response && !outgoing.headersSent ? response : RESPONSE_ALREADY_SENT);
+    this.send?.(response && !outgoing.headersSent ? response : RESPONSE_ALREADY_SENT);
   }
 }
 
@@ -122,6 +135,7 @@ export class Requests {
       request.abort(this.problemOf(error, request));
     }
     this.running.delete(request);
+    request.release();
     if (this.running.size === 0) this.onIdle();
   }
 
