@@ -18,7 +18,7 @@ export type HostPart = { readonly name: string } & (
   | { readonly kind: 'gateway'; readonly flags: GatewayFlags }
 );
 
-/** In the order of their ports for metrics. Further parts of a kind get the ports after these. */
+/** The first part of each kind has the metrics port `--metrics` plus its index here. Additional parts get the following ports. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
 /** The gateway is beside the first balancer. @throws ConfigError if nothing belongs here */

@@ -20,14 +20,14 @@ export function runInOneProcess(flags: HostFlags, serverId: number): Promise<num
   return untilSignal(startAll(parts, config), config.limits.process);
 }
 
-/** The gateway comes first in both directions: it reports "not ready" until the others serve, and needs them while it shuts down. */
+/** Starts the gateway first, so that the process is not reported as ready without it. It also closes first, as its shutdown needs the server. */
 async function startAll(parts: readonly HostPart[], config: ClusterConfig): Promise<Running> {
   const running: Running[] = [];
   const failures: Promise<Error>[] = [];
   for (const part of parts.toReversed()) {
     if (part.kind === 'gateway') {
       checkGateway(part.flags);
-      // It may wait long for its ports, and the others must not.
+      // Not awaited: the gateway waits while its ports are in use, and that must not keep the server from starting.
       const starting = startGateway(part.flags, targetOf(part.flags)).then((gateway) => running.unshift(gateway));
       failures.push(starting.then(() => new Promise<never>(() => {})));
     } else {

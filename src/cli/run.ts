@@ -125,17 +125,15 @@ class Host {
     if (hasChanged) await this.restartCluster(config);
     if (this.isEnding) return;
     const gateway = this.parts.get(GATEWAY);
-    for (const { name, kind, flags } of wanted) {
-      const command = commandOf(kind, flags);
-      if (!this.parts.has(name)) this.add(name, command, false);
-      else if (name === GATEWAY && gateway?.command.join() !== command.join())
-        log.warn('changes of "door" count only after a restart');
-    }
+    const commands = new Map(wanted.map(({ name, kind, flags }) => [name, commandOf(kind, flags)]));
+    for (const [name, command] of commands) if (!this.parts.has(name)) this.add(name, command, false);
+    if (gateway && gateway.command.join() !== commands.get(GATEWAY)?.join())
+      log.warn('changes of "door" count only after a restart');
     if (hasChanged) gateway?.replace();
     else gateway?.process.signal('SIGHUP');
   }
 
-  /** The cluster has grown, so each part gets a process of its own. */
+  /** Replaces the shared process by one process for each part, because the cluster now has several servers. */
   private async split(all: Part, wanted: readonly HostPart[]): Promise<void> {
     all.isSplit = true;
     all.process.stop('SIGTERM');

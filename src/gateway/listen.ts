@@ -101,7 +101,7 @@ export class Listener {
    */
   private async startTogether(start: (socket: Socket) => void): Promise<void> {
     const endMs = performance.now() + GATHER_MS;
-    // This ends the present turn, which accepts nothing more.
+    // The first immediate still runs in the current turn of the event loop, before Node can accept another connection.
     await nextTurn();
     for (let seen = 0; seen < this.arrived.length && performance.now() < endMs; await nextTurn())
       seen = this.arrived.length;
@@ -112,7 +112,7 @@ export class Listener {
     const setAdmitted = this.admissionOf(socket);
     setAdmitted(false);
     this.sockets.add(socket);
-    // A reset may come before the connection has a handler. `close` follows it.
+    // Without a listener, a TCP reset during `startTogether` would end the process. The `close` event does the cleanup.
     socket.on('error', () => {});
     socket.once('close', () => {
       setAdmitted(true);

@@ -62,6 +62,7 @@ export class Client {
     const endpoint = endpoints.join(' or ');
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
+    // The spread must not come first, or V8 gives each session's options a hidden class (findings/node-spread-classes.sh).
     this.session = new ClientSession({
       endpoint,
       ...options,

@@ -297,7 +297,7 @@ export function eventOf(event: WireEvent): MessageEvent | RoomEvent | undefined 
     return { ...line, ...more, text: `invites you to #${text}; /join ${text}`, action: true, invitation: text };
   }
   if (kind === 'deleted') return { ...line, ...more, deleted: true };
-  // Not with spreads, which would give each event a hidden class of its own (findings/node-spread-classes.sh).
+  // Object.assign, because with spreads V8 would give each event a hidden class of its own (findings/node-spread-classes.sh).
   if (LINES.has(kind)) return Object.assign(line, more, marksOf(kind));
   const happened = { type: 'presence', position, room, nick, author, event: kind, text, time, session, index };
   return details && (Object.assign(happened, more) as RoomEvent);

@@ -98,8 +98,8 @@ export class Indexer {
     const then = this.running.get(id);
     this.running.delete(id);
     this.progress = progress;
-    // Once is enough, though each new thread would check the file again.
-    this.isChecked ||= isChecked;
+    // One check of the file is enough, though each new thread reports it as unchecked. After a failure it is checked again.
+    this.isChecked = failure === undefined && (this.isChecked || isChecked);
     if (failure !== undefined) this.onFailure(failure);
     then?.(result);
     this.tick();

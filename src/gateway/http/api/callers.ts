@@ -2,6 +2,7 @@
  * The sessions behind tokens, and the memory that their requests may hold. The gateway stores no token: it opens a session with one,
  * and the servers say whether it is valid. Until they have, its requests count as a stranger's.
  */
+
 import { createHmac } from 'node:crypto';
 import type { Command } from '../../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
@@ -9,6 +10,7 @@ import { Client } from '../../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { refusalOf } from '../../../client/session/posts';
 import { keyOfToken, parseToken } from '../../../keys/token';
+import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
@@ -179,10 +181,7 @@ export class Caller {
     const isReached = () =>
       state === 'valid' ? this.isValid : this.session.id !== '' && (state === 'open' || this.hasMajority);
     while (!isReached()) {
-      let wake = () => {};
-      const changed = new Promise<void>((resolve) => {
-        wake = resolve;
-      });
+      const { promise: changed, resolve: wake } = deferred();
       this.waiting.add(wake);
       await request.wait(changed).finally(() => this.waiting.delete(wake));
     }

@@ -78,7 +78,8 @@ async function storeFiles(
   { limits, machine }: ClusterLink,
 ): Promise<readonly PlainCommand[]> {
   const late = new AbortController();
-  const cancelTimeout = machine.timers.after(FILES_MS, () => text === '' || late.abort());
+  // Files without a text have nothing to fall back to, so they get the longer timeout of any upload.
+  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => late.abort());
   try {
     for (const { name: wanted, content } of files) {
       const place = { room: OWN_ROOM, name: safeName(wanted) };
@@ -91,7 +92,7 @@ async function storeFiles(
     const why = error.code === 'cancelled' ? 'they took too long' : error.message;
     return [say(fitted(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
   } finally {
-    cancelTimeout();
+    cancelTimeout?.();
   }
 }
 
