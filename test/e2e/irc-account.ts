@@ -6,7 +6,9 @@ import { loadConfig } from '../../src/config/load';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { gatewaySecretFile, readGatewaySecret } from '../../src/keys/gateway-secret';
 import { CLIENT, keyFileOf } from '../../src/keys/holders';
-import { connect } from '../../src/library/connect';
+import { readOrMakeIdentity } from '../../src/keys/identity';
+import { targetOfKey } from '../../src/keys/key-file';
+import { openChat } from '../../src/library/open-chat';
 import { PATIENCE_MS } from './constants';
 
 /**
@@ -21,6 +23,13 @@ export async function ircAccount(configFile: string, nick: string, password = 's
   const key = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });
   const identity = path.join(path.dirname(configFile), `${nick}.pem`);
   writeFileSync(identity, key.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
-  await (await connect({ key: keyFileOf(config, CLIENT), nick, identity, timeoutMs: PATIENCE_MS })).close();
+  // The addresses come from the configuration: those in the client's key file are from before a test has changed them.
+  const where = {
+    ...targetOfKey(keyFileOf(config, CLIENT)),
+    endpoints: config.balancers.map(({ clients }) => clients),
+  };
+  const who = { nick, named: true, signer: readOrMakeIdentity(identity) };
+  const chat = await openChat({ ...where, ...who, limits: config.limits, timeoutMs: PATIENCE_MS, signal: undefined });
+  await chat.close();
   return `${nick}:${password}`;
 }

@@ -50,7 +50,11 @@ test('a file is sent while the leader is killed, comes back to a wiped server, i
   expect(ann.transcript()).toMatchObject([{ file: { name: 'dump.bin', bytes: content.length } }]);
 
   // Now each of the other two servers has a client.
-  await cluster.client('bob').joined();
+  const bob = cluster.client('bob');
+  await bob.joined();
+  // Without a search, the index waits for 256 events.
+  for (let count = 1; count <= 256; count += 1) bob.post(`${count}`, `filler ${count}`);
+  await ann.until((event) => event.type === 'message' && event.text === 'filler 256', 'the last filler');
   rmSync(dataOf(leader), { recursive: true });
   cluster.startServer(leader);
   await cluster.untilEqual();
