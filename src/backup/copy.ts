@@ -129,7 +129,10 @@ class Copy {
       // Servers skip these as well: a round without a value, above all.
       if (!('bad' in batch)) history.onApplied(chat.apply(first + at, batch));
     }
-    if (chat.digest() !== digest) throw new SourceError('has another state than its log gives in this version');
+    // Until an upgrade from 0.2.0 is complete, digests depend on when each server was upgraded.
+    if (!chat.isLegacy && chat.digest() !== digest) {
+      throw new SourceError('has another state than its log gives in this version');
+    }
     await this.backup.protect(chat, applied);
     for (const volume of volumes) await this.fetch(source, volume);
     const snapshot = await this.backup.commit(chat, history, applied);

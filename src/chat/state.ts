@@ -23,6 +23,7 @@ import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS, PresentLimits } from '.
 import { Claim, type Lock, Locks } from './locks';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from './names';
 import { Nicks } from './nicks';
+import { withoutWording } from './outcomes';
 import {
   type Device,
   type EditablePerson,
@@ -225,9 +226,21 @@ export class ChatState {
     this.edition += 1;
     this.edited = nothingEdited();
     if (this.pushes.touched.size > 0) this.pushes.touched.clear();
+    const wasLegacy = this.isLegacy;
     const applied = applyBatch(this, round, batch);
-    this.chain = nextChain(this, applied, this.edited);
+    if (wasLegacy && !this.isLegacy) this.restartChain();
+    else this.chain = nextChain(this, applied, this.edited);
     return applied;
+  }
+
+  /**
+   * Ends an upgrade from 0.2.0. Servers that were upgraded at different times have worded refusals differently, so their chains
+   * and stored outcomes differ. This removes both differences. Any other difference shows in the new chain.
+   */
+  private restartChain(): void {
+    for (const { id, outcomes } of this.sessions.values()) this.edit(id).outcomes = withoutWording(outcomes);
+    this.chain = EMPTY_CHAIN;
+    this.chain = this.fullDigest();
   }
 
   // ---- For the state machine ----------------------------------------------------------------------------------------

@@ -41,7 +41,7 @@ export interface Examined {
   readonly lost: readonly LostLines[];
   /** By round. */
   readonly values: ReadonlyMap<number, HeldValue>;
-  /** The names of the snapshots, by round. */
+  /** The names of the snapshots that must be equal on all servers, by round. */
   readonly snapshots: ReadonlyMap<number, string>;
   /** '' if the store has no snapshot. */
   readonly birth: string;
@@ -63,12 +63,14 @@ export async function examine(storage: Storage): Promise<Examined> {
   const problems = damage === undefined ? [...holesIn(log)] : [damage];
   const snapshots = new Map<number, string>();
   let latest: Snapshot | undefined;
-  for (const file of await storage.list('snapshots')) {
+  const files = await storage.list('snapshots');
+  for (const file of files) {
     const opened = await openStored(storage, file);
     if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
     else {
       latest = opened;
-      snapshots.set(opened.round, file.name);
+      // Until an upgrade from 0.2.0 is complete, snapshots depend on when each server was upgraded.
+      if (!opened.chat.isLegacy) snapshots.set(opened.round, file.name);
     }
   }
   const round = latest?.round ?? 0;
@@ -80,7 +82,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   // The name of a snapshot is the same on all servers, so people can compare them by eye.
   const last = latest ? `, the last is ${latest.file.name}` : '';
   return {
-    summary: `${committed}; ${snapshots.size} snapshots${last}; ${history?.summary ?? 'no snapshot yet'}`,
+    summary: `${committed}; ${files.length} snapshots${last}; ${history?.summary ?? 'no snapshot yet'}`,
     problems,
     lost: history?.lost ?? [],
     values: heldIn(log),

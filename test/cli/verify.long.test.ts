@@ -14,6 +14,7 @@ import { openStorage } from '../../src/storage/server-storage';
 import type { Storage } from '../../src/storage/storage';
 import { finish } from '../../src/storage/work';
 import { encodeBatch, encodeEntry } from '../../src/wire/batch';
+import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { personKey, sessionId } from '../people';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 
@@ -22,7 +23,11 @@ const LINES = 400;
 const SESSION = sessionId(1);
 /** After all that is said. */
 const TIME = 1_800_000_000_000;
-const rounds = roundsOf(LINES);
+const FIRST = [
+  encodeEntry({ type: 'birth', id: '0123456789abcdef' }),
+  encodeEntry({ type: 'version', version: PROTOCOL_VERSION }),
+];
+const rounds = roundsOf(LINES).with(0, encodeBatch({ time: 0, steady: 0 }, FIRST));
 const [OLDER, LATEST] = [200, 300];
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-verify-'));

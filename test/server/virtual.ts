@@ -21,6 +21,7 @@ import { isDamagedFile, type Storage } from '../../src/storage/storage';
 import { carryOut, type FileTask } from '../../src/storage/work';
 import { encodeEntry } from '../../src/wire/batch';
 import type { ServerMessage } from '../../src/wire/client';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
 import { NONCE_BYTES } from '../../src/wire/proof';
 import { openRequest, personKey, sessionId } from '../people';
@@ -43,6 +44,8 @@ export interface VirtualOptions {
   readonly limits: Partial<ServerLimits>;
   /** By default three. */
   readonly servers?: number;
+  /** Whether each server takes the others for 0.2.0. It can be changed while they run. */
+  isUpgrading?: boolean;
   /** The chat limits in the configuration of a server. */
   readonly chat?: (server: number) => Partial<ChatLimits>;
   /** Decides whether a message between servers gets lost. */
@@ -361,6 +364,7 @@ export class VirtualCluster {
       const { message: arrived, birth } = envelope;
       if (!node || isOfTools(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
+      node.core.members.onSpeaks(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
       this.perform(to, node.core.onPeer(from, birth, arrived, question, envelope.tip));
     });
   }

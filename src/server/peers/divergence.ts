@@ -12,6 +12,8 @@
  *
  * That digest stays for good, so it has no texts. These are compared by a second one, of the values of the rounds. It is only in
  * memory, and begins anew at each checkpoint, from where on the hashes of volumes guard the texts (ADR 13).
+ *
+ * Nothing is compared during an upgrade from 0.2.0, which words refusals differently. The first digest after it covers the whole state.
  */
 import { isBorn } from '../../chat/birth';
 import { Digest } from '../../chat/digest';
@@ -46,7 +48,8 @@ export class Divergence {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
     const round = applied + 1;
-    this.digests[round % KEPT_ROUNDS] = { round, digest: this.parts.chat.chain, values, since };
+    const { chain, isLegacy } = this.parts.chat;
+    if (!isLegacy) this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
   }
 
   onDigest(from: ServerId, told: StateDigest): void {
@@ -64,8 +67,9 @@ export class Divergence {
     if (nowMs < this.tellDueMs || restoring || !isBorn(this.parts.chat.birth)) return;
     this.tellDueMs = nowMs + TELL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
-    // A server that has just begun from a snapshot has seen no values.
-    const own = this.at(applied) ?? { round: applied, digest: this.parts.chat.chain, values: '', since: applied };
+    const { chain, isLegacy } = this.parts.chat;
+    // A server that has just begun from a snapshot has seen no values. No server has a digest of round 0 to compare with.
+    const own = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
     const erased = this.parts.erasedOn(this.parts.options.id);
     const freeBytes = this.parts.freeBytes();
     this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased, freeBytes } });
