@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { packagesBehind, type SourceFile, violationsOf } from './architecture';
+import { cyclesAmong, packagesBehind, type SourceFile, violationsOf } from './architecture';
 
 const SRC = path.join(__dirname, '..', 'src');
 
@@ -18,6 +18,13 @@ test('the source keeps the rules', () => {
   const files = sources();
   expect(files.length).toBeGreaterThan(50);
   expect(files.flatMap(violationsOf)).toEqual([]);
+});
+
+test('the chat has no import cycle, not even one of types', () => {
+  const files = sources().filter((file) => file.path.startsWith('chat/'));
+  expect(cyclesAmong(files)).toEqual([]);
+  const back = { path: 'chat/ids.ts', text: `import type { FEATURES } from './features';` };
+  expect(cyclesAmong([...files, back]).join('\n')).toContain('chat/ids.ts → chat/features/index.ts');
 });
 
 test('the balancer never loads what unpacks payloads', () => {

@@ -27,6 +27,9 @@ const WHAT_IS_SAID: readonly string[] = [
   'birth',
   'epochs',
   'erasure',
+  'scrub',
+  'refusals',
+  'cluster',
   'levels',
   'attachments',
   'mentions',
@@ -334,4 +337,23 @@ export function packagesBehind(start: string, files: readonly SourceFile[]): Rea
   };
   visit(start);
   return found;
+}
+
+/** The import cycles among these files, each as `a.ts → b.ts → a.ts`. Imports of types count. */
+export function cyclesAmong(files: readonly SourceFile[]): readonly string[] {
+  const byPath = new Map(files.map((file) => [file.path, file]));
+  const cycles: string[] = [];
+  const done = new Set<string>();
+  const visit = (name: string, trail: readonly string[]) => {
+    const file = byPath.get(name);
+    if (!file || done.has(name)) return;
+    if (trail.includes(name)) return void cycles.push([...trail.slice(trail.indexOf(name)), name].join(' → '));
+    for (const { from } of importsOf(parse(file))) {
+      if (from.startsWith('.'))
+        for (const ending of ['.ts', '/index.ts']) visit(target(file, from) + ending, [...trail, name]);
+    }
+    done.add(name);
+  };
+  for (const name of byPath.keys()) visit(name, []);
+  return cycles;
 }

@@ -1,6 +1,6 @@
 /** People for tests, by number: the same ones each time. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
-import type { Seen } from '../src/chat/commands';
+import type { Seen } from '../src/chat/epochs';
 import type { PersonKey, SessionId } from '../src/chat/ids';
 import { keyText, type Signer, signerOf } from '../src/lib/signer';
 import type { ClientRequest } from '../src/wire/client';

@@ -2,7 +2,7 @@
 
 import { existsSync, linkSync, readdirSync, rmSync } from 'node:fs';
 import { type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { identityOf } from '../../src/cli/folders';
 import type { ClusterConfig } from '../../src/config/schema';
 import { snapshotChunks } from '../../src/data-folder/snapshot-file';
@@ -93,7 +93,7 @@ async function write(config: ClusterConfig, settings: Fill): Promise<number> {
 }
 
 class Filling {
-  private readonly chat: ChatState;
+  private readonly chat: ChatMachine;
   private readonly history = new History([], 0);
   private readonly seqs = new Map<string, number>();
   private round = 0;
@@ -104,7 +104,7 @@ class Filling {
     private readonly config: ClusterConfig,
     private readonly storage: Storage,
   ) {
-    this.chat = new ChatState();
+    this.chat = new ChatMachine();
   }
 
   open(rooms: number, firstKey: string | undefined): void {

@@ -1,8 +1,7 @@
 /** Every event that a stopped server has on its disk: those of its history, and those of its log that come after. */
 
-import type { ChatEvent } from '../../src/chat/events';
-import { eventsOf } from '../../src/chat/events';
-import { ChatState } from '../../src/chat/state';
+import { type ChatEvent, eventsOf } from '../../src/chat/events';
+import { ChatMachine } from '../../src/chat/machine';
 import { openFolderOf } from '../../src/cli/folders';
 import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
 import { loadStored, type StoredServer } from '../../src/data-folder/stored';
@@ -31,7 +30,7 @@ export async function* storedEvents(
 /** By letting its rounds happen again. */
 function inLog({ log, snapshot }: StoredServer): readonly ChatEvent[] {
   const events: ChatEvent[] = [];
-  const chat = snapshot?.chat ?? new ChatState();
+  const chat = snapshot?.chat ?? new ChatMachine();
   let next = snapshot?.round ?? 0;
   for (const { round, value } of log?.accepted ?? []) {
     if (round < next) continue;

@@ -11,7 +11,7 @@
  */
 import { isBorn } from '../chat/birth';
 import { NO_SESSION } from '../chat/ids';
-import { ChatState } from '../chat/state';
+import { ChatMachine } from '../chat/machine';
 import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
 import { openStored } from '../data-folder/stored';
 import { EXIT, ExitError } from '../lib/exit';
@@ -113,7 +113,7 @@ class Copy {
     if (!isBorn(birth)) throw new SourceError('has no log yet');
     if (leader === 0 && !withoutMajority) throw new SourceError('has no leader');
     const start = await this.latestSnapshot(source);
-    const { chat = new ChatState(), volumes = [], round: first = 0 } = start ?? {};
+    const { chat = new ChatMachine(), volumes = [], round: first = 0 } = start ?? {};
     // Rounds come before volumes, because a busy server soon cuts them off.
     const values = withoutMajority ? [] : await this.valuesToMark(source, first);
     const { applied, digest } = await source.status();

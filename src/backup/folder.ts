@@ -13,7 +13,7 @@ import path from 'node:path';
 import * as z from 'zod';
 import { areOfOneLog } from '../chat/birth';
 import { NEVER_ERASED } from '../chat/erasure';
-import type { ChatState } from '../chat/state';
+import type { ChatMachine } from '../chat/machine';
 import { parseJson } from '../config/json';
 import { checkVolumes } from '../data-folder/examine';
 import { type Snapshot, snapshotChunks } from '../data-folder/snapshot-file';
@@ -103,7 +103,7 @@ export class Backup {
   }
 
   /** A cluster that lost lines must not replace the backup that still has them. @throws ExitError unless this state continues it */
-  async protect(chat: ChatState, round: number): Promise<void> {
+  async protect(chat: ChatMachine, round: number): Promise<void> {
     const label = this.label();
     if (!label) return;
     const refusal = (what: string) =>
@@ -122,7 +122,7 @@ export class Backup {
   }
 
   /** Makes this the backup, in place of the earlier one, and without all that was deleted. @param round the chat has all rounds below */
-  async commit(chat: ChatState, history: History, round: number): Promise<Snapshot> {
+  async commit(chat: ChatMachine, history: History, round: number): Promise<Snapshot> {
     const { folder, files } = this;
     await this.flush(history);
     await eraseAll(files, chat, history);
@@ -157,7 +157,7 @@ export class Backup {
 }
 
 /** Writes volumes again without all that was deleted. All events have to be in volumes. */
-export async function eraseAll(files: Storage, chat: ChatState, history: History): Promise<void> {
+export async function eraseAll(files: Storage, chat: ChatMachine, history: History): Promise<void> {
   history.onApplied({ runs: [], erasure: chat.takeErasure(0) });
   history.onRewritten(await finish(rewrite(history, history.owed, chat.position, chat.position), files));
   // No server that begins with this has anything to erase.
@@ -167,7 +167,7 @@ export async function eraseAll(files: Storage, chat: ChatState, history: History
 /** Writes a snapshot from which a new log counts its size. */
 export function keepSnapshot(
   files: Storage,
-  chat: ChatState,
+  chat: ChatMachine,
   volumes: readonly VolumeInfo[],
   round: number,
 ): Promise<KeptFile> {

@@ -6,10 +6,10 @@
  * start (server/peers/founding.ts), so no two restores have the same one.
  */
 
-import { Application } from '../chat/apply';
 import { isRestored, restoredFrom } from '../chat/birth';
 import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest } from '../chat/digest';
+import { Locks } from '../chat/features/locks';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import { loadStored } from '../data-folder/stored';
 import { keepVolume, readVolume } from '../history/volume';
@@ -83,14 +83,14 @@ export async function restoreInto(
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.birth = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
   chat.cluster = NEW_CLUSTER;
-  const application = new Application(chat, round, chat.time, chat.steady);
+  const application = chat.newApplication(round, chat.time, chat.steady);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // They may have been used or taken back since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
   // Any lock may have changed hands since the backup. A leased one stays taken until its program has stopped or the lease is over.
-  for (const { name, claims } of [...chat.locks.byName.values()]) {
+  for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);
-    chat.setLock({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
+    chat.table(Locks).set({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
   }
 }
 

@@ -8,7 +8,7 @@
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { isBorn } from '../chat/birth';
-import { ChatState } from '../chat/state';
+import { ChatMachine } from '../chat/machine';
 import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
 import { openStored } from '../data-folder/stored';
 import { EXIT, ExitError } from '../lib/exit';
@@ -34,7 +34,7 @@ export async function copyStopped(backup: Backup, server: StoppedServer, before 
   const noLog = new ExitError(EXIT.data, `${dataDir}: has no log yet; ${OTHER_SERVER}, or the last backup`);
   if (!log) throw noLog;
   const start = await startOf(server, log, before);
-  const { chat = new ChatState(), volumes = [], round: first = 0 } = start ?? {};
+  const { chat = new ChatMachine(), volumes = [], round: first = 0 } = start ?? {};
   const history = historyOf(start);
   const values = new Map(log.accepted.map(({ round, value }) => [round, value]));
   let round = first;

@@ -1,15 +1,26 @@
-/** Who gets in. Opens sessions: for devices that the log knows, for those with a code, and in an open cluster for new people. */
+/** Opens and resumes sessions in two steps: credentials.ts identifies who it is, and this file admits them if the limits allow it. */
 
 import type { AccessRules } from './access';
-import type { Application } from './apply';
+import type { Application } from './application';
 import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
 import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
-import type { Refusal } from './events';
+import {
+  cameAs,
+  type Identity,
+  identify,
+  isGateway,
+  isMeant,
+  mayStay,
+  NO_GUESTS,
+  NOT_INVITED,
+  otherPerson,
+} from './credentials';
 import { isReader, madeUpKey, type PersonKey, withoutCommand } from './ids';
-import { fold, nickName } from './names';
+import { nickName } from './names';
 import { refuseNick } from './nicks';
-import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Person } from './people';
+import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
+import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 
@@ -21,15 +32,6 @@ const PUT_BACK: Refusal = {
   message: 'the servers were put back to an older copy of the log; later lines are lost',
 };
 
-const NOT_INVITED: Refusal = {
-  code: 'not-invited',
-  message: 'only people who were invited get in; ask somebody in the chat for a link, and run synod chat LINK',
-};
-const NO_GUESTS: Refusal = { code: 'no-guests', message: 'this cluster has no guests' };
-const BAD_CODE: Refusal = {
-  code: 'bad-code',
-  message: 'the link or code is wrong, was used already, was taken back, or is too old; ask for a new one',
-};
 /** For the commands of a session that only reads. */
 export const NOBODY: Refusal = {
   code: 'not-invited',
@@ -43,15 +45,20 @@ export function applyOpen(application: Application, open: Open): void {
   if (!application.work.admits(state.personOf(open.key))) return;
   state.beginEpoch(attachment.slice(0, PROCESS_CHARS));
   const before = state.position;
-  const refusal = hasSeenMore(state, open) ? PUT_BACK : refuseOpen(application, open);
-  if (refusal) {
-    opened.push({ session: id, server, attachment, position: before, nick, refusal });
+  const refuse = (refusal: Refusal) =>
+    void opened.push({ session: id, server, attachment, position: before, nick, refusal });
+  if (hasSeenMore(state, open)) {
+    refuse(PUT_BACK);
     // The client cannot go on with this session, and will open another one.
-    if (refusal === PUT_BACK && isOwn(state.sessions.get(id), open)) application.end(state.edit(id), PUT_BACK);
+    if (isOwn(state.sessions.get(id), open)) application.end(state.edit(id), PUT_BACK);
     return;
   }
+  const identity = identify(state, open);
+  if ('code' in identity) return refuse(identity);
+  const refusal = refuseAdmission(application, open, identity);
+  if (refusal) return refuse(refusal);
   const known = state.sessions.get(id);
-  const person = known?.person ?? personFor(application, open);
+  const person = known?.person ?? admit(application, open, identity);
   if (!known) {
     const last = isFull(state, person) ? longestOffline(state, person) : undefined;
     if (last) application.end(state.edit(last.id));
@@ -81,89 +88,32 @@ function isOwn(session: Session | undefined, { key }: Open): session is Session 
   return session?.device === key;
 }
 
-function refuseOpen(application: Application, open: Open): Refusal | undefined {
-  const { state, steady } = application;
-  const { session: id, key, code, resume } = open;
-  const session = state.sessions.get(id);
-  const known = state.people.get(state.personOf(key));
-  const invited = state.invitedBy(code, steady);
-  if (known && invited && known !== invited) return otherPerson(known);
-  // A device that has used its code may repeat it.
-  if (!invited && !(known && hasDevice(known, key))) {
-    const refusal = code !== '' ? BAD_CODE : known ? refuseRevoked(state, known, open) : refuseStranger(state, open);
-    if (refusal) return refusal;
-  }
-  if (known && !mayStay(state.access, known)) return NO_GUESTS;
-  if (session ? !isOwn(session, open) : resume || state.hasEnded(id)) return SESSION_GONE;
-  if (session) return undefined;
-  const person = invited ?? known;
-  const full = refuseSession(application, open, person);
-  if (full || (!person && onlyReads(state, open))) return full;
-  if (!person) {
-    const crowded =
-      state.isFirstOperator(key) || state.isUnlimited(key) ? undefined : refuseNewPerson(state, isGuest(open));
+function refuseAdmission(application: Application, open: Open, identity: Identity): Refusal | undefined {
+  const { state } = application;
+  const session = state.sessions.get(open.session);
+  if (session) return isOwn(session, open) ? undefined : SESSION_GONE;
+  if (open.resume || state.hasEnded(open.session)) return SESSION_GONE;
+  const full = refuseSession(application, open, identity);
+  if (full || identity.kind === 'reader') return full;
+  if (identity.kind === 'new') {
+    const isSpared = state.isFirstOperator(open.key) || state.isUnlimited(open.key);
+    const crowded = isSpared ? undefined : refuseNewPerson(state, identity.role === 'guest');
     return crowded ?? refuseNick(state, open.nick, '');
   }
-  if (code !== '' || isMeant(state, person, open)) return undefined;
+  const { person } = identity;
+  if (open.code !== '' || isMeant(state, person, open)) return undefined;
   return person.cameAs === 'command' ? refuseNick(state, open.nick, person.key) : otherPerson(person);
 }
 
-/** Whether the client has asked for this person, or for nobody in particular. They may have taken another nick since. */
-function isMeant({ nicks }: ChatState, { key, formerNicks }: Person, { named, nick }: Open): boolean {
-  const holder = nicks.holderOf(nick);
-  return !named || (holder === undefined ? formerNicks.some((one) => fold(one) === fold(nick)) : holder === key);
-}
-
-function otherPerson({ nick }: Person): Refusal {
-  return { code: 'other-person', message: `this device belongs to ${nick}` };
-}
-
-function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
-  const { nick } = person;
-  if (!isMeant(state, person, open)) return otherPerson(person);
-  if (person.state === 'removed') return { code: 'removed', message: `an operator has removed ${nick} from this chat` };
-  const advice = 'a link from another device of yours (/devices add) or from an operator lets it in again';
-  return { code: 'device-removed', message: `this is no longer a device of ${nick}; ${advice}` };
-}
-
-/** Says why a device that the log does not know cannot come in without a code. */
-function refuseStranger(state: ChatState, open: Open): Refusal | undefined {
-  const { access } = state;
-  if (isGateway(state, open)) return undefined;
-  if (isGuest(open))
-    return mayStay(access, { role: 'guest', cameAs: cameAs(open) }) ? undefined : open.guest ? NO_GUESTS : NOT_INVITED;
-  return access.mode === 'open' || state.isFirstOperator(open.key) ? undefined : NOT_INVITED;
-}
-
-function mayStay({ mode, guests }: AccessRules, { role, cameAs }: Pick<Person, 'role' | 'cameAs'>): boolean {
-  return role !== 'guest' || guests || (mode === 'open' && cameAs === 'passer-by');
-}
-
-function isGuest({ guest, visit }: Open): boolean {
-  return guest || visit === 'passer-by';
-}
-
-function cameAs({ visit }: Open): Person['cameAs'] {
-  return visit === undefined || visit === 'reading' ? 'chat' : visit;
-}
-
-/** Whether a device that the log does not know stays nobody. */
-function onlyReads(state: ChatState, { visit, key }: Open): boolean {
-  return visit === 'reading' || (visit === 'command' && !state.isFirstOperator(key));
-}
-
-/** Whether a gateway comes to send pushes. It stays nobody. */
-function isGateway({ access }: ChatState, { visit, key }: Open): boolean {
-  return visit === 'reading' && key === access.doorKey;
-}
-
 /** Refuses another session if the cluster or the person has as many as allowed. */
-function refuseSession(application: Application, open: Open, person: Person | undefined): Refusal | undefined {
+function refuseSession(application: Application, open: Open, identity: Identity): Refusal | undefined {
   const { state } = application;
   const { sessions, limits } = state;
+  const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
   // Anybody can be many guests or readers, so they get no session once half of all are taken.
-  const isPassing = person ? person.role === 'guest' : isGuest(open) || onlyReads(state, open);
+  const isPassing =
+    identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'guest';
   if (isPassing && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
     return {
       code: 'too-many-sessions',
@@ -206,12 +156,12 @@ function longestOffline(state: ChatState, person: PersonKey): Session | undefine
 }
 
 /** The key of whoever opens a new session. Adds the person or the device if they are new. */
-function personFor(application: Application, open: Open): PersonKey {
-  const { state, round, steady, runs, work } = application;
-  const found = state.invitedBy(open.code, steady) ?? state.people.get(state.personOf(open.key));
-  if (!found && onlyReads(state, open)) return madeUpKey('read', open.session, round, state.position);
+function admit(application: Application, open: Open, identity: Identity): PersonKey {
+  const { state, round, runs, work } = application;
+  if (identity.kind === 'reader') return madeUpKey('read', open.session, round, state.position);
   const first = runs.length;
-  const person = found ? state.editPerson(found.key) : addPerson(application, open);
+  const person =
+    identity.kind === 'known' ? state.editPerson(identity.person.key) : addPerson(application, open, identity.role);
   if (!hasDevice(person, open.key)) addDevice(application, person, open);
   makeFirstOperator(application);
   if (person.cameAs === 'command' && open.visit === undefined) {
@@ -237,10 +187,10 @@ function makeFirstOperator(application: Application): void {
   }
 }
 
-function addPerson({ state, round }: Application, open: Open): EditablePerson {
-  const key = isGuest(open) ? madeUpKey('guest', open.session, round, state.position) : open.key;
+function addPerson({ state, round }: Application, open: Open, role: Role): EditablePerson {
+  const key = role === 'guest' ? madeUpKey('guest', open.session, round, state.position) : open.key;
   const person = newPerson(key, nickName(open.nick, state.limits) as string);
-  return state.addPerson({ ...person, role: isGuest(open) ? 'guest' : 'member', cameAs: cameAs(open) });
+  return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
 
 /** Uses up the code. With their first device, a member comes into the rooms that operators chose. */

@@ -2,16 +2,13 @@
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
+import type { Application, Request } from './application';
 import { applyAccess, applyOpen, NOBODY } from './apply-open';
-import { keyOfFile } from './attachments';
 import { isBorn } from './birth';
-import { isExempt, payerOf, sessionsInPool } from './budgets';
-import { roomOfKey } from './checks';
+import { isExempt, sessionsInPool } from './budgets';
 import { withChange, withVersion } from './cluster';
 import {
-  type Active,
   type Batch,
-  type CheckedLine,
   carriedBy,
   countOf,
   countOfAll,
@@ -22,263 +19,41 @@ import {
   type PlainCommand,
   type Touch,
 } from './commands';
-import type { Erasure } from './erasure';
-import type { Applied, Closed, EventRun, Gap, Opened, Outcome, Refusal } from './events';
+import type { CheckedLine, Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
 import { applyLines } from './features/lines';
 import { applyExpire } from './features/locks';
 import { applyRescue } from './features/people';
+import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyPiece } from './features/uploads';
-import type { StoredFile } from './files';
-import { endRescueLinks, forgetOverdue, GUEST_MS } from './forgetting';
+import { endRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
-import { HOST_ADMIN, NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
-import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
-import { AUDIT_ROOM, isConversation } from './names';
+import { HOST_ADMIN } from './ids';
+import { isConversation } from './names';
 import { pushOutcome } from './outcomes';
-import { type EditablePerson, endMembership, isBot, type Person } from './people';
-import { applySenderCommand, isSenderCommand } from './pushes';
-import { dueFloor, EVENT_BYTES, markBefore } from './retention';
-import { type EditableRoom, isAbandoned, listenersOf, type Room } from './rooms';
+import { isBot } from './people';
+import type { Refusal } from './refusals';
+import { dueFloor } from './retention';
+import { isAbandoned } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
-import { clipped, Texts, utf8Length } from './text';
-import { Work } from './work';
+import { clipped, Texts } from './text';
 
-/** How far the clocks of two leaders may normally differ, milliseconds. */
-const LEADERS_DIFFER_MS = 1000;
-/** How many conversations get an event when somebody changes their nick: the latest ones. */
-const MAX_TOLD_CONVERSATIONS = 256;
 /** The longest message of a refusal, in UTF-16 units. Sessions keep them with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
 const ONLY_POSTS: Refusal = { code: 'not-allowed', message: 'a hook only posts into its room' };
 const NO_LINES: readonly CheckedLine[] = [];
 
-/** Who caused an event. */
-export interface Author {
-  readonly session: SessionId;
-  /** The sequence of their command; 0: no command caused it. */
-  readonly seq: number;
-  readonly nick: string;
-  /** The person's number; 0 for nobody. */
-  readonly number: number;
-}
-
-/** A command of a person, while it is carried out. */
-export interface Request {
-  readonly application: Application;
-  readonly state: ChatState;
-  readonly person: EditablePerson;
-  readonly author: Author;
-  /** The lines that the commands of its group are about (`aboutLine`). */
-  readonly checked: readonly CheckedLine[];
-  /** Adds an event by this command to a room. */
-  emit(room: Room, happening: Happening): undefined;
-}
-
-/** Collects the events and outcomes of a batch while it is applied. */
-export class Application implements Applied {
-  readonly runs: EventRun[] = [];
-  readonly audiences: (readonly PersonKey[])[] = [];
-  readonly outcomes: Outcome[] = [];
-  readonly gaps: Gap[] = [];
-  readonly deferred = new Set<SessionId>();
-  readonly stale = new Set<SessionId>();
-  readonly opened: Opened[] = [];
-  readonly closed: Closed[] = [];
-  readonly changed = new Map<PersonKey, string>();
-  readonly newLevels = new Set<PersonKey>();
-  readonly work: Work;
-  erasure: Erasure | undefined;
-
-  constructor(
-    readonly state: ChatState,
-    readonly round: number,
-    readonly time: number,
-    /** Time on the log's steady clock, which measures durations. */
-    readonly steady: number,
-  ) {
-    this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
-  }
-
-  /** Adds an event to a room. It gets the next position, and the next index if it is a line. */
-  addEvent({ key }: Room, author: Author, happening: Happening): undefined {
-    const { kind, text = '', target } = happening;
-    this.addRun(this.state.editRoom(key), author, kind, Texts.of([text]), target, encodeDetails(happening));
-  }
-
-  /** Adds one event for each text, with the same result as adding them one by one. Only lines may be several. */
-  addRun(room: EditableRoom, author: Author, kind: EventKind, texts: Texts, target?: number, details?: string): void {
-    const { state, round, time, steady } = this;
-    const isLine = LINES.has(kind);
-    const position = state.position + 1;
-    const index = isLine ? room.lines + 1 : room.lines;
-    // Nobody can limit what a conversation keeps.
-    const hasMarks = !isConversation(room.key);
-    const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
-    for (let offset = 0; offset < texts.count; offset += 1) {
-      const size = eventBytes + texts.lengthOf(offset);
-      if (hasMarks) markBefore(room, steady, size, kind === 'retain');
-      state.position += 1;
-      room.lastPosition = state.position;
-      room.lastTime = steady;
-      room.bytes += size;
-      if (isLine) room.lines += 1;
-    }
-    const { session, seq, nick, number } = author;
-    const { key } = room;
-    const run = {
-      kind,
-      position,
-      round,
-      time,
-      room: key,
-      index,
-      session,
-      nick,
-      author: number,
-      seq,
-      texts,
-      target,
-      details,
-    };
-    this.runs.push(run);
-    this.work.addRun(run);
-    this.audiences.push(listenersOf(room));
-  }
-
-  /** Adds a piece of a file. It gets the next position, and goes to nobody. */
-  addPiece({ number, author }: StoredFile, index: number, bytes: Uint8Array): void {
-    const { state, round, time } = this;
-    state.position += 1;
-    const where = { position: state.position, round, time, room: keyOfFile(number), index };
-    const texts = new Texts(bytes, [bytes.length]);
-    const run = { kind: 'piece', ...where, session: NO_SESSION, nick: '', author, seq: 0, texts } as const;
-    this.runs.push(run);
-    this.work.addRun(run);
-    this.audiences.push([]);
-  }
-
-  /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
-  addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
-    this.addEvent(room, withoutCommand(nick, by), happening);
-  }
-
-  /** Adds such an event to every room that the person is in, in the order of joining. */
-  addEverywhere(person: Person, happening: Happening, by = person.number): void {
-    for (const key of person.rooms.keys()) this.addAbout(this.state.editRoom(key), person, happening, by);
-  }
-
-  /** Adds a line to the audit room. */
-  audit(author: Author, text: string): void {
-    this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
-  }
-
-  /** Puts a person into a room. @param author the command with which they join; without it, somebody else did it */
-  enter(person: EditablePerson, room: EditableRoom, author?: Author): undefined {
-    room.members = [...room.members, person.key];
-    room.invited = room.invited.filter((one) => one !== person.key);
-    person.rooms.set(room.key, this.state.position + 1);
-    // Those in the room may not know it.
-    if (person.away !== '') this.onChanged(person);
-    const happening = {
-      kind: 'join',
-      guest: person.role === 'guest' || undefined,
-      bot: isBot(person) || undefined,
-    } as const;
-    if (author) this.addEvent(room, author, happening);
-    else this.addAbout(room, person, happening);
-  }
-
-  /** Removes a person from a room without an event. */
-  remove(person: EditablePerson, room: EditableRoom): void {
-    room.members = room.members.filter((key) => key !== person.key);
-    endMembership(person, room.key, this.state.position);
-    this.state.pushes.touch(person.key);
-  }
-
-  /** Removes a person from all their rooms. @param text the reason that others see */
-  removeEverywhere(person: EditablePerson, text: string, kind: 'leave' | 'quit' = 'leave'): void {
-    this.addEverywhere(person, { kind, text });
-    for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
-  }
-
-  /** Calls a person by another nick, which must be free. The people with whom they have conversations see it as well. */
-  rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
-    const { state } = this;
-    const author = { session, seq, nick: person.nick, number: person.number };
-    const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
-    for (const key of [...person.rooms.keys(), ...conversations]) {
-      this.addEvent(state.editRoom(key), author, { kind: 'nick', text: nick });
-    }
-    this.onChanged(person);
-    state.setNick(person, nick);
-  }
-
-  /** Any sign of life brings an offline session back online. */
-  comeOnline(session: EditableSession): void {
-    if (session.online) return;
-    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
-    session.online = true;
-    this.noteUse(session);
-  }
-
-  goOffline(session: EditableSession): void {
-    if (!session.online) return;
-    session.online = false;
-    session.lastActive = this.steady;
-    this.noteUse(session);
-    this.state.pushes.touch(session.person);
-    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
-  }
-
-  private noteUse({ person: key, device }: Session): void {
-    if (!this.state.people.has(key)) return;
-    const person = this.state.editPerson(key);
-    person.devices = person.devices.map((one) => (one.key === device ? { ...one, lastUse: this.time } : one));
-  }
-
-  /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */
-  end(session: EditableSession, refusal: Refusal = SESSION_GONE): void {
-    this.goOffline(session);
-    this.state.removeSession(session.id);
-    if (session.lines > 0 && this.state.people.has(session.person))
-      this.state.editPerson(session.person).lines += session.lines;
-    this.closed.push({ session: session.id, refusal });
-    // If it was opened in this round, its client gets the refusal instead of a welcome.
-    this.opened.forEach((one, at) => {
-      if (one.session === session.id && !one.refusal) this.opened[at] = { ...one, refusal };
-    });
-  }
-
-  /** A person has come or gone. */
-  private onAttendance(key: PersonKey): void {
-    const person = this.state.people.get(key);
-    if (!person) return;
-    this.onChanged(person);
-    if (person.role === 'guest') this.state.editPerson(key).until = this.steady + GUEST_MS;
-  }
-
-  /** To be called before the person changes. */
-  onChanged({ key, nick }: Person): void {
-    if (!this.changed.has(key)) this.changed.set(key, nick);
-  }
-}
-
-/** @see ChatState.apply */
-export function applyBatch(state: ChatState, round: number, batch: Batch): Applied {
-  // A larger step back means that wrong clocks were corrected.
-  state.time = batch.time < state.time - LEADERS_DIFFER_MS ? batch.time : Math.max(state.time, batch.time);
-  state.steady = Math.max(state.steady, batch.steady);
-  const application = new Application(state, round, state.time, state.steady);
+/** @see ChatMachine.apply */
+export function applyBatch(application: Application, batch: Batch): void {
+  const { state, round } = application;
   for (const entry of batch.entries) {
     const hadOperator = state.operators.size > 0;
     applyEntry(application, entry);
     if (!hadOperator && state.operators.size > 0) endRescueLinks(application);
   }
   if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
-  return application;
 }
 
 function applyEntry(application: Application, entry: Entry): void {
@@ -525,12 +300,6 @@ function applyDetach(application: Application, { session: id, attachment }: Deta
   if (state.sessions.get(id)?.attachment === attachment) application.goOffline(state.edit(id));
 }
 
-function applyActive({ state, work, time }: Application, { session: id, on }: Active): void {
-  const session = state.sessions.get(id);
-  work.addOutcomes(1);
-  if (session) state.pushes.setActive(session, on, time);
-}
-
 /** Checks every session, person and room. With the most that are allowed that takes milliseconds, a few times a minute. */
 function applySweep(application: Application): void {
   const { state, steady } = application;
@@ -538,8 +307,7 @@ function applySweep(application: Application): void {
     if (state.isExpired(session, steady)) application.end(state.edit(session.id));
   }
   forgetOverdue(application);
-  state.dropFiles(state.overdueUploads(steady));
-  state.usedKeys.sweep(steady);
+  for (const table of state.tables) table.onSweep?.(steady);
   for (const room of state.roomsByKey.values()) {
     if (isAbandoned(room, steady)) {
       state.removeRoom(room.key);

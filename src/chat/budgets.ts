@@ -10,12 +10,15 @@
  * its new owner. Only a claim to a lock stays with the payer that it had when it was made.
  */
 
-import type { Application } from './apply';
-import type { Refusal, RefusalCode } from './events';
-import type { PersonKey } from './ids';
+import { type Of, record, SchemaError } from '../lib/schema';
+import { PersonKey } from './ids';
+import { BUDGETS_VERSION } from './limits';
 import { isBot, type Person } from './people';
+import type { Refusal, RefusalCode } from './refusals';
 import type { Session } from './sessions';
 import type { ChatState } from './state';
+import type { Table, TableFormat } from './table';
+import type { Work } from './work';
 
 /** Whatever the others in a person's tree use, the person may use this fraction of what is free. It is below 1 / `invitedPerPerson`. */
 export const GUARANTEED_SHARE = 1 / 128;
@@ -28,10 +31,52 @@ const MAX_DEPTH = 32;
 /** How much of a table one account uses, in the table's own unit. */
 export type UsedBy = (account: PersonKey) => number;
 
+const OwnBudget = record({ key: PersonKey });
+type OwnBudget = Of<typeof OwnBudget>;
+
+/** The bots and webhooks that do not use their owner's budget, and the people who are not in their inviter's tree. */
+export class OwnBudgets implements Table<OwnBudget> {
+  static readonly format: TableFormat<OwnBudget> = {
+    name: 'ownBudgets',
+    row: OwnBudget,
+    since: BUDGETS_VERSION,
+    check({ key }, snapshot) {
+      snapshot.once('budget', key);
+      if (!snapshot.isPerson(key)) throw new SchemaError('a budget belongs to nobody');
+    },
+  };
+
+  private readonly keys = new Set<PersonKey>();
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly OwnBudget[] {
+    return Array.from(this.keys, (key) => ({ key }));
+  }
+
+  restore(rows: readonly OwnBudget[]): void {
+    for (const { key } of rows) this.keys.add(key);
+  }
+
+  has(key: PersonKey): boolean {
+    return this.keys.has(key);
+  }
+
+  set(key: PersonKey, on: boolean): void {
+    if (on) this.keys.add(key);
+    else this.keys.delete(key);
+    this.state.note(`budget ${key} ${on}`);
+  }
+
+  onPersonForgotten(key: PersonKey): void {
+    this.keys.delete(key);
+  }
+}
+
 /** Whose budget an account uses. */
 export function payerOf(state: ChatState, key: PersonKey): PersonKey {
   const person = state.people.get(key);
-  return (person && isBot(person) && !state.ownBudgets.has(key) && person.inviter) || key;
+  return (person && isBot(person) && !state.table(OwnBudgets).has(key) && person.inviter) || key;
 }
 
 /** Whether the configuration exempts an account or its payer from the limits of one person. */
@@ -43,7 +88,7 @@ export function isExempt(state: ChatState, key: PersonKey): boolean {
 export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
   if (state.isLegacy) return [key];
   const payer = payerOf(state, key);
-  return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.ownBudgets.has(bot))];
+  return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.table(OwnBudgets).has(bot))];
 }
 
 /** The same without the payer. */
@@ -95,8 +140,8 @@ export function treeOf(
 }
 
 /** Whether somebody counts against the tree of their inviter. */
-function isBranch({ ownBudgets }: ChatState, { key, role, state }: Person): boolean {
-  return role === 'member' && state !== 'removed' && !ownBudgets.has(key);
+function isBranch(chat: ChatState, { key, role, state }: Person): boolean {
+  return role === 'member' && state !== 'removed' && !chat.table(OwnBudgets).has(key);
 }
 
 /** How many more people somebody may invite. Each invitee may use half of what their inviter has left, so no branch can take all. */
@@ -126,7 +171,7 @@ export interface SharedTable {
  * The limits of one person and of the table itself are not checked here.
  */
 export function refuseTreeShare(
-  { state, work }: Application,
+  { state, work }: { readonly state: ChatState; readonly work: Work },
   key: PersonKey,
   { name, code, capacity, used, usedBy }: SharedTable,
   needed = 1,

@@ -1,13 +1,13 @@
 /** What many commands check first: whether somebody is in a room, may enter or found it, and may post there. */
 
-import type { Application } from './apply';
+import type { Application } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
-import type { Refusal } from './events';
 import type { Asking } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
 import { fold, isConversation } from './names';
 import { isBot, type Person } from './people';
-import { type EditableRoom, newRoom, type Room, shareOf } from './rooms';
+import type { Refusal } from './refusals';
+import { type EditableRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
 import { excerpt } from './text';
 import { mayRead } from './visibility';
@@ -70,12 +70,6 @@ export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, n
 /** The key for a new room with this name. One that was renamed or deleted may have the plain one. */
 export function newRoomKey({ roomsByKey, position }: ChatState, name: string): string {
   return roomsByKey.has(fold(name)) ? `${fold(name)}#${position}` : fold(name);
-}
-
-/** The room with this key. Creates it if necessary. */
-export function roomOfKey(state: ChatState, key: string, name: string, founder?: Person): EditableRoom {
-  if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state, founder));
-  return state.editRoom(key);
 }
 
 /** Refuses a new room or conversation if its founder has used up their share, or the cluster is full. */

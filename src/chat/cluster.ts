@@ -1,6 +1,19 @@
 /** What the log says about the servers themselves: which version of the protocol they use, and who votes. */
-import { count, listOf, type Of, optional, record } from '../lib/schema';
-import { MemberChange } from './commands';
+import { checked, count, countFrom, listOf, type Of, optional, record, textLike } from '../lib/schema';
+
+/** The most servers that vote. */
+export const MAX_MEMBERS = 7;
+
+const Unique = textLike(/^[0-9a-f]{16}$/, '16 hexadecimal digits');
+export const Ticket = record({ id: countFrom(1, 65_535), disk: Unique, process: Unique });
+
+/** Who votes from the next round on. paxos/members.ts explains the fields. */
+export const MemberChange = checked(
+  record({ generation: countFrom(1, 65_535), tickets: listOf(Ticket, MAX_MEMBERS) }),
+  ({ tickets }) => tickets.length % 2 === 1 && tickets.every(({ id }, at) => id > (tickets[at - 1]?.id ?? 0)),
+  'not an odd number of ascending ids',
+);
+export type MemberChange = Of<typeof MemberChange>;
 
 export const ClusterRecord = record({
   /** The newest version that was switched on; 0: none yet, and servers use the oldest that they speak. */

@@ -4,7 +4,6 @@
  */
 
 import {
-  bytes,
   checked,
   count,
   countFrom,
@@ -14,7 +13,6 @@ import {
   type Of,
   oneOf,
   optional,
-  record,
   type Schema,
   type TypedSchema,
   text,
@@ -23,19 +21,21 @@ import {
   union,
 } from '../lib/schema';
 import { AccessRules } from './access';
-import { FileId } from './attachments';
 import { BirthId, isBorn } from './birth';
+import { MAX_MEMBERS, MemberChange } from './cluster';
+import { seen } from './epochs';
+import { CheckedLine } from './events';
 import { describeAdvance, describeOnce } from './exactly-once';
 import { numbered } from './feature';
 import { FEATURES } from './features';
 import { type Lines, Say } from './features/lines';
-import { CODE_HASH, ID, Name, PersonKey, SessionId } from './ids';
+import { Expire } from './features/locks';
+import { Rescue } from './features/people';
+import { Active } from './features/push';
+import { Piece } from './features/uploads';
+import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
-import { ClaimId, LockName } from './locks';
 import { Texts } from './text';
-
-/** The most servers that vote. */
-const MAX_MEMBERS = 7;
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
@@ -165,10 +165,6 @@ export function versionNeededBy({ commands }: Group): number {
   return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
 
-/** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
-const CheckedLine = record({ room: text, index: count, position: count, author: count, isText: flag, isDeleted: flag });
-export type CheckedLine = Of<typeof CheckedLine>;
-
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const Birth = typed('birth', {
   id: checked(BirthId, isBorn, 'a birth id that is not complete'),
@@ -177,18 +173,6 @@ const Birth = typed('birth', {
   /** Who may come in, so that this holds from the first session on. */
   access: optional(AccessRules),
 });
-
-/** What a client has seen of the log, for comparison when it reconnects (epochs.ts). */
-const seen = {
-  /** The last position; 0 for none. */
-  position: count,
-  /** The epoch of that position; '' if the client does not know it. */
-  epoch: Name,
-  /** The client knows that all its commands up to this sequence are in the log. */
-  settled: count,
-};
-export type Seen = Of<typeof Seen>;
-const Seen = record(seen);
 
 /**
  * A session that is no chat, and what it makes of a device that the log does not know.
@@ -235,38 +219,6 @@ export type Touch = Of<typeof Touch>;
 /** A client has disconnected without closing its session, or its server is gone. */
 const Detach = typed('detach', { session: SessionId, attachment: text });
 export type Detach = Of<typeof Detach>;
-
-const Unique = textLike(/^[0-9a-f]{16}$/, '16 hexadecimal digits');
-export const Ticket = record({ id: countFrom(1, 65_535), disk: Unique, process: Unique });
-
-/** Who votes from the next round on. paxos/members.ts explains the fields. */
-export const MemberChange = checked(
-  record({ generation: countFrom(1, 65_535), tickets: listOf(Ticket, MAX_MEMBERS) }),
-  ({ tickets }) => tickets.length % 2 === 1 && tickets.every(({ id }, at) => id > (tickets[at - 1]?.id ?? 0)),
-  'not an odd number of ascending ids',
-);
-export type MemberChange = Of<typeof MemberChange>;
-
-/** Whoever has the key of a server makes somebody an operator, and gives them a new code (features/people.ts); or gets a token (host-admin.ts). */
-export const Rescue = record({
-  nick: Name,
-  code: textLike(CODE_HASH, 'the hash of a code'),
-  /** Only while there is no operator, and nobody has come in with this nick. */
-  isFirst: optional(flag),
-});
-export type Rescue = Of<typeof Rescue>;
-
-/** A piece of a file, with its index from 1. Its server has checked who sends it (features/uploads.ts). */
-const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
-export type Piece = Of<typeof Piece>;
-
-/** Ends a lease, unless it was renewed after this round (features/locks.ts). */
-const Expire = typed('expire', { lock: LockName, person: PersonKey, claim: ClaimId, round: count });
-export type Expire = Of<typeof Expire>;
-
-/** Somebody who gets pushes has touched the device of this session, or has put it away (pushes.ts). */
-const Active = typed('active', { session: SessionId, on: flag });
-export type Active = Of<typeof Active>;
 
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(

@@ -7,7 +7,19 @@
  * the epoch of its position and sends both when it reconnects. (Kafka's consumers do the same: KIP-320.)
  */
 import { count, type Of, record, text } from '../lib/schema';
-import type { Seen } from './commands';
+import { Name } from './ids';
+
+/** What a client has seen of the log, for comparison when it reconnects. */
+export const seen = {
+  /** The last position; 0 for none. */
+  position: count,
+  /** The epoch of that position; '' if the client does not know it. */
+  epoch: Name,
+  /** The client knows that all its commands up to this sequence are in the log. */
+  settled: count,
+};
+export type Seen = Of<typeof Seen>;
+const Seen = record(seen);
 
 export const Epoch = record({
   /** Chosen at random by the server process. */

@@ -5,10 +5,7 @@
 
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
-import { changeLines, type EventRun, sliceRun } from './events';
-import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
 import { MAX_UNERASED } from './limits';
-import { Texts } from './text';
 
 /** The last event that a room has deleted, and the index of the last line up to there. */
 const Floor = record({ position: count, index: count });
@@ -24,7 +21,6 @@ export type MovedFloor = Of<typeof MovedFloor>;
 const DeletedFile = record({ number: count, after: count });
 type DeletedFile = Of<typeof DeletedFile>;
 
-const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
 const ANY_NUMBER = Number.POSITIVE_INFINITY;
 
 export const StoredErasure = record({
@@ -142,33 +138,8 @@ export class Erasure {
     return this.floorsByRoom.get(room)?.to;
   }
 
-  /**
-   * What is left of a run. A deleted line keeps its place, without its text. Its edits and reactions go.
-   * @param room its key, if the run has that of an index
-   * @returns the run itself, alone, if nothing changes
-   */
-  scrub(run: EventRun, room = run.room): readonly EventRun[] {
-    if (!this.concerns(room)) return [run];
-    const { position, index, texts, target = 0, author } = run;
-    const floor = this.floorOf(room) ?? { position: 0, index: 0 };
-    const isOfErased = position <= (this.authors.get(author) ?? 0);
-    if (!LINES.has(run.kind)) {
-      // Events from an index have the index 0.
-      const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
-      const losesTarget = target > 0 && (isOfErased || target <= floor.index || this.hasLine(room, target));
-      if (isBelow || (losesTarget && !outlivesTarget(run.kind))) return [];
-      const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
-      return [losesText ? { ...run, texts: BLANK.texts } : run];
-    }
-    const below = Math.max(0, floor.index + 1 - index);
-    if (below >= texts.count) return [];
-    const kept = sliceRun(run, below, texts.count);
-    if (!isPostedLine(run) || run.kind === 'deleted') return [kept];
-    return changeLines(kept, (line) => (isOfErased || this.hasLine(room, line) ? BLANK : undefined));
+  /** Up to which position all that this author wrote is erased; 0 if nothing is. */
+  erasedThrough(author: number): number {
+    return this.authors.get(author) ?? 0;
   }
-}
-
-/** What readers get of these runs. */
-export function withoutErased(runs: readonly EventRun[], erasures: readonly Erasure[]): readonly EventRun[] {
-  return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => one.scrub(run))), runs);
 }

@@ -1,16 +1,28 @@
 /**
  * The results of a batch: events, which members of a room see, and the outcome of each command. Also runs of events.
  */
-import { count, type Of, oneOf, optional, record, text } from '../lib/schema';
+import { count, flag, type Of, optional, record, text } from '../lib/schema';
 import type { Erasure } from './erasure';
 import { type PersonKey, SessionId } from './ids';
-import type { EventKind } from './kinds';
+import { Refusal } from './refusals';
 import { Texts } from './text';
-import type { Work } from './work';
+
+/**
+ * kinds.ts adds the member `all`: the union of the events of all features. Features depend on this file, so it cannot import that
+ * union. This way the compiler still checks the kind and the details of each event that a feature emits.
+ */
+// biome-ignore lint/suspicious/noEmptyInterface: only an interface can be extended by another file
+export interface DeclaredEvents {}
+
+/** An event without its author, place and time. */
+export type Happening = (DeclaredEvents extends { readonly all: infer All } ? All : { readonly kind: string }) & {
+  readonly text?: string;
+  readonly target?: number | undefined;
+};
 
 /** One event in one room. Never changes. */
 export interface ChatEvent {
-  readonly kind: EventKind;
+  readonly kind: Happening['kind'] | 'unknown';
   /** Its number among all events of the log: 1, 2, 3, … without a gap. */
   readonly position: number;
   readonly round: number;
@@ -47,66 +59,6 @@ export interface EventRun extends Omit<ChatEvent, 'text'> {
   readonly texts: Texts;
 }
 
-/** Codes of refusals. Part of the `--json` contract: never change one, add new ones at the end. */
-export const RefusalCode = oneOf([
-  'bad-text',
-  'text-too-long',
-  'bad-room',
-  'bad-nick',
-  'nick-in-use',
-  'no-such-nick',
-  'no-such-line',
-  'not-in-room',
-  'too-many-rooms',
-  'too-many-sessions',
-  'session-gone',
-  'log-put-back',
-  'too-many-people',
-  'no-such-person',
-  'not-operator',
-  'not-invited',
-  'removed',
-  'muted',
-  'archived',
-  'slow-mode',
-  'list-full',
-  'is-operator',
-  'deletes-lines',
-  'other-person',
-  'bad-code',
-  'device-removed',
-  'no-such-device',
-  'last-device',
-  'no-guests',
-  'too-many-devices',
-  'invite-only',
-  'already-in-room',
-  'last-operator',
-  'no-such-room',
-  'room-exists',
-  'room-renamed',
-  'not-author',
-  'bad-file',
-  'file-too-large',
-  'over-quota',
-  'no-such-file',
-  'not-allowed',
-  'key-reused',
-  'no-such-consumer',
-  'consumer-moved',
-  'bad-position',
-  'locked',
-  'no-claim',
-  'other-lease',
-  'nick-needed',
-  'too-many-keys',
-  'needs-confirmation',
-]);
-export type RefusalCode = Of<typeof RefusalCode>;
-
-export const Refusal = record({ code: RefusalCode, message: text });
-export type Refusal = Of<typeof Refusal>;
-
 /**
  * The result of `count` commands with consecutive sequences: either all were applied, at consecutive positions, or
  * one was refused. A repeated command gets the same outcome again.
@@ -122,6 +74,17 @@ export const Outcome = record({
   refusal: optional(Refusal),
 });
 export type Outcome = Of<typeof Outcome>;
+
+/** A line of the history. `room`: its key. `author`: 0 if nobody wrote it. `isText`: it is a message, an action or a notice. */
+export const CheckedLine = record({
+  room: text,
+  index: count,
+  position: count,
+  author: count,
+  isText: flag,
+  isDeleted: flag,
+});
+export type CheckedLine = Of<typeof CheckedLine>;
 
 /** A group that overtook earlier commands: none of it was applied. The session continues with `expectedSeq`. */
 export interface Gap {
@@ -162,7 +125,7 @@ export interface Applied {
   readonly deferred: ReadonlySet<SessionId>;
   /** Sessions with commands whose lines have to be looked up again. These have no outcome yet, and the client sends them again. */
   readonly stale: ReadonlySet<SessionId>;
-  readonly work: Pick<Work, 'total' | 'fanOut'>;
+  readonly work: { readonly total: number; readonly fanOut: ReadonlyMap<PersonKey, number> };
   readonly opened: readonly Opened[];
   readonly closed: readonly Closed[];
   /** People who came or went, or have another nick or away text; with the nick that they had before the round. */

@@ -4,15 +4,15 @@
  */
 import { addCount } from '../lib/multimap';
 import { count, countFrom, listOf, type Of, optional, record, type Schema, textLike, typed } from '../lib/schema';
-import type { Application, Request } from './apply';
+import type { Application, Releasing, Request } from './application';
 import { accountsOf, payerOf, refuseTreeShare, totalOf } from './budgets';
-import type { CommandOf, PlainCommand } from './commands';
-import type { Refusal } from './events';
 import type { Result } from './feature';
 import { PersonKey } from './ids';
 import { MAX_ANSWERS, MAX_KEEP_MS } from './limits';
-import { ConsumerName } from './people';
+import { ConsumerName, type EditablePerson, type Person } from './people';
+import type { Refusal } from './refusals';
 import type { ChatState } from './state';
+import type { Table, TableFormat } from './table';
 
 /** Made with a secret of the sender, so that it lets nobody guess a text that was erased. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
@@ -37,15 +37,14 @@ export function describeAdvance<Inner>(answer: Schema<Inner>) {
 }
 
 /** @returns why it was refused; or the position that it had the first time; undefined: it was carried out now */
-export function applyOnce(
+export function applyOnce<Inner>(
   { application, state, person }: Request,
-  { key, alias = key, request, keepMs, command }: CommandOf<'once'>,
-  run: (command: PlainCommand) => Result,
+  { key, alias = key, request, keepMs, command }: Of<ReturnType<typeof describeOnce<Inner>>>,
+  run: (command: Inner) => Result,
 ): Result | number {
   if (person.role === 'guest') return NO_KEYS;
-  const used =
-    state.usedKeys.get(person.key, key, application.steady) ??
-    state.usedKeys.get(person.key, alias, application.steady);
+  const usedKeys = state.table(UsedKeys);
+  const used = usedKeys.get(person.key, key, application.steady) ?? usedKeys.get(person.key, alias, application.steady);
   if (used) {
     // Its text may be erased already, and the log has it again.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
@@ -58,12 +57,12 @@ export function applyOnce(
   const position = Math.min(state.position, before + 1);
   const until = application.steady + keepMs;
   const entry = { person: person.key, owner: payerOf(state, person.key), key, request, position, until };
-  state.useKey(entry, state.isLegacy ? state.usedKeys.legacyEviction(entry) : evicted);
+  usedKeys.add(entry, state.isLegacy ? usedKeys.legacyEviction(entry) : evicted);
 }
 
 /** If an account's budget has all the keys that it may keep: which of its accounts has the most, and so gives up its oldest. */
 function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undefined {
-  const { usedKeys } = state;
+  const usedKeys = state.table(UsedKeys);
   if (usedKeys.size < MAX_KEYS_OF_PERSON) return undefined;
   const accounts = accountsOf(state, key);
   if (totalOf(accounts, usedKeys.countOf) < MAX_KEYS_OF_PERSON) return undefined;
@@ -72,7 +71,7 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
 
 /** A key that cannot be remembered for its whole time is refused, and its command is not carried out. */
 function refuseKey(application: Application, key: PersonKey): Result {
-  const { size, countOf } = application.state.usedKeys;
+  const { size, countOf } = application.state.table(UsedKeys);
   const table = {
     name: 'idempotency keys',
     code: 'too-many-keys',
@@ -89,10 +88,10 @@ function refuseKey(application: Application, key: PersonKey): Result {
 const NO_KEYS: Refusal = { code: 'not-allowed', message: 'a guest cannot use idempotency keys' };
 const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used for another request; choose a new one' };
 
-export function applyAdvance(
+export function applyAdvance<Inner>(
   { application, state, person }: Request,
-  { consumer: name, from, to, answers }: CommandOf<'advance'>,
-  run: (command: PlainCommand) => Result,
+  { consumer: name, from, to, answers }: Of<ReturnType<typeof describeAdvance<Inner>>>,
+  run: (command: Inner) => Result,
 ): Result {
   const found = person.consumers.find((one) => one.name === name);
   if (found?.position !== from) {
@@ -108,12 +107,18 @@ export function applyAdvance(
       code: 'bad-position',
       message: `${name} can move from ${from} to a later position, up to ${state.position}`,
     };
-  state.setConsumers(
+  setConsumers(
+    state,
     person,
     person.consumers.map((one) => (one === found ? { name, position: to } : one)),
   );
   application.work.chargeCommands(person.key, answers.length - 1);
   return answers.map(run).find((refusal) => refusal !== undefined);
+}
+
+export function setConsumers(state: ChatState, person: EditablePerson, consumers: Person['consumers']): void {
+  person.consumers = consumers;
+  for (const { name, position } of consumers) state.note(`consumer ${name} ${position}`);
 }
 
 // ---- The keys that were used --------------------------------------------------------------------------------------
@@ -139,16 +144,24 @@ const LEGACY = { ofOwner: 30_000, share: 100 };
 const SWEEP_AFTER_MS = 3_600_000;
 
 /** Each person's keys are in the order of their use, also in a restored state. */
-export class UsedKeys {
+export class UsedKeys implements Table<UsedKey>, Releasing {
+  static readonly format: TableFormat<UsedKey> = {
+    name: 'usedKeys',
+    row: UsedKey,
+    check: ({ person, key }, snapshot) => snapshot.once('used key', person + key),
+  };
+
   size = 0;
   private readonly byPerson = new Map<PersonKey, Map<string, UsedKey>>();
   private readonly countByOwner = new Map<PersonKey, number>();
 
-  constructor(keys: readonly UsedKey[] = []) {
+  constructor(private readonly state: ChatState) {}
+
+  restore(keys: readonly UsedKey[]): void {
     for (const key of keys) this.keep(key);
   }
 
-  get all(): readonly UsedKey[] {
+  rows(): readonly UsedKey[] {
     return [...this.byPerson.values()].flatMap((keys) => [...keys.values()]);
   }
 
@@ -165,6 +178,7 @@ export class UsedKeys {
     const replaced = this.byPerson.get(used.person)?.get(used.key) ?? oldest;
     if (replaced) this.drop(replaced);
     this.keep(used);
+    this.state.note(`key ${used.key} ${this.size}`);
   }
 
   /** Whose key a new one replaces by the rules of 0.2.0, where a crowded table left everybody only a small share. */
@@ -173,8 +187,9 @@ export class UsedKeys {
     return this.countOf(person) >= (isCrowded ? LEGACY.share : MAX_KEYS_OF_PERSON) ? person : undefined;
   }
 
-  dropAll(person: PersonKey): void {
-    for (const used of this.byPerson.get(person)?.values() ?? []) this.drop(used);
+  release(_: Request, accounts: ReadonlySet<PersonKey>): void {
+    for (const person of accounts) for (const used of this.byPerson.get(person)?.values() ?? []) this.drop(used);
+    this.state.note(`keys ${this.size}`);
   }
 
   isSweepDue(steady: number): boolean {
@@ -188,7 +203,7 @@ export class UsedKeys {
   }
 
   /** Looks at each key: they are kept for different times, so they do not expire in order. */
-  sweep(steady: number): void {
+  onSweep(steady: number): void {
     for (const keys of this.byPerson.values())
       for (const used of keys.values()) if (used.until < steady) this.drop(used);
   }

@@ -1,13 +1,13 @@
 /**
- * How a feature of the chat is described: its commands, events and queries. Their types, their encoding, their JSON and their random
- * test values follow from that. CONTRIBUTING.md shows how to add one.
+ * How a feature of the chat is described: its commands, events, queries and tables. Their types, their encoding, their JSON and their
+ * random test values follow from that. CONTRIBUTING.md shows how to add one.
  */
 import { invariant } from '../lib/assert';
 import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
-import type { Request } from './apply';
-import type { Refusal } from './events';
+import type { Request } from './application';
 import type { PersonKey } from './ids';
-import type { ChatState } from './state';
+import type { Refusal } from './refusals';
+import type { ChatState, TableClass } from './state';
 
 type None = Record<never, never>;
 
@@ -19,8 +19,9 @@ export function feature<const Commands = never, const Events = never, const Quer
   readonly commands?: readonly Commands[];
   readonly events?: readonly Events[];
   readonly queries?: readonly Queries[];
+  readonly tables?: readonly TableClass[];
 }): Required<typeof parts> {
-  return { commands: [], events: [], queries: [], ...parts };
+  return { commands: [], events: [], queries: [], tables: [], ...parts };
 }
 
 /** Numbers the commands, events or queries of all features. One feature can grow without changing the numbers of another. */

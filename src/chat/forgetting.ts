@@ -2,16 +2,14 @@
  * Who is forgotten: a guest who has gone, and somebody whose invitation was never used. A member never is. Both kinds have a key
  * that the log made up and never makes again, so nobody can inherit what is left of them.
  */
-import type { Application } from './apply';
-import type { Refusal } from './events';
+import type { Application } from './application';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
 import { HOST_ADMIN, type PersonKey } from './ids';
 import type { EditablePerson, Person } from './people';
+import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
-/** A guest who is gone is forgotten after this time. */
-export const GUEST_MS = 60_000;
 /** How many conversations with forgotten people somebody keeps: the latest ones. */
 export const MAX_ORPHANED = 256;
 /** How many people a sweep forgets, at most. The round's budget may allow fewer. */

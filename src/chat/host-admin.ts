@@ -3,11 +3,11 @@
  * It has an admin's rights, but is no member: it is in no room and in no list, nobody can address it, and it does not count as the
  * first or the last admin. Each command gets a token of its own through a `rescue` entry, which only a server can propose.
  */
-import type { Application } from './apply';
-import type { Refusal } from './events';
+import type { Application } from './application';
 import { HOST_ADMIN, withoutCommand } from './ids';
 import { HOST_ADMIN_NICK } from './names';
 import { type Device, MAX_DEVICES, newPerson, unusedPasswordKey } from './people';
+import type { Refusal } from './refusals';
 import type { ChatState } from './state';
 
 /** How long a token works. Tokens expire so that a replaced server key leaves no hidden way in. */

@@ -13,10 +13,14 @@ export type EventKind = Described['kind'] | 'unknown';
 export type Detailed = WithDetails<Described>;
 /** The same, of the kinds that are no lines. */
 export type DetailedOther = WithDetails<Exclude<Described, { readonly line: string }>>;
-/** An event without its author, place and time. */
-export type Happening = Detailed & Partial<Pick<Happened, 'text' | 'target'>>;
 /** All that later events may add to a line. */
 export type LineMarks = MarksOf<Described> extends (marks: infer All) => void ? Partial<All> : never;
+
+declare module './events' {
+  interface DeclaredEvents {
+    readonly all: Detailed;
+  }
+}
 
 type Description = EventDescription<EventKind, Fields, object>;
 

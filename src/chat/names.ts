@@ -14,8 +14,8 @@
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../generated/name-data';
 import { counted } from '../lib/format';
 import { rememberingLast } from '../lib/remembering';
-import type { Refusal } from './events';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
+import type { Refusal } from './refusals';
 
 const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;

@@ -4,10 +4,10 @@
  */
 
 import { pushTo } from '../lib/multimap';
-import type { Application, Author } from './apply';
+import type { Application, Author } from './application';
 import { requireVoice } from './checks';
+import type { Happening } from './events';
 import { type PersonKey, withoutCommand } from './ids';
-import type { Happening } from './kinds';
 import { kindOfBot } from './names';
 import { type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Room } from './rooms';

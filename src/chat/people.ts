@@ -5,10 +5,10 @@
  */
 
 import { converted, count, flag, listOf, type Of, oneOf, record, text, textLike } from '../lib/schema';
-import type { Refusal } from './events';
+import type { Editable } from './editable';
 import { PersonKey } from './ids';
 import { Level } from './levels';
-import type { Editable } from './state';
+import type { Refusal } from './refusals';
 import { clipped } from './text';
 
 /** A guest is forgotten a minute after leaving. Nobody else who has joined ever is. For `bot` and `hook`, see features/bots.ts. */
@@ -105,6 +105,8 @@ export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
 
 /** `to` of a membership that has not ended. */
 export const ONGOING = Number.MAX_SAFE_INTEGER;
+/** A guest who is gone is forgotten after this time. */
+export const GUEST_MS = 60_000;
 /** How many devices a person may have. */
 export const MAX_DEVICES = 64;
 /** … and ever have had, removed ones included. */

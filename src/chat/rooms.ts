@@ -1,11 +1,12 @@
 /** Rooms. A conversation of up to eight people is a room that nobody else can see. */
 import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { Digest } from './digest';
+import type { Editable } from './editable';
 import { PersonKey } from './ids';
+import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
 import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
-import type { ChatState, Editable } from './state';
 
 /**
  * What can be turned on in a room. `invite-only`: only people who were invited can join, and others see neither the room nor what
@@ -98,11 +99,16 @@ export type EditableRoom = Editable<Room>;
 /** The length of a person's key. */
 const KEY_CHARS = 43;
 
+/** The most UTF-16 units in the key of a room. Folding makes up to three letters of one, and a key that was taken gets `#` and a position. */
+export function maxRoomKeyUnits({ nameChars }: ChatLimits): number {
+  return Math.max(3 * 2 * nameChars + 17, 1 + MAX_IN_CONVERSATION * KEY_CHARS);
+}
+
 /** A room without people and lines ends after this time, in which its last members' devices can read that they left. */
 const ABANDONED_MS = 10 * 60 * 1000;
 
 /** @param founder becomes its operator, unless it is a conversation */
-export function newRoom(key: string, name: string, log: Pick<ChatState, 'position'>, founder?: Person): Room {
+export function newRoom(key: string, name: string, log: { readonly position: number }, founder?: Person): Room {
   return {
     key,
     name,

@@ -3,10 +3,10 @@
  * the log. (The session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
 import { count, flag, type Of, record, text } from '../lib/schema';
-import type { Refusal } from './events';
+import type { Editable } from './editable';
 import { PersonKey, SessionId } from './ids';
 import { OutcomeList, Outcomes } from './outcomes';
-import type { Editable } from './state';
+import type { Refusal } from './refusals';
 
 export const SESSION_GONE: Refusal = { code: 'session-gone', message: 'the session has ended' };
 

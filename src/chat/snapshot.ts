@@ -1,25 +1,21 @@
 /**
  * Snapshots of the chat. A snapshot is a list of chunks, which the caller packs one at a time while the service
- * continues: a head, then people, sessions, rooms, read markers, files, used keys, locks, subscribers and own budgets in the order in which
- * the state has them, then an end.
+ * continues: a head, then people, sessions, rooms, and the tables of the features, then an end.
  */
 
-import { count, fromRow, listOf, type Of, record, type Schema, SchemaError, text, toRow } from '../lib/schema';
+import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../lib/schema';
 import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
 import { Epoch } from './epochs';
 import { LastErasure, StoredErasure } from './erasure';
-import { UsedKey } from './exactly-once';
-import { StoredFile } from './files';
-import { isReader, PersonKey, SessionId } from './ids';
+import { FEATURES } from './features';
+import { isReader, type PersonKey, SessionId } from './ids';
 import { PresentLimits } from './limits';
-import { Lock } from './locks';
 import { fold } from './names';
 import { Person } from './people';
-import { PushSender, Subscriber } from './pushes';
-import { ReadMarker } from './read-markers';
 import { namesOf, StoredRoom } from './rooms';
 import { Session } from './sessions';
+import type { SnapshotCheck, TableFormat } from './table';
 
 const VERSION = 15;
 
@@ -28,10 +24,11 @@ const CHUNK_BYTES = 64 * 1024;
 /** What a value is taken to need, besides the characters of a text. */
 const VALUE_BYTES = 8;
 
-/** How far one person has read in each room. */
-const MarkersOf = record({ key: PersonKey, markers: listOf(ReadMarker) });
-
-const OwnBudget = record({ key: PersonKey });
+/** The tables of all features. Newer ones come last, so that the older ones keep their places in a snapshot. */
+export const TABLES = FEATURES.flatMap(({ tables }) => tables).sort(
+  (a, b) => (a.format.since ?? 0) - (b.format.since ?? 0),
+);
+const FORMATS = TABLES.map(({ format }) => format);
 
 /** All of the state that is no long list. */
 export const ChatFacts = record({
@@ -50,39 +47,37 @@ export const ChatFacts = record({
   ended: listOf(SessionId),
   unerased: StoredErasure,
   lastErasure: LastErasure,
-  pushSender: PushSender,
+  ...(Object.fromEntries(FORMATS.flatMap(({ name, head }) => (head ? [[name, head]] : []))) as object),
 });
 export type ChatFacts = Of<typeof ChatFacts>;
 
-/** The whole state of the chat. Lists are in the order in which their items were added or last changed. */
-export interface ChatImage extends ChatFacts {
+interface Lists {
   readonly people: readonly Person[];
   readonly sessions: readonly Session[];
   readonly rooms: readonly Of<typeof StoredRoom>[];
-  readonly markers: readonly Of<typeof MarkersOf>[];
-  readonly files: readonly StoredFile[];
-  readonly usedKeys: readonly UsedKey[];
-  readonly locks: readonly Lock[];
-  readonly subscribers: readonly Subscriber[];
-  readonly ownBudgets: readonly Of<typeof OwnBudget>[];
+  readonly [table: string]: readonly unknown[];
+}
+
+/** The whole state of the chat. Lists are in the order in which their items were added or last changed. */
+export interface ChatImage {
+  readonly head: ChatFacts & { readonly [table: string]: unknown };
+  readonly lists: Lists;
+}
+
+/** A list of a snapshot. Those of the core are checked by `Consistency` itself. */
+interface ListFormat extends Pick<TableFormat, 'name' | 'row' | 'since'> {
+  check(row: unknown, snapshot: Consistency): void;
 }
 
 /** The lists of an image, in the order in which chunks have them. */
-export const LISTS = {
-  people: Person,
-  sessions: Session,
-  rooms: StoredRoom,
-  markers: MarkersOf,
-  files: StoredFile,
-  usedKeys: UsedKey,
-  locks: Lock,
-  subscribers: Subscriber,
-  ownBudgets: OwnBudget,
-} as const;
-const NAMES = Object.keys(LISTS) as readonly ListName[];
-type ListName = keyof typeof LISTS;
+export const LISTS: readonly ListFormat[] = [
+  { name: 'people', row: Person, check: (row: Person, snapshot) => snapshot.addPerson(row) },
+  { name: 'sessions', row: Session, check: (row: Session, snapshot) => snapshot.addSession(row) },
+  { name: 'rooms', row: StoredRoom, check: (row: Of<typeof StoredRoom>, snapshot) => snapshot.addRoom(row) },
+  ...FORMATS,
+];
 /** How many lists 0.2.0 has. Later ones are not counted in the head while they are empty, so both versions write the same bytes. */
-const FIRST_LISTS = 8;
+const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
 
 /**
  * `[0, version, head, how many items each list has]`, then `[number, list, items]` for some items each, then
@@ -90,7 +85,7 @@ const FIRST_LISTS = 8;
  */
 export type Chunk = readonly unknown[];
 const END = 'end';
-const Counts = listOf(count, NAMES.length);
+const Counts = listOf(count, LISTS.length);
 
 /** Turns an image into chunks. Nobody may change the objects of the image. */
 export class SnapshotWalk {
@@ -111,12 +106,12 @@ export class SnapshotWalk {
     const number = this.chunks;
     this.chunks += 1;
     if (number === 0) {
-      const counts = NAMES.map((name) => this.image[name].length);
+      const counts = LISTS.map((list) => this.itemsOf(list).length);
       while (counts.length > FIRST_LISTS && counts.at(-1) === 0) counts.pop();
-      return [number, VERSION, toRow(ChatFacts, this.image), counts];
+      return [number, VERSION, toRow(ChatFacts, this.image.head), counts];
     }
-    for (let name = NAMES[this.list]; name; name = NAMES[this.list]) {
-      if (this.done < this.image[name].length) return [number, name, this.some(name, items)];
+    for (let list = LISTS[this.list]; list; list = LISTS[this.list]) {
+      if (this.done < this.itemsOf(list).length) return [number, list.name, this.some(list, items)];
       this.list += 1;
       this.done = 0;
     }
@@ -124,10 +119,13 @@ export class SnapshotWalk {
     return [number, END];
   }
 
+  private itemsOf({ name }: ListFormat): readonly unknown[] {
+    return this.image.lists[name] ?? [];
+  }
+
   /** The next items of a list, all in one row. */
-  private some(name: ListName, items: number): readonly unknown[] {
-    const all: readonly unknown[] = this.image[name];
-    const schema: Schema<unknown> = LISTS[name];
+  private some(list: ListFormat, items: number): readonly unknown[] {
+    const [all, schema] = [this.itemsOf(list), list.row];
     const row: unknown[] = [];
     const end = Math.min(all.length, this.done + Math.max(1, items));
     let bytes = 0;
@@ -150,17 +148,9 @@ function sizeOf(value: unknown): number {
  * @throws SchemaError if they are not one complete and consistent snapshot, in order
  */
 export function readSnapshot(chunks: Iterable<unknown>): ChatImage {
-  const lists = emptyLists();
-  const reader = new SnapshotReader(lists);
+  const reader = new SnapshotReader(true);
   for (const chunk of chunks) reader.add(chunk);
-  return { ...reader.end(), ...lists };
-}
-
-type Items = { readonly [Name in ListName]: Of<(typeof LISTS)[Name]> };
-type Lists = { readonly [Name in ListName]: Items[Name][] };
-
-export function emptyLists(): Lists {
-  return Object.fromEntries(NAMES.map((name) => [name, []])) as unknown as Lists;
+  return reader.end();
 }
 
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
@@ -170,11 +160,12 @@ export class SnapshotReader {
   private head: ChatFacts | undefined;
   /** How many items each list should have, and how many were read. */
   private expected: readonly number[] = [];
-  private readonly found = NAMES.map(() => 0);
+  private readonly found = LISTS.map(() => 0);
+  private readonly lists = Object.fromEntries(LISTS.map(({ name }) => [name, [] as unknown[]]));
   private readonly consistency = new Consistency();
 
-  /** @param lists get the items; without them these are only checked */
-  constructor(private readonly lists?: Lists) {}
+  /** @param keepsItems false: the items are only checked, and the lists of the image stay empty */
+  constructor(private readonly keepsItems: boolean) {}
 
   /** @throws SchemaError */
   add(chunk: unknown): void {
@@ -185,21 +176,21 @@ export class SnapshotReader {
     if (!this.head) this.readHead(kind, row, more);
     else if (kind === END) this.ended = true;
     else {
-      const name = NAMES.find((one) => one === kind);
-      if (!name) throw new SchemaError(`${what} is of an unknown kind`);
-      this.readItems(name, row);
+      const list = LISTS.find(({ name }) => name === kind);
+      if (!list) throw new SchemaError(`${what} is of an unknown kind`);
+      this.readItems(list, row);
     }
   }
 
   /** To be called after the last chunk. @throws SchemaError */
-  end(): ChatFacts {
+  end(): ChatImage {
     if (!this.head || !this.ended) throw new SchemaError('the snapshot has no end');
-    for (const [at, name] of NAMES.entries()) {
+    for (const [at, { name }] of LISTS.entries()) {
       const [found, expected] = [this.found[at], this.expected[at] ?? 0];
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
     }
     this.consistency.end();
-    return this.head;
+    return { head: this.head, lists: this.lists as unknown as Lists };
   }
 
   private readHead(version: unknown, row: unknown, counts: unknown): void {
@@ -211,21 +202,21 @@ export class SnapshotReader {
     this.consistency.position = this.head.position;
   }
 
-  private readItems(name: ListName, row: unknown): void {
-    const items = listOf(LISTS[name] as Schema<unknown>).read([row], 0, name);
-    const at = NAMES.indexOf(name);
+  private readItems(list: ListFormat, row: unknown): void {
+    const items = listOf(list.row).read([row], 0, list.name);
+    const at = LISTS.indexOf(list);
     this.found[at] = (this.found[at] as number) + items.length;
     for (const item of items) {
-      this.consistency[name](item as never);
-      this.lists?.[name].push(item as never);
+      list.check(item, this.consistency);
+      if (this.keepsItems) this.lists[list.name]?.push(item);
     }
   }
 }
 
 // ---- Consistency between the parts --------------------------------------------------------------------------------
 
-/** Has a method for each list, which gets its items. The lists come in the order of `LISTS`. All throw SchemaError. */
-class Consistency {
+/** Gets the people, then the sessions, then the rooms. Its methods throw SchemaError. */
+class Consistency implements SnapshotCheck {
   position = 0;
   /** The keys that were seen, by what they name. */
   private readonly seen = new Map<string, Set<string>>();
@@ -233,7 +224,7 @@ class Consistency {
   private readonly awaited = new Map<string, string>();
   private readonly lines = new Map<string, number>();
 
-  people({ key, nick, devices, revoked, code, rooms }: Person): void {
+  addPerson({ key, nick, devices, revoked, code, rooms }: Person): void {
     this.once('person', key);
     this.once('nick', fold(nick));
     for (const device of [...devices.map((one) => one.key), ...revoked]) this.once('device', device);
@@ -241,7 +232,7 @@ class Consistency {
     for (const room of rooms.keys()) if (!this.awaited.has(room)) this.awaited.set(room, nick);
   }
 
-  sessions(session: Session): void {
+  addSession(session: Session): void {
     const { id, person, since } = session;
     this.once('session', id);
     if (!this.isPerson(person) && !isReader(person)) throw new SchemaError(`session ${id} belongs to nobody`);
@@ -249,7 +240,7 @@ class Consistency {
     checkOutcomes(session);
   }
 
-  rooms(room: Items['rooms']): void {
+  addRoom(room: Of<typeof StoredRoom>): void {
     const { key, lines, lastPosition } = room;
     if (this.lines.has(key)) throw twice('room');
     for (const name of namesOf(room)) this.once('name of a room', name);
@@ -258,56 +249,23 @@ class Consistency {
     this.awaited.delete(key);
   }
 
-  markers({ key, markers }: Items['markers']): void {
-    this.once('person with read markers', key);
-    if (hasRoomTwice(markers)) throw twice(`read marker of ${key} in a room`);
-    if (markers.some(({ room, index }) => index > (this.lines.get(room) ?? 0))) {
-      throw new SchemaError(`a read marker of ${key} is ahead of its room`);
-    }
-  }
-
-  files({ id, room, line }: StoredFile): void {
-    this.once('file', id);
-    if (line > (this.lines.get(room) ?? 0)) throw new SchemaError(`a file is ahead of its room ${room}`);
-  }
-
-  usedKeys({ person, key }: UsedKey): void {
-    this.once('used key', person + key);
-  }
-
-  locks({ name, claims }: Lock): void {
-    this.once('lock', name);
-    if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} has no holder`);
-  }
-
-  subscribers({ person, subscriptions }: Subscriber): void {
-    this.once('subscriber', person);
-    if (!this.isPerson(person)) throw new SchemaError('a subscription belongs to nobody');
-    for (const { number } of subscriptions) this.once('subscription', String(number));
-  }
-
-  ownBudgets({ key }: Items['ownBudgets']): void {
-    this.once('budget', key);
-    if (!this.isPerson(key)) throw new SchemaError('a budget belongs to nobody');
-  }
-
   end(): void {
     for (const [room, nick] of this.awaited) throw new SchemaError(`${nick} is in ${room}, which does not exist`);
   }
 
-  private isPerson(key: PersonKey): boolean {
+  linesOf(room: string): number {
+    return this.lines.get(room) ?? 0;
+  }
+
+  isPerson(key: PersonKey): boolean {
     return this.seen.get('person')?.has(key) ?? false;
   }
 
-  private once(what: string, key: string): void {
+  once(what: string, key: string): void {
     const keys = this.seen.get(what) ?? new Set();
     if (keys.has(key)) throw twice(what);
     this.seen.set(what, keys.add(key));
   }
-}
-
-function hasRoomTwice(items: readonly { readonly room: string }[]): boolean {
-  return new Set(items.map(({ room }) => room)).size < items.length;
 }
 
 function twice(what: string): SchemaError {

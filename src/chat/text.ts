@@ -5,8 +5,8 @@
 
 import { areUtf8 } from '#utf8';
 import { custom, isCount, type Schema, SchemaError } from '../lib/schema';
-import type { Refusal } from './events';
 import { type ChatLimits, MAX_STRING_BYTES } from './limits';
+import type { Refusal } from './refusals';
 
 /** Control characters other than the line break and the tab. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it looks for

@@ -23,7 +23,7 @@ import type { ChatState } from './state';
  * @param key may also stand for a session without a person, which reads public rooms
  * @param room the key of a room or conversation
  * @param position of one event. The person may then also read it if they were in the room when it happened, so that a client
- * can catch up to the event with which it left. Whether the room still keeps the event is not checked (`ChatState.keeps`).
+ * can catch up to the event with which it left. Whether the room still keeps the event is not checked (`ChatMachine.keeps`).
  */
 export function mayRead(state: ChatState, key: PersonKey, room: string, position?: number): boolean {
   const reader = state.people.get(key);

@@ -1,6 +1,6 @@
 /** Makes an operator with the key of a server. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Rescue } from '../chat/commands';
+import type { Rescue } from '../chat/features/people';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { EXIT, ExitError } from '../lib/exit';

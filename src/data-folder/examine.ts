@@ -4,6 +4,7 @@
  */
 import { keyOfFile } from '../chat/attachments';
 import { Digest } from '../chat/digest';
+import { Files } from '../chat/features/uploads';
 import { HistoryError } from '../history/bytes';
 import { checkHistory, type HistoryCheck } from '../history/check';
 import type { Hole } from '../history/damage';
@@ -151,7 +152,8 @@ async function historyOf(
 /** Checks the volumes that a snapshot names. @throws HistoryError */
 export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
   const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
-  const files = chat.files.all.map(({ number, pieces: lines, after }) => {
+  const stored = chat.table(Files).rows();
+  const files = stored.map(({ number, pieces: lines, after }) => {
     const floor = { position: after, index: 0, time: 0 };
     return { room: keyOfFile(number), lines, lastPosition: chat.position, lastTime: chat.time, floor };
   });
@@ -159,7 +161,8 @@ export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Pro
 }
 
 export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {
-  const files = new Map(chat.files.all.map((file) => [keyOfFile(file.number), file]));
+  const stored = chat.table(Files).rows();
+  const files = new Map(stored.map((file) => [keyOfFile(file.number), file]));
   return holes.map(({ room, from, to, after, before }) => {
     const file = files.get(room);
     const times = { sinceMs: after.time, untilMs: before.time };

@@ -5,8 +5,8 @@
  *   chunks of the chat (chat/snapshot.ts) · the head
  */
 import { StoredErasure } from '../chat/erasure';
-import { type ChatFacts, emptyLists, SnapshotReader, type SnapshotWalk } from '../chat/snapshot';
-import { ChatState } from '../chat/state';
+import { ChatMachine } from '../chat/machine';
+import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../chat/snapshot';
 import { History } from '../history/history';
 import { VolumeInfo } from '../history/volume';
 import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../lib/schema';
@@ -41,7 +41,7 @@ type Head = Of<typeof Head>;
 
 export interface Snapshot extends Omit<Head, 'chunks'> {
   readonly file: KeptFile;
-  readonly chat: ChatState;
+  readonly chat: ChatMachine;
 }
 
 /** By default the last volume is full, and all erasures are done. */
@@ -65,18 +65,17 @@ export function* snapshotChunks(head: NewHead, walk: SnapshotWalk): Generator<Ui
 
 /** Restores the chat from a snapshot. */
 export function* openSnapshot(file: KeptFile): Work<Snapshot | Bad> {
-  const lists = emptyLists();
-  const read = yield* readChunks(file, new SnapshotReader(lists));
-  return 'bad' in read ? read : { ...read.head, file, chat: new ChatState({ ...read.facts, ...lists }) };
+  const read = yield* readChunks(file, new SnapshotReader(true));
+  return 'bad' in read ? read : { ...read.head, file, chat: new ChatMachine(read.image) };
 }
 
 /** Reads a snapshot as `openSnapshot` does, but keeps nothing of it. @returns undefined: it can be used */
 export function* checkSnapshot(file: KeptFile): Work<Bad | undefined> {
-  const read = yield* readChunks(file, new SnapshotReader());
+  const read = yield* readChunks(file, new SnapshotReader(false));
   return 'bad' in read ? read : undefined;
 }
 
-function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head; facts: ChatFacts } | Bad> {
+function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head; image: ChatImage } | Bad> {
   const head = unpack(yield* call('readLast', file.name), readHead, UNBOUNDED);
   if ('bad' in head) return head;
   let offset = 0;
@@ -88,9 +87,10 @@ function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head;
       reader.add(chunk.row);
       offset += CHUNK_EXTRA_BYTES + length;
     }
-    const facts = reader.end();
-    if (facts.position === head.position) return { head, facts };
-    return { bad: `it ends at position ${facts.position}, not ${head.position}` };
+    const image = reader.end();
+    const { position } = image.head;
+    if (position === head.position) return { head, image };
+    return { bad: `it ends at position ${position}, not ${head.position}` };
   } catch (error) {
     if (error instanceof SchemaError) return { bad: error.message };
     throw error;

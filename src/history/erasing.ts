@@ -3,6 +3,7 @@
  */
 import { isOfFile, keyOfFile } from '../chat/attachments';
 import type { Erasure, MovedFloor } from '../chat/erasure';
+import { scrub } from '../chat/scrub';
 import { unlessDamaged, type Work } from '../storage/work';
 import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
@@ -74,7 +75,7 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
   if (!erasure.concerns(room)) return [block];
   if (block.last <= (erasure.floorOf(room)?.position ?? 0)) return [];
   const runs = runsOf(block);
-  const left = runs.flatMap((run) => erasure.scrub(run, room));
+  const left = runs.flatMap((run) => scrub(erasure, run, room));
   if (left.length === runs.length && left.every((run, at) => run === runs[at])) return [block];
   return blocksOfRuns(left);
 }

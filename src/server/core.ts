@@ -3,17 +3,17 @@
  * serves. Methods bring in what happens. They return effects, to be carried out in order. `process.ts` runs this
  * object, and tests run it on a virtual network.
  *
- *   peer message ─▶ Replica ─ commit ─▶ Applier ─▶ ChatState, History ─▶ acknowledgements, deliveries ─▶ clients
+ *   peer message ─▶ Replica ─ commit ─▶ Applier ─▶ ChatMachine, History ─▶ acknowledgements, deliveries ─▶ clients
  *   client request ─▶ ClientRequests ─ propose ─▶ Replica
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
 import { isExempt } from '../chat/budgets';
-import type { Rescue } from '../chat/commands';
 import type { Tip } from '../chat/epochs';
-import { auditedLines, refuseRescue } from '../chat/features/people';
-import { maySend } from '../chat/pushes';
-import { ChatState } from '../chat/state';
+import { auditedLines, type Rescue, refuseRescue } from '../chat/features/people';
+import { maySend } from '../chat/features/push';
+import { Files } from '../chat/features/uploads';
+import { ChatMachine } from '../chat/machine';
 import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
 import type { StoredServer } from '../data-folder/stored';
 import { unreachable } from '../lib/assert';
@@ -115,7 +115,7 @@ export class ServerCore {
     const rateLimiter = this.newRateLimiter();
     this.pending = new Pending(limits.server, rateLimiter);
     const send = (effect: ServerEffect) => this.out.push(effect);
-    const chat = stored.snapshot?.chat ?? new ChatState();
+    const chat = stored.snapshot?.chat ?? new ChatMachine();
     this.logClock = new LogClock(options, chat, (text) => send({ type: 'log', level: 'warn', text }));
     this.replica = new Replica(
       {
@@ -429,8 +429,8 @@ export class ServerCore {
       digest: this.parts.chat.digest(),
       differs: this.parts.differing(),
       clockAheadMs: this.logClock.ownAheadMs,
-      files: this.parts.chat.files.size,
-      fileBytes: this.parts.chat.files.used,
+      files: this.parts.chat.table(Files).size,
+      fileBytes: this.parts.chat.table(Files).used,
       fileQuota: this.parts.chat.limits.fileQuota,
     };
   }

@@ -2,7 +2,7 @@
  * Ends leases that were not renewed (ADR 45). The leader times them on its own monotonic clock, from when it first sees a renewal.
  * Their holder counts from before it sent that renewal, so it gives up first, whatever happens to anybody's time of day.
  */
-import type { Claim } from '../chat/locks';
+import { type Claim, Locks } from '../chat/features/locks';
 import { encodeEntry } from '../wire/batch';
 import type { ServerParts } from './parts';
 
@@ -19,7 +19,7 @@ export class Leases {
 
   tick(nowMs: number): void {
     const { chat, view, propose, options } = this.parts;
-    const locks = chat.locks.byName;
+    const locks = chat.table(Locks).byName;
     if (locks.size === 0 || nowMs < this.lookDueMs || view().role !== 'leader') return;
     this.lookDueMs = nowMs + LOOK_MS;
     const entries: Uint8Array[] = [];

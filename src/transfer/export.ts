@@ -2,13 +2,14 @@
 
 import type { Backup } from '../backup/folder';
 import { type Attachment, isOfFile } from '../chat/attachments';
+import { OwnBudgets } from '../chat/budgets';
 import { eventsOf } from '../chat/events';
-import type { StoredFile } from '../chat/files';
+import { Files, type StoredFile } from '../chat/features/uploads';
 import { HOST_ADMIN, type PersonKey } from '../chat/ids';
 import { decodeDetails } from '../chat/kinds';
+import type { ChatMachine } from '../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../chat/names';
 import { conversationOf } from '../chat/rooms';
-import type { ChatState } from '../chat/state';
 import { runsOf } from '../history/block';
 import { History } from '../history/history';
 import { readPiece } from '../history/pieces';
@@ -39,7 +40,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
-        const file = attached && chat.files.ofLine(run.room, index);
+        const file = attached && chat.table(Files).ofLine(run.room, index);
         if (file) yield* piecesOf(file, happened, history, backup);
         if (kind)
           yield {
@@ -82,7 +83,7 @@ async function* piecesOf(
   }
 }
 
-function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
+function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
     yield {
@@ -96,12 +97,12 @@ function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
       devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
-      ...(chat.ownBudgets.has(key) && { ownBudget: true }),
+      ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
     };
   }
 }
 
-function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
+function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
   const named = (keys: readonly PersonKey[]) =>
     keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
   for (const { key, name, topic, pauseMs, retention, ...room } of chat.roomsByKey.values()) {
@@ -122,7 +123,7 @@ function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
   }
 }
 
-function roomOf(chat: ChatState, key: string): string | string[] {
+function roomOf(chat: ChatMachine, key: string): string | string[] {
   if (!isConversation(key)) return chat.nameOf(key);
   return conversationOf(key)
     .map((person) => personOf(chat, person))
@@ -130,12 +131,12 @@ function roomOf(chat: ChatState, key: string): string | string[] {
 }
 
 /** Guests and unused invitations are left out. */
-function isMember({ people }: ChatState, key: PersonKey): boolean {
+function isMember({ people }: ChatMachine, key: PersonKey): boolean {
   return key !== HOST_ADMIN && people.get(key)?.until === 0;
 }
 
 /** Whoever is no member has only their key. */
-function personOf(chat: ChatState, key: PersonKey): string {
+function personOf(chat: ChatMachine, key: PersonKey): string {
   return isMember(chat, key) ? chat.nickOf(key) : key;
 }
 

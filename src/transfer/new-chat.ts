@@ -6,19 +6,20 @@
  */
 
 import type { AccessRules } from '../chat/access';
-import { Application } from '../chat/apply';
-import { roomOfKey } from '../chat/checks';
+import { roomOfKey } from '../chat/application';
+import { OwnBudgets } from '../chat/budgets';
 import type { EventRun } from '../chat/events';
-import { applyPiece, attachmentOf, beginFile } from '../chat/features/uploads';
-import { isWhole, type StoredFile } from '../chat/files';
+import { ReadMarkers } from '../chat/features/read-markers';
+import { applyPiece, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../chat/features/uploads';
 import { NO_SESSION, type PersonKey } from '../chat/ids';
 import type { ChatLimits } from '../chat/limits';
+import { ChatMachine } from '../chat/machine';
 import { AUDIT_ROOM, fold, nickName } from '../chat/names';
-import { findPerson, Nicks } from '../chat/nicks';
+import { Nicks } from '../chat/nick-index';
+import { findPerson } from '../chat/nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../chat/people';
 import { KEEP_ALL } from '../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type RoomRule } from '../chat/rooms';
-import { ChatState } from '../chat/state';
 import { isLongerThan, shorten, withReason } from '../chat/text';
 import { splitLine } from '../gateway/irc/text';
 import { hexOf } from '../lib/format';
@@ -42,7 +43,7 @@ export interface NewChatOptions {
 }
 
 export class NewChat {
-  private readonly state = new ChatState();
+  private readonly state = new ChatMachine();
   private readonly naming: Naming;
   private readonly people = new Map<PersonEntry, PersonKey>();
   /** The nicks of authors who are no people. */
@@ -98,10 +99,10 @@ export class NewChat {
   ): readonly EventRun[] {
     const { state } = this;
     const { textBytes } = state.limits;
-    const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
     const whole = clean(text);
-    const found = named && kind === 'message' ? state.files.get(named.id) : undefined;
+    const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
     let file = found?.room === '' && isWhole(found) ? found : undefined;
     if (named && !file)
       this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its line`);
@@ -114,7 +115,7 @@ export class NewChat {
         target,
         ...{ bot: bot || undefined, file: file && named && attachmentOf(file, named) },
       });
-      if (file) state.setFile({ ...file, room: place.key, line: place.lines });
+      if (file) state.table(Files).set({ ...file, room: place.key, line: place.lines });
       file = undefined;
     }
     const person = this.people.get(this.catalogue.person(origin, nick) as PersonEntry);
@@ -129,11 +130,11 @@ export class NewChat {
     steady: number,
   ): readonly EventRun[] {
     const { state } = this;
-    const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
     const sender = state.people.get(this.people.get(this.catalogue.person(origin, nick) as PersonEntry) ?? '');
     const { bytes, previewBytes, pieceBytes } = size;
-    if (!state.files.get(id)) beginFile(application, { id, bytes, previewBytes, pieceBytes }, sender);
-    const { number, pieces } = state.files.get(id) as StoredFile;
+    if (!state.table(Files).get(id)) beginFile(application, { id, bytes, previewBytes, pieceBytes }, sender);
+    const { number, pieces } = state.table(Files).get(id) as StoredFile;
     applyPiece(application, { file: id, number, index: pieces + 1, bytes: Buffer.from(data, 'base64') });
     return application.runs;
   }
@@ -143,7 +144,7 @@ export class NewChat {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
     const { room, time, nick, kind, text = '', details } = record;
-    const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
     const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
     const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
     const happening = { ...JSON.parse(cleaned), kind, target, text: shorten(clean(text), state.limits.textBytes) };
@@ -152,7 +153,7 @@ export class NewChat {
   }
 
   /** Puts people into their rooms, after all lines and with nothing unread. */
-  finish(): ChatState {
+  finish(): ChatMachine {
     const { state } = this;
     for (const [{ origin, record }, key] of this.rooms) {
       const room = state.editRoom(key);
@@ -160,7 +161,7 @@ export class NewChat {
     }
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
-        state.advanceMarker(person, { room, index: state.editRoom(room).lines });
+        state.table(ReadMarkers).advance(person, { room, index: state.editRoom(room).lines });
       }
     }
     return state;
@@ -194,7 +195,7 @@ export class NewChat {
     }
     // A link hands over whoever is invited. A bot gets a new token instead.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
-    if (record.ownBudget) state.setOwnBudget(key, true);
+    if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (record.removed) this.remove(person);
     this.people.set(entry, key);
   }

@@ -2,7 +2,9 @@
  * The value of a round is a batch: the log's time in 16 bytes, then the entries (chat/commands.ts), each preceded by its length
  * in four bytes. What Paxos calls a *command* is the bytes of one entry. The leader copies entries without decoding them.
  */
-import { type Batch, Entry, type Group, type LogTime, type MemberChange } from '../chat/commands';
+
+import type { MemberChange } from '../chat/cluster';
+import { type Batch, Entry, type Group, type LogTime } from '../chat/commands';
 import { invariant } from '../lib/assert';
 import { fromRow, isCount, toRow } from '../lib/schema';
 import { readU32, writeU32 } from './bytes';

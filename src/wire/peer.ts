@@ -4,8 +4,9 @@
  */
 
 import { BirthId } from '../chat/birth';
-import { MemberChange, Rescue, Ticket } from '../chat/commands';
+import { MemberChange, Ticket } from '../chat/cluster';
 import { Tip } from '../chat/epochs';
+import { Rescue } from '../chat/features/people';
 import {
   bytes,
   converted,

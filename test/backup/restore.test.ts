@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
 import { restoreServer } from '../../src/backup/restore';
+import { Locks } from '../../src/chat/features/locks';
 import { restore as restoreCommand } from '../../src/cli/backup';
 import { init } from '../../src/cli/init';
 import { examine } from '../../src/data-folder/examine';
@@ -78,7 +79,7 @@ test('a restore ends all claims to locks, but a lease keeps its lock taken until
   const world = talked();
   world.does(ALICE, lock('staging', 'holder'), lock('staging', 'waiter'), lock('by-hand'), lock('forever'));
   const later = worldOf(await restore(await backupOf(world)));
-  expect([...later.state.locks.byName.keys()]).toEqual(['staging']);
+  expect([...later.state.table(Locks).byName.keys()]).toEqual(['staging']);
   const renew = (claim: string) => ({ type: 'renew', name: 'staging', claim }) as const;
   const next = { ...lock('staging', 'next'), wait: false };
   const unlock = { type: 'unlock', name: 'staging', claim: 'holder', nick: '' } as const;
@@ -93,7 +94,7 @@ test('fencing numbers continue above the number that the operator gives, whateve
   expect(raised.chat.birth).not.toBe(plain.chat.birth);
   const later = worldOf(raised);
   later.does(id(5), lock('staging'));
-  expect(later.state.locks.byName.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
+  expect(later.state.table(Locks).byName.get('staging')?.claims[0]?.fence).toBeGreaterThan(5e12);
 });
 
 test('hosts get the same files from the same backup, and another birth from another one', async () => {

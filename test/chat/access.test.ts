@@ -16,6 +16,8 @@ import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { FEATURES } from '../../src/chat/features';
+import { Pushes } from '../../src/chat/features/push';
+import { Files } from '../../src/chat/features/uploads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
@@ -390,14 +392,16 @@ describe('the command', () => {
       ];
       const lines = [{ room, index: 1, position: 1, author, isText: true, isDeleted: false }];
       const file = { ...WHOLE, id: idOfSecret(secretOf('whole')), author };
-      state.setFile(file);
-      state.pushes.setSender({ session: '', vapid: VAPID, position: 0 });
+      state.table(Files).set(file);
+      state.table(Pushes).setSender({ session: '', vapid: VAPID, position: 0 });
       const applied = state.apply(world.round, {
         time: 0,
         steady: 0,
         entries: [{ type: 'checked', group, lines, erasedAt: 0 }],
       });
-      const isDone = name.startsWith('cancel-upload') ? !state.files.get(file.id) : verdicts(applied)[0] === 'ok';
+      const isDone = name.startsWith('cancel-upload')
+        ? !state.table(Files).get(file.id)
+        : verdicts(applied)[0] === 'ok';
       if (!isDone) expect(applied.runs).toHaveLength(0);
       return isDone;
     });

@@ -1,14 +1,14 @@
 /** A member gains nothing by making bots, and little by inviting themselves. A removal frees what they have taken. */
 
 import { idOfSecret } from '../../src/chat/attachments';
-import { BOTS_FACTOR, invitationsLeft } from '../../src/chat/budgets';
+import { BOTS_FACTOR, invitationsLeft, OwnBudgets } from '../../src/chat/budgets';
 import type { Command } from '../../src/chat/commands';
-import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS } from '../../src/chat/exactly-once';
-import { MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
-import { LEAST_BYTES } from '../../src/chat/files';
+import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exactly-once';
+import { Locks, MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
+import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/features/read-markers';
+import { Files, LEAST_BYTES } from '../../src/chat/features/uploads';
 import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
-import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE } from '../../src/chat/read-markers';
 import { brokenPromises } from './promises';
 import { ALICE, audited, code, id, restored, say, told, verdicts, World } from './world';
 
@@ -81,10 +81,9 @@ class Team {
   hasKeys(nick: string, count: number): void {
     const { key: person } = this.person(nick);
     for (let at = 0; at < count; at += 1)
-      this.world.state.useKey(
-        { person, owner: person, key: hash(at), request: hash(0), position: 1, until: 1e9 },
-        undefined,
-      );
+      this.world.state
+        .table(UsedKeys)
+        .add({ person, owner: person, key: hash(at), request: hash(0), position: 1, until: 1e9 }, undefined);
   }
 
   private letIn(by: string, command: Command & { readonly nick: string }): string {
@@ -141,7 +140,7 @@ describe('a bot', () => {
     const budget: Command = { type: 'set-bot-budget', nick: 'robot', own: true };
     expect(['mal', 'alice'].map((nick) => team.tries(nick, budget))).toEqual(['not-operator', 'ok']);
     expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([1, 99]);
-    expect([...restored(team.world.state).ownBudgets]).toEqual([team.person('robot').key]);
+    expect(restored(team.world.state).table(OwnBudgets).rows()).toEqual([{ key: team.person('robot').key }]);
   });
 
   test('keeps a quota of its own while servers of 0.2.0 may still apply the log', () => {
@@ -178,17 +177,22 @@ describe('a bot', () => {
     team.does('alice', say('lobby', 'hello'));
     const has = (nick: string, count: number) => {
       for (let at = 0; at < count; at += 1)
-        state.markers.advance(team.person(nick).key, { room: `${at}`, index: 1 }, count);
+        state.table(ReadMarkers).advance(team.person(nick).key, { room: `${at}`, index: 1 }, count);
     };
     has('calm', 1);
     has('robot', 1);
     has('other', BOTS_FACTOR * MAX_MARKERS_OF_ONE);
-    for (let at = 0; at < LEGACY_MAX_MARKERS; at += 1) state.markers.advance(`${at}`, { room: 'lobby', index: 1 });
+    for (let at = 0; at < LEGACY_MAX_MARKERS; at += 1)
+      state.table(ReadMarkers).advance(`${at}`, { room: 'lobby', index: 1 });
     for (const nick of ['robot', 'mal']) team.does(nick, { type: 'read', room: 'lobby', index: 1 });
-    expect(['calm', 'robot'].map((nick) => state.markers.of(team.person(nick).key).map(({ room }) => room))).toEqual([
-      ['0'],
-      ['lobby'],
-    ]);
+    expect(
+      ['calm', 'robot'].map((nick) =>
+        state
+          .table(ReadMarkers)
+          .of(team.person(nick).key)
+          .map(({ room }) => room),
+      ),
+    ).toEqual([['0'], ['lobby']]);
   });
 
   test('with a budget of its own still loses its locks when all of its owner are released', () => {
@@ -253,7 +257,10 @@ describe('an idempotency key', () => {
       true,
       true,
     ]);
-    expect([isRemembered(team, 'robot', 0), team.world.state.usedKeys.size]).toEqual([false, MAX_KEYS_OF_PERSON + 1]);
+    expect([isRemembered(team, 'robot', 0), team.world.state.table(UsedKeys).size]).toEqual([
+      false,
+      MAX_KEYS_OF_PERSON + 1,
+    ]);
   });
 
   test('is refused when the table is full, and nobody loses one', () => {
@@ -351,12 +358,12 @@ describe('an invitation tree', () => {
       'pager',
       'robot',
     ]);
-    expect([state.files.used, state.locks.byName.size, state.usedKeys.size, brokenPromises(state)]).toEqual([
-      0,
-      0,
-      0,
-      [],
-    ]);
+    expect([
+      state.table(Files).used,
+      state.table(Locks).byName.size,
+      state.table(UsedKeys).size,
+      brokenPromises(state),
+    ]).toEqual([0, 0, 0, []]);
     expect(audited(team.world).at(-1)).toBe('alice removed mal with 2 invitees, 1 bot and 1 webhook');
     team.does('alice', { type: 'recover', nick: 'joe', code: code('back') });
     expect([...team.person('joe').rooms.keys()]).toEqual(['lobby']);

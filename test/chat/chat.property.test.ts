@@ -2,10 +2,10 @@
 
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
-import { GUEST_MS } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { decodeDetails, LINES } from '../../src/chat/kinds';
-import type { ChatState } from '../../src/chat/state';
+import type { ChatMachine } from '../../src/chat/machine';
+import { GUEST_MS } from '../../src/chat/people';
 import { keyFor } from '../people';
 import {
   CODES,
@@ -114,7 +114,7 @@ const steps = fc.array(step, { minLength: 5, maxLength: 80, size: 'max' });
 class Clients {
   private readonly sent = new Map<SessionId, Command[]>();
 
-  take(state: ChatState, { session: who, back, unknown, commands }: NonNullable<Step['group']>): Entry {
+  take(state: ChatMachine, { session: who, back, unknown, commands }: NonNullable<Step['group']>): Entry {
     const sent = this.sent.get(who) ?? [];
     this.sent.set(who, sent);
     const firstSeq = Math.max(1, sent.length + 1 - back);

@@ -1,8 +1,8 @@
 /** What the log says about the servers themselves. */
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 
 test('a change of members counts even before the birth of the log, as it does for Paxos', () => {
-  const state = new ChatState();
+  const state = new ChatMachine();
   const change = { generation: 1, tickets: [{ id: 2, disk: '0'.repeat(16), process: '0'.repeat(16) }] };
   state.apply(0, { time: 0, steady: 0, entries: [{ type: 'members', change }] });
   expect(state.cluster.change).toEqual(change);

@@ -1,5 +1,5 @@
 /** Clients that reconnect to a log that was put back to an older copy and has the same birth id. */
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { ALICE, BOB, say, World } from './world';
 
 /** What a client remembers after seeing the whole log. */
@@ -9,17 +9,17 @@ function seenIn({ state }: World) {
 }
 
 /** Restarted servers, with the same state or that of a copy, open a session. */
-function restarted(world: World, state: ChatState): World {
+function restarted(world: World, state: ChatMachine): World {
   const next = Object.assign(new World(), { state, round: world.round, timeMs: world.timeMs });
   next.open(BOB, 'bob', { resume: true, attachment: 'process2-1' });
   return next;
 }
 
-function copyOf({ state }: World): ChatState {
+function copyOf({ state }: World): ChatMachine {
   const chunks: unknown[] = [];
   const walk = state.beginSnapshot();
   for (let chunk = walk.next(99); chunk !== undefined; chunk = walk.next(99)) chunks.push(chunk);
-  return ChatState.restore(chunks);
+  return ChatMachine.restore(chunks);
 }
 
 const comeBack = (world: World, seen: ReturnType<typeof seenIn>) =>

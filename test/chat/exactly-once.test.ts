@@ -3,6 +3,7 @@
 import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../src/chat/commands';
 import { MAX_KEYS_OF_PERSON, UsedKeys } from '../../src/chat/exactly-once';
 import { MAX_ANSWERS } from '../../src/chat/limits';
+import { ChatMachine } from '../../src/chat/machine';
 import { numberedName } from '../../src/chat/names';
 import { MAX_CONSUMERS } from '../../src/chat/people';
 import { conversationKey, conversationNumber } from '../../src/chat/rooms';
@@ -69,7 +70,7 @@ describe('a key', () => {
     expect([0, KEEP_MS, 1, 0].map(postsAfter)).toEqual([1, 0, 1, 0]);
     expect([1, 100].map((times) => world.state.sweepDue(world.timeMs + times * KEEP_MS))).toEqual([false, true]);
     world.sweep(100 * KEEP_MS);
-    expect(world.state.usedKeys.size).toBe(0);
+    expect(world.state.table(UsedKeys).size).toBe(0);
   });
 
   test('is not for guests, who would leave theirs behind', () => {
@@ -79,7 +80,7 @@ describe('a key', () => {
   });
 
   test('that has expired is swept from behind one that lasts longer, and at once near a limit', () => {
-    const keys = new UsedKeys();
+    const keys = new ChatMachine().table(UsedKeys);
     const use = (key: string, until: number) =>
       keys.add({ person: 'a', owner: 'a', key, request: '', position: 0, until }, undefined);
     use('long', 1e9);
@@ -87,8 +88,8 @@ describe('a key', () => {
     expect([2, 1e8].map((steady) => keys.isSweepDue(steady))).toEqual([false, true]);
     for (let at = 0; at < MAX_KEYS_OF_PERSON / 2; at += 1) use(`${at}`, 1);
     expect([1, 2].map((steady) => keys.isSweepDue(steady))).toEqual([false, true]);
-    keys.sweep(2);
-    expect(keys.all).toMatchObject([{ key: 'long' }]);
+    keys.onSweep(2);
+    expect(keys.rows()).toMatchObject([{ key: 'long' }]);
   });
 });
 

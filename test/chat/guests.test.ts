@@ -2,9 +2,11 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
-import { GUEST_MS, MAX_ORPHANED } from '../../src/chat/forgetting';
+import { ReadMarkers } from '../../src/chat/features/read-markers';
+import { MAX_ORPHANED } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
+import { GUEST_MS } from '../../src/chat/people';
 import { missedRanges } from '../../src/chat/visibility';
 import { backupOf, linesIn } from '../backup/folders';
 import { keyFor } from '../people';
@@ -28,7 +30,7 @@ function enter(world: World, session: SessionId, nick: string): string {
   return world.state.personOf(keyFor(session));
 }
 
-function chunksOf(state: ChatState): readonly unknown[] {
+function chunksOf(state: ChatMachine): readonly unknown[] {
   const walk = state.beginSnapshot();
   const chunks: unknown[] = [];
   for (let chunk = walk.next(1000); chunk; chunk = walk.next(1000)) chunks.push(chunk);
@@ -42,10 +44,10 @@ test.each([true, false])('whoever comes with the same key and nick inherits noth
   world.does(GUEST, { type: 'join', room }, say(room, 'x'), { type: 'read', room, index: 1 }, direct('bob'));
   const lists = (['appoint', 'let-speak', 'silence'] as const).map((type) => ({ type, room, who: 'gus', on: true }));
   world.does(ALICE, ...lists, { type: 'set-rule', room, rule: 'invite-only', on: true });
-  expect(ChatState.restore(chunksOf(state)).personOf(keyFor(GUEST))).toBe(before);
+  expect(ChatMachine.restore(chunksOf(state)).personOf(keyFor(GUEST))).toBe(before);
   world.does(GUEST, DEPART);
   expect(state.roomsByKey.get(room)).toMatchObject({ operators: [keyFor(ALICE)], speakers: [], quiet: [] });
-  expect(state.markers.size).toBe(0);
+  expect(state.table(ReadMarkers).size).toBe(0);
   expect(JSON.stringify(chunksOf(state))).not.toContain(keyFor(GUEST));
 
   world.open(GUEST, 'gus', { guest });
@@ -106,8 +108,8 @@ test('guests who come, talk and go do not make the state grow', () => {
   expect(state.conversations(keyFor(BOB))).toHaveLength(MAX_ORPHANED);
   // Besides them there are the lobby and the audit room.
   expect([state.roomsByKey.size, state.people.size, state.nicks.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
-  expect(state.markers.size).toBe(0);
-  expect(ChatState.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
+  expect(state.table(ReadMarkers).size).toBe(0);
+  expect(ChatMachine.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
 
 test('a backup with lines of a conversation that has ended is whole, and does not export them', async () => {

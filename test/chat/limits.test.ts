@@ -1,19 +1,19 @@
 /** The limits in the log apply on every server, whatever its configuration says. */
 import { toGroupCommands } from '../../src/chat/commands';
 import { FIRST_LIMITS } from '../../src/chat/limits';
+import { ChatMachine } from '../../src/chat/machine';
 import type { Chunk } from '../../src/chat/snapshot';
-import { ChatState } from '../../src/chat/state';
 import { ALICE, LIMITS, say, verdicts, World } from './world';
 
-function restored(state: ChatState): ChatState {
+function restored(state: ChatMachine): ChatMachine {
   const walk = state.beginSnapshot();
   const chunks: Chunk[] = [];
   for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
-  return ChatState.restore(chunks);
+  return ChatMachine.restore(chunks);
 }
 
 test('a new log has default limits until an entry sets others, which apply from the next entry on', () => {
-  expect(new ChatState().limits).toEqual(FIRST_LIMITS);
+  expect(new ChatMachine().limits).toEqual(FIRST_LIMITS);
   const world = World.withTwo();
   const long = say('lobby', 'x'.repeat(LIMITS.textBytes));
   const shorter = { ...LIMITS, textBytes: LIMITS.textBytes - 1 };
@@ -26,7 +26,7 @@ test('a new log has default limits until an entry sets others, which apply from 
 });
 
 test('limits before the birth are ignored', () => {
-  const state = new ChatState();
+  const state = new ChatMachine();
   state.apply(0, { time: 1, steady: 1, entries: [{ type: 'limits', limits: LIMITS }] });
   expect(state.limits).toEqual(FIRST_LIMITS);
 });

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { toGroupCommands } from '../../src/chat/commands';
 import type { Lines } from '../../src/chat/features/lines';
-import type { ChatState } from '../../src/chat/state';
+import type { ChatMachine } from '../../src/chat/machine';
 import { Texts } from '../../src/chat/text';
 import { ALICE, BOB, type Done, say, verdicts, World } from './world';
 
@@ -48,8 +48,8 @@ function bobs(world: World, texts: readonly string[], room: string, firstSeq: nu
 }
 
 /** The lobby and Bob's last sequence afterwards. */
-function after({ roomsByKey, sessions, position }: ChatState) {
-  const { edition, ...room } = roomsByKey.get('lobby') as ReturnType<ChatState['editRoom']>;
+function after({ roomsByKey, sessions, position }: ChatMachine) {
+  const { edition, ...room } = roomsByKey.get('lobby') as ReturnType<ChatMachine['editRoom']>;
   return { room, position, lastSeq: sessions.get(BOB)?.lastSeq };
 }
 

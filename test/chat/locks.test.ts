@@ -1,7 +1,6 @@
 /** Locks: who holds one, who waits, who may end a claim, and who sees what. */
 import type { Command, CommandOf, Entry } from '../../src/chat/commands';
-import { MAX_CLAIMS, MAX_LOCKS, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
-import { MAX_QUEUE } from '../../src/chat/locks';
+import { Locks, MAX_CLAIMS, MAX_LOCKS, MAX_QUEUE, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
 import { keyFor } from '../people';
 import { ask, askInWords } from './queries';
 import { ALICE, BOB, code, type Done, id, restored, verdicts, World } from './world';
@@ -35,7 +34,7 @@ function withBot(limits = {}): World {
 
 /** The holder, then those who wait. */
 const line = ({ state }: World) => ask(state, keyFor(ALICE), 'locks', 'staging')?.map(({ nick }) => nick);
-const fence = ({ state }: World) => state.locks.byName.get('staging')?.claims[0]?.fence ?? 0;
+const fence = ({ state }: World) => state.table(Locks).byName.get('staging')?.claims[0]?.fence ?? 0;
 const seen = ({ events }: Done) =>
   events.map(({ room, kind, nick, details = '{}', text }) =>
     [room, JSON.parse(details).how ?? kind, nick, text].join(' ').trim(),
@@ -45,7 +44,10 @@ const seen = ({ events }: Done) =>
 function expiry({ state }: World, session: string): Entry {
   const person = keyFor(session);
   const { id: claim = '', round = 0 } =
-    state.locks.byName.get('staging')?.claims.find((one) => one.person === person) ?? {};
+    state
+      .table(Locks)
+      .byName.get('staging')
+      ?.claims.find((one) => one.person === person) ?? {};
   return { type: 'expire', lock: 'staging', person, claim, round };
 }
 
@@ -63,7 +65,7 @@ describe('taking and giving up', () => {
     expect(seen(world.does(CAROL, unlock()))).toEqual(['lobby released carol', 'lobby locked alice']);
     fences.push(fence(world));
     world.does(ALICE, unlock());
-    expect(world.state.locks.byName.size).toBe(0);
+    expect(world.state.table(Locks).byName.size).toBe(0);
     world.does(BOB, lock());
     fences.push(fence(world));
     expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b));
@@ -111,7 +113,7 @@ describe('taking and giving up', () => {
       'bad-text',
       'bad-text',
     ]);
-    expect(world.state.locks.byName.size).toBe(0);
+    expect(world.state.table(Locks).byName.size).toBe(0);
   });
 
   test('a person and their bots have one share of a line, and one of all locks', () => {
@@ -135,7 +137,7 @@ describe('taking and giving up', () => {
       );
     }
     expect([line(world)?.length, verdicts(world.does(CAROL, lock()))]).toEqual([MAX_QUEUE, ['list-full']]);
-    for (let number = 0x100; world.state.locks.byName.size < MAX_LOCKS; number += 1) {
+    for (let number = 0x100; world.state.table(Locks).byName.size < MAX_LOCKS; number += 1) {
       world.open(id(number), `n${number}`);
       world.does(
         id(number),
@@ -246,7 +248,7 @@ describe('the claims of others', () => {
       'no-claim',
       'ok',
     ]);
-    expect([[...world.state.locks.byName.keys()], line(world)]).toEqual([['staging'], ['carol']]);
+    expect([[...world.state.table(Locks).byName.keys()], line(world)]).toEqual([['staging'], ['carol']]);
   });
 
   test('somebody who is removed gets no lock on their way out', () => {
@@ -311,7 +313,7 @@ describe('who sees what', () => {
     world.timeMs += 30 * 86_400_000;
     world.sweep(0);
     expect(world.state.roomNamed('staff')).toBeUndefined();
-    expect(world.state.locks.byName.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
+    expect(world.state.table(Locks).byName.get('staging')?.claims).toMatchObject([{ room: '', why: '' }]);
     expect(ask(world.state, keyFor(CAROL), 'locks')).toEqual([]);
     world.join(CAROL, 'staff');
     expect(verdicts(world.does(CAROL, unlock()))).toEqual(['not-operator']);

@@ -3,7 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ask, askInWords, listMembers, listRooms } from './queries';
@@ -109,7 +109,7 @@ describe('a closed cluster', () => {
   const CLOSED = { ...OPEN_TO_ALL, mode: 'closed', firstOperator: keyFor(ALICE) } as const;
 
   test('lets in only its first operator, from its birth on', () => {
-    const world = Object.assign(new World(), { state: new ChatState() });
+    const world = Object.assign(new World(), { state: new ChatMachine() });
     const visits = [undefined, 'reading', 'command', 'passer-by'] as const;
     const knocks = visits.map((visit) => world.opening(BOB, 'bob', { visit }));
     const { opened } = world.apply(

@@ -4,7 +4,9 @@ import fc from 'fast-check';
 import { ACCESS_MODES } from '../../src/chat/access';
 import { idOfSecret } from '../../src/chat/attachments';
 import type { AnswerCommand, Command, Entry, Open } from '../../src/chat/commands';
+import { Locks } from '../../src/chat/features/locks';
 import { auditedLines } from '../../src/chat/features/people';
+import { Pushes } from '../../src/chat/features/push';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { LEVELS } from '../../src/chat/levels';
 import { MIN_LEASE_MS } from '../../src/chat/limits';
@@ -213,7 +215,9 @@ export function programCommands(
 
 /** Makes a random command of a session fit the state to which it will be applied. */
 export function fitted(state: ChatState, session: SessionId, command: Command): Command {
-  const numbers = [...state.pushes.byPerson.values()].flatMap((one) => one.subscriptions.map(({ number }) => number));
+  const numbers = [...state.table(Pushes).byPerson.values()].flatMap((one) =>
+    one.subscriptions.map(({ number }) => number),
+  );
   if (command.type === 'add-call') return { ...command, position: state.position + command.position, to: numbers };
   if (command.type === 'pushed')
     return { ...command, subscription: numbers[command.subscription] ?? 0, shown: state.position + command.shown };
@@ -248,7 +252,10 @@ export function serverEntries(nick: fc.Arbitrary<string>, key: fc.Arbitrary<Pers
 /** Makes a random entry fit the state to which it will be applied. */
 export function timed(state: ChatState, entry: Entry): Entry {
   if (entry.type === 'expire') {
-    const lease = state.locks.byName.get(entry.lock)?.claims.find(({ leaseMs }) => leaseMs > 0);
+    const lease = state
+      .table(Locks)
+      .byName.get(entry.lock)
+      ?.claims.find(({ leaseMs }) => leaseMs > 0);
     return lease
       ? { ...entry, person: lease.person, claim: lease.id, round: Math.max(0, lease.round - entry.round) }
       : entry;

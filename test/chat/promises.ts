@@ -1,4 +1,7 @@
 /** What holds after each round of any log that began with an operator. Found from people and rooms, not from the tables of the state. */
+
+import { Locks } from '../../src/chat/features/locks';
+import { Pushes } from '../../src/chat/features/push';
 import { isReader } from '../../src/chat/ids';
 import { AUDIT_ROOM, fold, isConversation, skeletonsOf } from '../../src/chat/names';
 import { isBot } from '../../src/chat/people';
@@ -42,7 +45,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
       );
     }
   }
-  for (const { name, claims } of state.locks.byName.values()) {
+  for (const { name, claims } of state.table(Locks).byName.values()) {
     for (const [at, { person, id, room, why, fence, leaseMs, isRevoked }] of claims.entries()) {
       once(`the claim ${id} of ${person} to ${name}`);
       promise(fence > 0 === (at === 0), `only the first in line holds ${name}`);
@@ -55,7 +58,7 @@ export function brokenPromises(state: ChatState): readonly string[] {
       if (fence > 0) once(`the fence ${fence}`);
     }
   }
-  for (const { person, subscriptions } of state.pushes.byPerson.values()) {
+  for (const { person, subscriptions } of state.table(Pushes).byPerson.values()) {
     const devices = state.people.get(person)?.devices.map(({ key }) => key) ?? [];
     for (const { number, device } of subscriptions)
       promise(devices.includes(device), `subscription ${number} is of a device of its person`);

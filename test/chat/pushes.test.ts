@@ -1,10 +1,15 @@
 /** What the log keeps for Web Push: who may be the sender, and the bounds and ends of subscriptions. */
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { MAX_CALLS } from '../../src/chat/features/push';
+import {
+  MAX_CALLS,
+  MAX_CALLS_OF_ROOM,
+  MAX_SUBSCRIPTIONS,
+  MAX_SUBSCRIPTIONS_OF_ONE,
+  Pushes,
+} from '../../src/chat/features/push';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { hasWord, wordsIn } from '../../src/chat/mentions';
-import { MAX_CALLS_OF_ROOM, MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/pushes';
 import { seededRandom } from '../../src/lib/prng';
 import { beyondBounds } from '../greedy/bounds';
 import { Greed } from '../greedy/greed';
@@ -24,7 +29,8 @@ function withSender(): World {
   return world;
 }
 
-const subscriptionsOf = ({ state }: World, session: string) => state.pushes.of(keyFor(session))?.subscriptions ?? [];
+const subscriptionsOf = ({ state }: World, session: string) =>
+  state.table(Pushes).of(keyFor(session))?.subscriptions ?? [];
 const endpoints = (world: World, session = BOB) => subscriptionsOf(world, session).map(({ endpoint }) => endpoint);
 
 describe('the sender', () => {
@@ -51,7 +57,10 @@ describe('the sender', () => {
     world.governedBy(ALICE, { doorKey: keyFor(OTHER_GATEWAY) }).open(OTHER_GATEWAY, '', { visit: 'reading' });
     expect(verdicts(world.does(GATEWAY, SEND))).toEqual(['not-allowed']);
     world.does(OTHER_GATEWAY, { ...SEND, vapid: 'another' });
-    expect([world.state.pushes.size, verdicts(world.does(BOB, subscribing('one')))]).toEqual([0, ['not-allowed']]);
+    expect([world.state.table(Pushes).size, verdicts(world.does(BOB, subscribing('one')))]).toEqual([
+      0,
+      ['not-allowed'],
+    ]);
   });
 });
 
@@ -82,7 +91,7 @@ describe('a subscription', () => {
     world.open(PHONE, '', { code: code('phone'), device: 'phone' });
     world.does(PHONE, subscribing('phone'));
     world.does(by, command);
-    expect([endpoints(world), restored(world.state).pushes.size]).toEqual([left.map(endpointOf), left.length]);
+    expect([endpoints(world), restored(world.state).table(Pushes).size]).toEqual([left.map(endpointOf), left.length]);
   });
 
   test('keeps the latest calls of a busy room beside those of others, and takes none twice', () => {
@@ -128,7 +137,7 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
   const copy = restored(world.state);
   expect(subscriptionsOf(world, BOB)[0]?.calls).toHaveLength(MAX_CALLS);
   expect([beyondBounds(world.state), copy.fullDigest()]).toEqual([[], world.state.fullDigest()]);
-  expect([...copy.pushes.byPerson]).toEqual([...world.state.pushes.byPerson]);
+  expect([...copy.table(Pushes).byPerson]).toEqual([...world.state.table(Pushes).byPerson]);
 });
 
 test('servers find a nick in the words of a text when clients find it', () => {

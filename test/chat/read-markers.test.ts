@@ -1,9 +1,9 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
 import { type Command, toGroupCommands } from '../../src/chat/commands';
-import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/read-markers';
+import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/features/read-markers';
+import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
-import { ChatState } from '../../src/chat/state';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
 import { ask } from './queries';
@@ -13,7 +13,7 @@ const LAPTOP = id(0xa2);
 
 const read = (room: string, index: number): Command => ({ type: 'read', room, index });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
-const known = (state: ChatState, session = ALICE) =>
+const known = (state: ChatMachine, session = ALICE) =>
   ask(state, state.sessions.get(session)?.person ?? '', 'markers')?.map(({ room, index }) => [room, index]);
 
 /** Alice with a second client, three lines in the lobby, one in a conversation with Bob. */
@@ -24,7 +24,7 @@ function talked(): World {
   return world;
 }
 
-function chunksOf(state: ChatState): unknown[] {
+function chunksOf(state: ChatMachine): unknown[] {
   const walk = state.beginSnapshot();
   const chunks: unknown[] = [];
   for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
@@ -49,13 +49,13 @@ test('all clients of a person see a marker, and nobody else does', () => {
 test('a marker never moves back', () => {
   const world = talked();
   world.does(ALICE, read('lobby', 2));
-  const walk = [...world.state.markers];
+  const walk = world.state.table(ReadMarkers).rows();
   expect(verdicts(world.does(LAPTOP, read('lobby', 1), read('lobby', 2), read('lobby', 0)))).toEqual([
     'ok',
     'ok',
     'ok',
   ]);
-  expect([...world.state.markers]).toEqual(walk);
+  expect(world.state.table(ReadMarkers).rows()).toEqual(walk);
   world.does(LAPTOP, read('lobby', 3));
   expect(known(world.state)).toEqual([['lobby', 3]]);
 });
@@ -93,13 +93,19 @@ test('markers are in the digests and in a snapshot', () => {
   expect(one.state.digest()).not.toBe(other.state.digest());
   one.does(BOB, read('@alice', 1));
   one.does(ALICE, read('@bob', 1));
-  const restored = ChatState.restore(chunksOf(one.state));
-  expect([...restored.markers]).toEqual([...one.state.markers]);
-  expect([restored.markers.size, [...restored.markers].map(([key]) => key)]).toEqual([3, [BOB, ALICE].map(keyFor)]);
+  const restored = ChatMachine.restore(chunksOf(one.state));
+  expect(restored.table(ReadMarkers).rows()).toEqual(one.state.table(ReadMarkers).rows());
+  expect([
+    restored.table(ReadMarkers).size,
+    restored
+      .table(ReadMarkers)
+      .rows()
+      .map(([key]) => key),
+  ]).toEqual([3, [BOB, ALICE].map(keyFor)]);
   expect(restored.fullDigest()).toBe(one.state.fullDigest());
   const changed = chunksOf(one.state) as unknown as [number, string, [string, [string, number]]][];
   (changed.find(([, kind]) => kind === 'markers')?.[2][1] ?? [])[1] = 0;
-  expect(ChatState.restore(changed).fullDigest()).not.toBe(one.state.fullDigest());
+  expect(ChatMachine.restore(changed).fullDigest()).not.toBe(one.state.fullDigest());
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
@@ -124,12 +130,12 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   expect(row).toHaveLength(2);
   spoil(row);
   chunks[0]?.[3].splice(3, 1, row.length / 2);
-  expect(() => ChatState.restore(chunks)).toThrow(new SchemaError(reason));
+  expect(() => ChatMachine.restore(chunks)).toThrow(new SchemaError(reason));
 });
 
 describe('bounds', () => {
   test('one person keeps the markers that were changed most recently', () => {
-    const markers = new ReadMarkers();
+    const markers = new ChatMachine().table(ReadMarkers);
     for (let room = 0; room < MAX_MARKERS_OF_ONE; room += 1) markers.advance('a', { room: `${room}`, index: 1 });
     markers.advance('a', { room: '0', index: 2 });
     markers.advance('a', { room: 'new', index: 1 });
@@ -139,26 +145,13 @@ describe('bounds', () => {
   });
 
   test('by the rules of 0.2.0, beyond the limit for all, the person who read least recently loses a marker', () => {
-    const all = Array.from(
-      { length: LEGACY_MAX_MARKERS - 1 },
-      (_, at) => [`${at}`, [{ room: 'r', index: 1 }]] as const,
-    );
-    const markers = new ReadMarkers([
-      [
-        'first',
-        [
-          { room: 'a', index: 1 },
-          { room: 'b', index: 1 },
-        ],
-      ],
-      ...all.slice(1),
-    ]);
+    const markers = new ChatMachine().table(ReadMarkers);
+    for (const room of ['a', 'b']) markers.advance('first', { room, index: 1 });
+    for (let at = 2; at < LEGACY_MAX_MARKERS; at += 1) markers.advance(`${at}`, { room: 'r', index: 1 });
     expect(markers.size).toBe(LEGACY_MAX_MARKERS);
     markers.advance('new', { room: 'r', index: 1 });
-    markers.evictAsLegacy();
     expect(markers.of('first')).toEqual([{ room: 'b', index: 1 }]);
     markers.advance('new', { room: 's', index: 1 });
-    markers.evictAsLegacy();
     expect([markers.of('first'), markers.size]).toEqual([[], LEGACY_MAX_MARKERS]);
   });
 });

@@ -4,6 +4,7 @@
 
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OwnBudgets } from '../../src/chat/budgets';
 import {
   type Batch,
   type Command,
@@ -13,9 +14,13 @@ import {
   toGroupCommands,
 } from '../../src/chat/commands';
 import type { Applied } from '../../src/chat/events';
-import { GUEST_MS } from '../../src/chat/forgetting';
+import { UsedKeys } from '../../src/chat/exactly-once';
+import { Locks } from '../../src/chat/features/locks';
+import { Pushes } from '../../src/chat/features/push';
+import { ReadMarkers } from '../../src/chat/features/read-markers';
 import type { SessionId } from '../../src/chat/ids';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
+import { GUEST_MS } from '../../src/chat/people';
 import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { keyFor, NOTHING_SEEN } from '../people';
 import {
@@ -207,7 +212,7 @@ export function beginning(): readonly Batch[] {
 
 /** Turns a random log into batches, with sequences that fit the state at each point. */
 export function batchesOf(log: readonly Round[]): readonly Batch[] {
-  const state = new ChatState();
+  const state = new ChatMachine();
   const batches: Batch[] = [...beginning()];
   state.apply(0, batches[0] as Batch);
   let time = 0;
@@ -222,20 +227,23 @@ export function batchesOf(log: readonly Round[]): readonly Batch[] {
 }
 
 /** If no operator has a session, one comes back. Otherwise little would happen in the rest of the log. */
-function wayBack(state: ChatState, round: number): readonly Entry[] {
+function wayBack(state: ChatMachine, round: number): readonly Entry[] {
   if ([...state.sessions.values()].some(({ person }) => state.isOperator(person))) return [];
   const rescue = { nick: 'ann', code: code(`round ${round}`) };
   return [timed(state, { type: 'rescue', rescue, audited: 0 }), open(0x100 + round, '', rescue.code)];
 }
 
 /** Once the first session has ended, one of an operator stands in for it; and the latest one for the second. */
-function standIn(state: ChatState, who: SessionId): SessionId {
+function standIn(state: ChatMachine, who: SessionId): SessionId {
   const all = state.sessions.has(who) ? [] : [...state.sessions.values()];
   if (who === id(1)) return all.find(({ person }) => state.isOperator(person))?.id ?? who;
   return (who === id(2) && all.at(-1)?.id) || who;
 }
 
-function nextOf(state: ChatState, { session: first, back, unknown, commands }: Extract<Made, { type: 'does' }>): Entry {
+function nextOf(
+  state: ChatMachine,
+  { session: first, back, unknown, commands }: Extract<Made, { type: 'does' }>,
+): Entry {
   const who = standIn(state, first);
   const next = (state.sessions.get(who)?.lastSeq ?? 0) + 1;
   const firstSeq = Math.max(1, next - back);
@@ -291,8 +299,8 @@ export function told(applied: Applied): Applied {
 }
 
 /** The whole state as plain data, without what differs between servers: editions. */
-export function everything(state: ChatState) {
-  const { birth, position, time, chain, limits, people, sessions, roomsByKey, markers, access } = state;
+export function everything(state: ChatMachine) {
+  const { birth, position, time, chain, limits, people, sessions, roomsByKey, access } = state;
   return {
     chain,
     head: { birth, position, time, limits, access },
@@ -304,17 +312,17 @@ export function everything(state: ChatState) {
       droppedThrough: session.outcomes.droppedThrough,
     })),
     rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0 })),
-    markers: [...markers],
-    locks: [...state.locks.byName.values()],
-    usedKeys: state.usedKeys.all,
-    ownBudgets: [...state.ownBudgets],
-    pushes: [state.pushes.sender, state.pushes.size, ...state.pushes.byPerson.values()],
+    markers: state.table(ReadMarkers).rows(),
+    locks: state.table(Locks).rows(),
+    usedKeys: state.table(UsedKeys).rows(),
+    ownBudgets: state.table(OwnBudgets).rows(),
+    pushes: [state.table(Pushes).sender, state.table(Pushes).size, ...state.table(Pushes).byPerson.values()],
     ...lookedUp(state),
   };
 }
 
 /** What is found by tables that a snapshot does not have. */
-export function lookedUp(state: ChatState) {
+export function lookedUp(state: ChatMachine) {
   const keys = [...SESSIONS.map(keyFor), ...SPARE_KEYS, ...state.people.keys()];
   return {
     keys: keys.map((key) => ({
@@ -324,7 +332,7 @@ export function lookedUp(state: ChatState) {
       founded: state.foundedBy(key),
       rights: [state.isOperator(key), state.isFirstOperator(key), state.isUnlimited(key)],
       links: state.linksOf(key),
-      locks: state.locks.ofPerson(key),
+      locks: state.table(Locks).ofPerson(key),
       invitees: [...state.inviteesOf(key)].sort(),
       bots: [...state.botsOf(key)].sort(),
     })),
@@ -333,8 +341,8 @@ export function lookedUp(state: ChatState) {
     authors: [...state.people.values()].map(({ number }) => state.nickNow({ nick: '', author: number })),
     names: ROOMS.map((name) => state.roomNamed(name)?.key),
     members: [...state.roomsByKey.values()].map(({ members }) => members),
-    locksOfRooms: [...state.roomsByKey.keys()].map((key) => state.locks.ofRoom(key)),
-    counts: [state.nicks.size, state.operators.size, state.usedKeys.size],
+    locksOfRooms: [...state.roomsByKey.keys()].map((key) => state.table(Locks).ofRoom(key)),
+    counts: [state.nicks.size, state.operators.size, state.table(UsedKeys).size],
     autoJoinRooms: state.autoJoinRooms,
   };
 }

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
+import { ChatMachine } from '../../src/chat/machine';
 import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
-import { ChatState } from '../../src/chat/state';
 import { missedRanges } from '../../src/chat/visibility';
 import { pack, unpack } from '../../src/wire/msgpack';
 import { brokenPromises } from './promises';
@@ -15,8 +15,8 @@ function stored(chunk: Chunk): unknown {
   return 'row' in back ? back.row : expect(back).toBeUndefined();
 }
 
-function applied(batches: readonly Batch[]): ChatState {
-  const state = new ChatState();
+function applied(batches: readonly Batch[]): ChatMachine {
+  const state = new ChatMachine();
   for (const [round, batch] of batches.entries()) state.apply(round, batch);
   return state;
 }
@@ -35,12 +35,12 @@ test('random logs have every kind of command', () => {
 test('a server that is restored after each round stays equal to one that never is', () => {
   fc.assert(
     fc.property(logs, (log) => {
-      const live = new ChatState();
-      let restored = new ChatState();
+      const live = new ChatMachine();
+      let restored = new ChatMachine();
       for (const [round, batch] of batchesOf(log).entries()) {
         for (const state of [live, restored]) state.apply(round, batch);
         expect(restored.digest()).toBe(live.digest());
-        restored = ChatState.restore(walked(restored.beginSnapshot(), 100));
+        restored = ChatMachine.restore(walked(restored.beginSnapshot(), 100));
         expect(JSON.stringify(lookedUp(restored))).toBe(JSON.stringify(lookedUp(live)));
         expect(brokenPromises(live)).toEqual([]);
       }
@@ -68,7 +68,7 @@ test('a snapshot has the state from when it began, and the restored state contin
       });
       chunks.push(...walked(walk, 1));
 
-      const restored = ChatState.restore(chunks);
+      const restored = ChatMachine.restore(chunks);
       expect(everything(restored)).toEqual(everything(then));
       expect(restored.digest()).toBe(then.digest());
       expect(restored.fullDigest()).toBe(then.fullDigest());
@@ -88,14 +88,14 @@ test('several snapshots at once do not affect each other or the state', () => {
     fc.property(logs, cutAt, cutAt, (log, one, other) => {
       const batches = batchesOf(log);
       const cuts = [one, other].map((where) => 1 + Math.floor(where * (batches.length - 1)));
-      const state = new ChatState();
+      const state = new ChatMachine();
       const walks = new Map<number, SnapshotWalk>();
       for (const [round, batch] of batches.entries()) {
         if (cuts.includes(round)) walks.set(round, state.beginSnapshot());
         state.apply(round, batch);
       }
       for (const [cut, walk] of walks) {
-        const restored = ChatState.restore(walked(walk));
+        const restored = ChatMachine.restore(walked(walk));
         expect(everything(restored)).toEqual(everything(applied(batches.slice(0, cut))));
       }
       expect(everything(state)).toEqual(everything(applied(batches)));
@@ -109,7 +109,7 @@ test('servers whose states differ at a round have different digests there', () =
     fc.property(logs, cutAt, (log, where) => {
       const batches = batchesOf(log);
       const at = Math.floor(where * batches.length);
-      const [one, other] = [new ChatState(), new ChatState()];
+      const [one, other] = [new ChatMachine(), new ChatMachine()];
       for (const [round, batch] of batches.entries()) {
         one.apply(round, batch);
         other.apply(round, round === at ? { ...batch, entries: batch.entries.slice(1) } : batch);
@@ -126,7 +126,7 @@ test('servers whose states differ at a round have different digests there', () =
 test('the readable ranges after a position are those where the person was a member and that are still kept', () => {
   fc.assert(
     fc.property(logs, fc.nat(60), (log, after) => {
-      const state = new ChatState();
+      const state = new ChatMachine();
       const batches = batchesOf(log);
       const events = batches.flatMap((batch, round) => eventsOf(state.apply(round, batch).runs));
       for (const who of state.people.keys()) {

@@ -1,8 +1,8 @@
 import { type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
+import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { Session } from '../../src/chat/sessions';
 import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
-import { ChatState } from '../../src/chat/state';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { listMembers } from './queries';
@@ -57,8 +57,8 @@ describe('the chunks of a snapshot', () => {
   });
 
   test('of an empty state restore to an empty state', () => {
-    const state = new ChatState();
-    const restored = ChatState.restore(chunksOf(state.beginSnapshot(), 9));
+    const state = new ChatMachine();
+    const restored = ChatMachine.restore(chunksOf(state.beginSnapshot(), 9));
     expect([restored.birth, restored.digest()]).toEqual(['', state.digest()]);
   });
 });
@@ -66,7 +66,7 @@ describe('the chunks of a snapshot', () => {
 describe('a restored state', () => {
   test('gives repeated commands the same outcomes', () => {
     const world = busy();
-    const repeat = (state: ChatState) => {
+    const repeat = (state: ChatMachine) => {
       const commands = [direct('x'), direct('x'), direct('x'), direct('x')];
       const { outcomes } = state.apply(world.round, {
         time: world.timeMs,
@@ -75,7 +75,7 @@ describe('a restored state', () => {
       });
       return outcomes;
     };
-    const restored = ChatState.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
     const outcomes = repeat(restored);
     expect(outcomes).toEqual(repeat(world.state));
     expect(outcomes.map(({ refusal }) => refusal?.code)).toEqual([undefined, 'not-in-room', undefined]);
@@ -97,7 +97,7 @@ describe('a restored state', () => {
   test('has members in the order of joining, not of the first session', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' }, { type: 'join', room: 'lobby' });
-    const restored = ChatState.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
     expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['bob', 'alice']);
   });
 
@@ -106,7 +106,7 @@ describe('a restored state', () => {
     world.does(ALICE, direct('bob'), direct('alice'), direct('bob'));
     const [alice, bob] = [keyFor(ALICE), keyFor(BOB)];
     const keys = [conversationKey(bob, alice), conversationKey(alice, alice)];
-    const restored = ChatState.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
     for (const state of [world.state, restored]) {
       expect([state.conversations(alice), state.conversations(bob)]).toEqual([keys, [keys[0]]]);
       expect(state.conversations(keyFor(id(7)))).toEqual([]);
@@ -116,7 +116,7 @@ describe('a restored state', () => {
   test('shares no objects with the original', () => {
     const world = World.withTwo();
     const before = everything(world.state);
-    const restored = ChatState.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
     const entries: Entry[] = [
       { type: 'group', session: ALICE, firstSeq: 2, settled: 0, commands: toGroupCommands([say('lobby', 'x')]) },
     ];
@@ -197,7 +197,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(9);
     spoil(chunks);
-    expect(() => ChatState.restore(chunks)).toThrow(new SchemaError(reason));
+    expect(() => ChatMachine.restore(chunks)).toThrow(new SchemaError(reason));
   });
 });
 
@@ -288,6 +288,6 @@ test('a snapshot keeps a member who leaves while it is taken', () => {
   const walk = world.state.beginSnapshot();
   world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
   world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
-  const restored = ChatState.restore(chunksOf(walk, 9));
+  const restored = ChatMachine.restore(chunksOf(walk, 9));
   expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
 });

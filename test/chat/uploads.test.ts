@@ -2,8 +2,7 @@
 import fc from 'fast-check';
 import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
-import { UPLOAD_MS } from '../../src/chat/features/uploads';
-import { LEAST_BYTES } from '../../src/chat/files';
+import { Files, LEAST_BYTES, UPLOAD_MS } from '../../src/chat/features/uploads';
 import type { SessionId } from '../../src/chat/ids';
 import { utf8Length } from '../../src/chat/text';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
@@ -28,7 +27,7 @@ const share = (number: number, more = {}): Command => ({
 });
 
 function piece(world: World, file: number, index: number, bytes = PNG.subarray(64 * (index - 1), 64 * index)) {
-  const { number = 0 } = world.state.files.get(fileOf(file)) ?? {};
+  const { number = 0 } = world.state.table(Files).get(fileOf(file)) ?? {};
   return world.apply({ type: 'piece', file: fileOf(file), number, index, bytes });
 }
 
@@ -128,9 +127,9 @@ test.each<[string, (world: World) => unknown]>([
     world.join(who, 'lobby');
   }
   send(world, BOB, 1);
-  expect(world.state.files.used).toBe(LEAST_BYTES);
+  expect(world.state.table(Files).used).toBe(LEAST_BYTES);
   end(world);
-  expect([world.state.files.used, world.state.unerased.files.length]).toEqual([0, 1]);
+  expect([world.state.table(Files).used, world.state.unerased.files.length]).toEqual([0, 1]);
 });
 
 test('pieces without a line are dropped after an hour, and one that comes later is erased as well', () => {
@@ -140,9 +139,14 @@ test('pieces without a line are dropped after an hour, and one that comes later 
   piece(world, 2, 1);
   world.sweep(UPLOAD_MS - 1);
   expect(world.state.sweepDue(world.state.steady + 2)).toBe(true);
-  expect(world.state.files.size).toBe(2);
+  expect(world.state.table(Files).size).toBe(2);
   world.sweep(2);
-  expect(world.state.files.all.map((file) => file.id)).toEqual([fileOf(1)]);
+  expect(
+    world.state
+      .table(Files)
+      .rows()
+      .map((file) => file.id),
+  ).toEqual([fileOf(1)]);
   world.apply({ type: 'erase' });
   piece(world, 2, 2);
   expect(world.state.unerased.isEmpty).toBe(false);

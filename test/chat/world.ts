@@ -1,15 +1,15 @@
 /** A chat state for tests. Each call applies one round and returns its results. */
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
-import { type Command, type Entry, type Group, type Open, type Seen, toGroupCommands } from '../../src/chat/commands';
-import type { Applied, ChatEvent, EventRun, Outcome } from '../../src/chat/events';
-import { eventsOf } from '../../src/chat/events';
-import { LEAST_BYTES } from '../../src/chat/files';
+import { type Command, type Entry, type Group, type Open, toGroupCommands } from '../../src/chat/commands';
+import type { Seen } from '../../src/chat/epochs';
+import { type Applied, type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../src/chat/events';
+import { LEAST_BYTES } from '../../src/chat/features/uploads';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
+import { ChatMachine } from '../../src/chat/machine';
 import { type Retention, retentionText } from '../../src/chat/retention';
-import { ChatState } from '../../src/chat/state';
 import { PROTOCOL_VERSION } from '../../src/wire/frames';
 import { hashOfCode } from '../../src/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -69,7 +69,7 @@ export function doneBy({ runs, audiences, ...applied }: Applied): Done {
 }
 
 export class World {
-  readonly state: ChatState;
+  readonly state: ChatMachine;
   round = 0;
   /** How much time has passed. */
   timeMs = 0;
@@ -85,7 +85,7 @@ export class World {
 
   /** @param version of the protocol whose rules apply */
   constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
-    this.state = new ChatState();
+    this.state = new ChatMachine();
     this.apply(
       { type: 'birth', id: id(0xfff) },
       { type: 'version', version },
@@ -175,11 +175,11 @@ export class World {
 }
 
 /** A copy of a state, through a snapshot. */
-export function restored(state: ChatState): ChatState {
+export function restored(state: ChatMachine): ChatMachine {
   const walk = state.beginSnapshot();
   const chunks: unknown[] = [];
   for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
-  return ChatState.restore(chunks);
+  return ChatMachine.restore(chunks);
 }
 
 /** The lines of the audit room. */

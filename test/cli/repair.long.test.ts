@@ -12,7 +12,7 @@ import {
 import os from 'node:os';
 import path from 'node:path';
 import { type ChatEvent, eventsOf } from '../../src/chat/events';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { verify } from '../../src/cli/verify';
 import { snapshotChunks } from '../../src/data-folder/snapshot-file';
 import { loadStored } from '../../src/data-folder/stored';
@@ -83,7 +83,7 @@ async function linesOf(): Promise<readonly ChatEvent[]> {
   try {
     const { log, snapshot, missing } = await loadStored(storage);
     expect(missing).toEqual([]);
-    const chat = snapshot?.chat ?? new ChatState();
+    const chat = snapshot?.chat ?? new ChatMachine();
     const history = new History(snapshot?.volumes ?? [], chat.position);
     for (const { round, value } of log?.accepted ?? []) {
       const batch = decodeBatch(value);

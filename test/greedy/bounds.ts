@@ -1,23 +1,24 @@
 /**
  * How long each text and list of the replicated state may get. The fields come from the description of a snapshot, so a new one
- * fails here until it has a bound. docs/SECURITY.md says whose share each is, and what frees it.
+ * fails here until it has a bound. The tables of features declare theirs (`TableFormat.bounds`).
+ * docs/SECURITY.md says whose share each is, and what frees it.
  */
 
-import { MAX_CLAIMS } from '../../src/chat/features/locks';
-import { LEAST_BYTES } from '../../src/chat/files';
+import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
+import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
+import { LEAST_BYTES } from '../../src/chat/features/uploads';
 import { type ChatLimits, MAX_KEYS, MAX_UNERASED } from '../../src/chat/limits';
-import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/pushes';
-import { ChatFacts, LISTS } from '../../src/chat/snapshot';
-import type { ChatState } from '../../src/chat/state';
+import type { ChatMachine } from '../../src/chat/machine';
+import { maxRoomKeyUnits } from '../../src/chat/rooms';
+import { ChatFacts, LISTS, TABLES } from '../../src/chat/snapshot';
 import type { Schema } from '../../src/lib/schema';
 
 const KEY = 43;
 
-/** UTF-16 units of a text, or items of a list. A text with a pattern and a list with a small bound of its own need no row. */
+/** UTF-16 units of a text, or items of a list. A text with a pattern or a bound, and a list with a small bound, need no row. */
 function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
   const name = 2 * limits.nameChars;
-  // Folding makes up to three letters of one. A key that was taken gets `#` and a position after it.
-  const roomKey = Math.max(3 * name + 17, 1 + 8 * KEY);
+  const roomKey = maxRoomKeyUnits(limits);
   const files = Math.floor(limits.fileQuota / LEAST_BYTES);
   return {
     'head.birth': 16,
@@ -66,22 +67,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.invited': 500,
     'rooms.formerNames.name': name,
     files,
-    'files.share': 43,
-    'files.type': 32,
-    'files.room': roomKey,
-    'locks.claims.room': roomKey,
-    'locks.claims.why': limits.topicBytes,
-    'head.pushSender.session': 16,
-    'head.pushSender.vapid': 87,
-    'subscribers.active.session': 16,
-    'subscribers.active.device': KEY,
-    'subscribers.subscriptions.endpoint': 1024,
-    'subscribers.subscriptions.p256dh': 87,
-    'subscribers.subscriptions.auth': 22,
-    'subscribers.subscriptions.ignored[]': 64,
-    'subscribers.subscriptions.calls.room': 1024,
-    'markers.markers': 256,
-    'markers.markers.room': roomKey,
+    ...Object.assign({}, ...TABLES.map(({ format }) => format.bounds?.(limits))),
   };
 }
 
@@ -90,18 +76,18 @@ export function unboundedFields(limits: ChatLimits): readonly string[] {
   const bounds = boundsOf(limits);
   const fieldsOf = ({ holds }: Schema<unknown>, path: string): readonly string[] => {
     if (holds.kind === 'converted' || holds.kind === 'checked') return fieldsOf(holds.inner, path);
-    if (holds.kind === 'text') return holds.pattern ? [] : [path];
+    if (holds.kind === 'text') return holds.pattern || holds.most !== undefined ? [] : [path];
     if (holds.kind === 'record')
       return Object.entries(holds.fields).flatMap(([name, one]) => fieldsOf(one, `${path}.${name}`));
     if (holds.kind !== 'list') return [];
     return [...(holds.most > MAX_KEYS ? [path] : []), ...fieldsOf(holds.item, itemPath(holds.item, path))];
   };
-  const all = Object.entries({ head: ChatFacts, ...LISTS }).flatMap(([name, schema]) => fieldsOf(schema, name));
+  const all = [{ name: 'head', row: ChatFacts }, ...LISTS].flatMap(({ name, row }) => fieldsOf(row, name));
   return all.filter((path) => bounds[path] === undefined);
 }
 
 /** What in the state is beyond its bound, a line each. */
-export function beyondBounds(state: ChatState): readonly string[] {
+export function beyondBounds(state: ChatMachine): readonly string[] {
   const bounds = boundsOf(state.limits);
   const found = new Set<string>();
   const check = (what: string, size: number, most = bounds[what] ?? size) => {
@@ -109,7 +95,7 @@ export function beyondBounds(state: ChatState): readonly string[] {
   };
   const visit = ({ holds }: Schema<unknown>, row: readonly unknown[], at: number, path: string): void => {
     if (holds.kind === 'converted' || holds.kind === 'checked') visit(holds.inner, row, at, path);
-    else if (holds.kind === 'text') check(path, (row[at] as string).length);
+    else if (holds.kind === 'text') check(path, (row[at] as string).length, bounds[path] ?? holds.most);
     else if (holds.kind === 'list') check(path, visitAll(holds.item, row[at] as unknown[], itemPath(holds.item, path)));
     else if (holds.kind === 'record') {
       let place = at;
@@ -125,9 +111,10 @@ export function beyondBounds(state: ChatState): readonly string[] {
   };
   const walk = state.beginSnapshot();
   for (let chunk = walk.next(1000); chunk; chunk = walk.next(1000)) {
-    const [number, kind, row] = chunk as [number, keyof typeof LISTS, unknown[]];
+    const [number, kind, row] = chunk as [number, string, unknown[]];
+    const list = LISTS.find(({ name }) => name === kind);
     if (number === 0) visit(ChatFacts, row, 0, 'head');
-    else if (row) visitAll(LISTS[kind], row, kind);
+    else if (list) visitAll(list.row, row, kind);
   }
   const { limits } = state;
   for (const { key } of state.people.values()) {
@@ -138,10 +125,13 @@ export function beyondBounds(state: ChatState): readonly string[] {
     // Each session may keep its own share whatever the others keep.
     check('outcomes of a person', sum(sessions.map(({ outcomes }) => outcomes.size)), 2 * limits.outcomesPerPerson);
     check('rooms that a person has founded', state.foundedBy(key), limits.foundedPerPerson);
-    const claims = state.locks.ofPerson(key).flatMap((lock) => lock.claims.filter(({ owner }) => owner === key));
+    const claims = state
+      .table(Locks)
+      .ofPerson(key)
+      .flatMap((lock) => lock.claims.filter(({ owner }) => owner === key));
     check('claims of a person and their bots', claims.length, MAX_CLAIMS);
   }
-  check('subscriptions', state.pushes.size, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.operators.size);
+  check('subscriptions', state.table(Pushes).size, MAX_SUBSCRIPTIONS + MAX_SUBSCRIPTIONS_OF_ONE * state.operators.size);
   return [...found];
 }
 

@@ -4,9 +4,9 @@
  */
 import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, type CommandOf, GroupCommand } from '../../src/chat/commands';
+import { LOCK_NAME } from '../../src/chat/features/locks';
 import type { PersonKey } from '../../src/chat/ids';
 import { type ChatLimits, MIN_LEASE_MS } from '../../src/chat/limits';
-import { LOCK_NAME } from '../../src/chat/locks';
 import type { Person } from '../../src/chat/people';
 import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';

@@ -2,9 +2,10 @@
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, GroupCommand } from '../../src/chat/commands';
+import { Locks } from '../../src/chat/features/locks';
 import type { PersonKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
-import type { ChatState } from '../../src/chat/state';
+import type { ChatMachine } from '../../src/chat/machine';
 import { openSnapshot, snapshotChunks } from '../../src/data-folder/snapshot-file';
 import { History } from '../../src/history/history';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
@@ -70,7 +71,7 @@ class Crowd {
     const { state } = this.world;
     const dice = this.random.next();
     if (dice < 0.1) return { type: 'sweep' };
-    const lock = this.pick([...state.locks.byName.values()]);
+    const lock = this.pick(state.table(Locks).rows());
     if (lock && dice < 0.13) {
       const { person, id: claim, round } = this.pick(lock.claims);
       return { type: 'expire', lock: lock.name, person, claim, round };
@@ -108,7 +109,7 @@ class Crowd {
   }
 }
 
-async function readBack(state: ChatState): Promise<string> {
+async function readBack(state: ChatMachine): Promise<string> {
   const storage = memoryStorage(new MemoryDisk());
   const head = { round: 1, position: state.position, size: 0, volumes: [] };
   const file = await storage.keep('snapshots', 1, snapshotChunks(head, state.beginSnapshot()));

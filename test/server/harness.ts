@@ -1,7 +1,8 @@
 /** The core of a single server in a cluster of one. The test controls its clock and its disk. */
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import { type Command, type Rescue, toGroupCommands } from '../../src/chat/commands';
+import { type Command, toGroupCommands } from '../../src/chat/commands';
+import type { Rescue } from '../../src/chat/features/people';
 import { acksIn } from '../../src/client/session/posts';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { NOTHING_STORED } from '../../src/data-folder/stored';

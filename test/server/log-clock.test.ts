@@ -1,5 +1,5 @@
 /** The log's time does not depend on any single clock. */
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { LogClock } from '../../src/server/log-clock';
 
 const STEP_MS = 10_000;
@@ -22,7 +22,7 @@ class Server {
     readonly id: number,
     private readonly servers: readonly number[],
     private readonly time: () => number,
-    private readonly chat: ChatState,
+    private readonly chat: ChatMachine,
   ) {
     this.clock = this.started();
   }
@@ -38,7 +38,7 @@ class Server {
 /** Servers that hear each other every few seconds. Each time, the leader adds an empty batch to the log. */
 class Cluster {
   timeMs = START_MS;
-  readonly chat = new ChatState();
+  readonly chat = new ChatMachine();
   readonly servers: readonly Server[];
   /** Nobody posts, so the leader adds nothing to the log. */
   isIdle = false;
@@ -249,7 +249,7 @@ test('a late message does not make a clock wrong', () => {
 });
 
 test('a leader goes on from a later steady time in a value of the leader before it', () => {
-  const { clock } = new Server(1, [1, 2, 3], () => START_MS, new ChatState());
+  const { clock } = new Server(1, [1, 2, 3], () => START_MS, new ChatMachine());
   clock.onLeader(true);
   const later = clock.now.steady + HOUR_MS;
   clock.onApplied({ time: START_MS, steady: later });

@@ -2,7 +2,7 @@
 
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
-import { ACTIVE_MS } from '../../src/chat/pushes';
+import { ACTIVE_MS } from '../../src/chat/features/push';
 import { PushRequests } from '../../src/server/push/push-requests';
 import type { PushesAnswer } from '../../src/wire/pushes';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';

@@ -1,7 +1,7 @@
 /** Rounds of a log in which somebody posts, and what they lead to. */
 import { toGroupCommands } from '../../src/chat/commands';
 import type { EventRun } from '../../src/chat/events';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';
 import { say } from './harness';
@@ -32,8 +32,8 @@ export function roundsOf(lines: number, text = (seq: number) => `line ${seq}`): 
 }
 
 /** The chat after these rounds, and all their events. */
-export function played(rounds: readonly Uint8Array[]): { chat: ChatState; runs: readonly EventRun[] } {
-  const chat = new ChatState();
+export function played(rounds: readonly Uint8Array[]): { chat: ChatMachine; runs: readonly EventRun[] } {
+  const chat = new ChatMachine();
   const runs = rounds.flatMap((value, round) => {
     if (value.length === 0) return [];
     const batch = decodeBatch(value);

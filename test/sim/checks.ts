@@ -9,7 +9,7 @@ import { type Batch, countOf } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import type { PersonKey } from '../../src/chat/ids';
 import { LINES } from '../../src/chat/kinds';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';
 import { type Change, senderGeneration } from '../../src/paxos/members';
@@ -93,7 +93,7 @@ export class Checks {
   /** The value of each round: the first that any server took for committed; and in which ballot that server held it. */
   readonly chosen: Uint8Array[] = [];
   private readonly chosenIn: Ballot[] = [];
-  private readonly reference = new ChatState();
+  private readonly reference = new ChatMachine();
   /** Digests of the state after so many rounds. */
   private readonly digests: string[] = [];
   /** Every message of the log, by its position; and all lines of each room. */
@@ -739,7 +739,7 @@ function postNames(advances: ReadonlyMap<string, number>): (session: string, seq
 }
 
 /** The numbers of a person, of all whom they invited, directly or through others, and of the bots of all these. */
-function accountsFrom(state: ChatState, key: PersonKey): readonly number[] {
+function accountsFrom(state: ChatMachine, key: PersonKey): readonly number[] {
   const keys = treeOf(state, key, () => true).flatMap((one) => [one, ...state.botsOf(one)]);
   return keys.flatMap((one) => state.people.get(one)?.number ?? []);
 }

@@ -3,10 +3,10 @@
  * and every line that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
-import { withoutErased } from '../../src/chat/erasure';
 import { eventsOf } from '../../src/chat/events';
 import { LINES } from '../../src/chat/kinds';
-import type { ChatState } from '../../src/chat/state';
+import type { ChatMachine } from '../../src/chat/machine';
+import { withoutErased } from '../../src/chat/scrub';
 import { type PageQuery, readPage } from '../../src/history/reading';
 import type { VolumeInfo } from '../../src/history/volume';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
@@ -36,7 +36,7 @@ export class KeptFiles {
   constructor(private readonly paths: RarePaths) {}
 
   /** After anything happened on a server. @returns whether there was something new to check */
-  after({ id, core, disk }: Watched, reference: ChatState): boolean {
+  after({ id, core, disk }: Watched, reference: ChatMachine): boolean {
     const { latest } = (core as unknown as Opened).checkpoints;
     const before = this.latest.get(core);
     if (!latest || before === latest) return false;

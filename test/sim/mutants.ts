@@ -286,8 +286,8 @@ export const mutants: readonly Mutant[] = [
     to: 'for (const { name } of snapshot.volumes.slice(1)) job.missing.add(name);\n        this.fetching.add(snapshot.volumes.slice(1));',
   }),
   mutant('the-time-goes-back', {
-    path: 'src/chat/apply.ts',
-    from: 'batch.time < state.time - LEADERS_DIFFER_MS ? batch.time : Math.max(state.time, batch.time)',
+    path: 'src/chat/machine.ts',
+    from: 'batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time)',
     to: 'batch.time',
   }),
   mutant('members-commit-beyond-their-end', {
@@ -412,7 +412,7 @@ export const mutants: readonly Mutant[] = [
     to: "if (state !== undefined) return undefined;\n  return { code: 'not-operator', message: `only operators of the cluster",
   }),
   mutant('rulings-without-a-record', {
-    path: 'src/chat/apply.ts',
+    path: 'src/chat/application.ts',
     from: "this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });",
     to: '',
   }),

@@ -1,6 +1,6 @@
 /** Real senders of pushes on the simulator's cluster and under its faults, while gateways are killed and push services fail. */
 import type { Command } from '../../src/chat/commands';
-import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/pushes';
+import { MAX_SUBSCRIPTIONS_OF_ONE } from '../../src/chat/features/push';
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
 import { pageMessage } from '../../src/gateway/push/page-message';

@@ -4,7 +4,7 @@
  */
 import { eraseAll, keepSnapshot } from '../../src/backup/folder';
 import { restoreInto } from '../../src/backup/restore';
-import { ChatState } from '../../src/chat/state';
+import { ChatMachine } from '../../src/chat/machine';
 import type { Snapshot } from '../../src/data-folder/snapshot-file';
 import { openStored } from '../../src/data-folder/stored';
 import { History } from '../../src/history/history';
@@ -49,7 +49,7 @@ export class Restores {
   }
 
   private async backUp(rounds: number): Promise<KeptFile> {
-    const [chat, history] = [new ChatState(), new History([], 0)];
+    const [chat, history] = [new ChatMachine(), new History([], 0)];
     for (const [round, value] of this.cluster.checks.chosen.slice(0, rounds).entries()) {
       const batch = decodeBatch(value);
       if (!('bad' in batch)) history.onApplied(chat.apply(round, batch));

@@ -3,7 +3,8 @@
  * only the rooms that it was let into. A hook only posts into its one room, and reads nothing.
  */
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
-import type { Request } from '../apply';
+import type { Request } from '../application';
+import { OwnBudgets } from '../budgets';
 import {
   mayRun,
   noSuchRoom,
@@ -14,7 +15,6 @@ import {
   requireOperator,
   roomOf,
 } from '../checks';
-import type { Refusal } from '../events';
 import { type Asking, command, type DateOf, feature, internal, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, madeUpKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
@@ -22,6 +22,7 @@ import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
 import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../owners';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
+import type { Refusal } from '../refusals';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
@@ -55,7 +56,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'hook') {
       // An import keeps the keys of people, and counts rounds anew.
       refuseCode(state, !own && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
-    if (own?.state === 'removed' && !state.isLegacy) state.setOwnBudget(key, false);
+    if (own?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
     const bot = own
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
@@ -116,7 +117,7 @@ const setBudget = operatorCommand(
   ({ state }, { nick, own }): Done => {
     const bot = findBot(state, nick);
     if (!('key' in bot)) return bot;
-    state.setOwnBudget(bot.key, own);
+    state.table(OwnBudgets).set(bot.key, own);
     return `gave the ${kindOfBot(bot)} ${bot.nick} ${own ? 'a budget of its own' : 'the budget of its owner'}`;
   },
 );
@@ -243,7 +244,7 @@ const owned = query(
         .map((bot) => ({
           ...botRow(asking, bot),
           role: bot.role as 'bot' | 'hook',
-          ownBudget: state.ownBudgets.has(bot.key),
+          ownBudget: state.table(OwnBudgets).has(bot.key),
         }));
     },
     words: (rows, name, dateOf) =>
@@ -266,4 +267,5 @@ export const bots = feature({
     since(BUDGETS_VERSION, setBudget),
   ],
   queries: [list('bots', 'bot'), list('hooks', 'hook'), owned],
+  tables: [OwnBudgets],
 });

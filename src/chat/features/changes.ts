@@ -1,15 +1,15 @@
 /** What happens to a line after it was posted: it is answered, edited or deleted (ADR 37). */
 
 import { count, text } from '../../lib/schema';
-import type { Request } from '../apply';
+import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import { lineIn, notInRoom, refuseInRoom, requireOwner, roomOrConversation } from '../checks';
-import type { CheckedLine } from '../commands';
-import type { Refusal } from '../events';
+import type { CheckedLine } from '../events';
 import { aboutLine, command, event, feature, type Happened, line, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
+import type { Refusal } from '../refusals';
 import type { Room } from '../rooms';
 import { excerpt, refuseText } from '../text';
 import { mayRead } from '../visibility';
@@ -52,8 +52,7 @@ const deleteLine = command('delete', { room: text, index: count }, (request, { r
     return { code: 'list-full', message: 'too many deleted lines wait to be erased; try again in a minute' };
   }
   state.unerased.addLine({ room: room.key, index: found.index, position: found.position, by: person.number });
-  const file = state.files.ofLine(room.key, found.index);
-  if (file) state.dropFiles([file]);
+  for (const table of state.tables) table.onLineDeleted?.(room.key, found.index);
   return request.emit(room, { kind: 'delete', target: found.index });
 });
 

@@ -1,5 +1,6 @@
 /** Consumers: how far a program has handled what it reads. `advance` moves one, together with its answers (exactly-once.ts). */
 import { count, text } from '../../lib/schema';
+import { setConsumers, UsedKeys } from '../exactly-once';
 import { command, feature, listed, query, type Result } from '../feature';
 import { ConsumerName, MAX_CONSUMERS } from '../people';
 
@@ -9,11 +10,12 @@ const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, pe
   if (consumers.some((one) => one.name === name)) return undefined;
   if (consumers.length >= MAX_CONSUMERS)
     return { code: 'list-full', message: `you have ${MAX_CONSUMERS} consumers, the most allowed; remove one first` };
-  state.setConsumers(person, [...consumers, { name, position: state.position }]);
+  setConsumers(state, person, [...consumers, { name, position: state.position }]);
 });
 
 const removeConsumer = command('remove-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
-  state.setConsumers(
+  setConsumers(
+    state,
     person,
     person.consumers.filter((one) => one.name !== name),
   );
@@ -35,4 +37,4 @@ const list = query(
   },
 );
 
-export const consumers = feature({ commands: [addConsumer, removeConsumer], queries: [list] });
+export const consumers = feature({ commands: [addConsumer, removeConsumer], queries: [list], tables: [UsedKeys] });

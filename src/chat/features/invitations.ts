@@ -5,16 +5,16 @@
 
 import { firstOf } from '../../lib/first-of';
 import { count, text } from '../../lib/schema';
-import type { Request } from '../apply';
-import { invitationsLeft, pathToRoot, refuseTreeShare } from '../budgets';
+import type { Request } from '../application';
+import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
-import type { Refusal } from '../events';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { endLink } from '../forgetting';
 import { madeUpKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
 import { isBot, newPerson, type Person } from '../people';
+import type { Refusal } from '../refusals';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
 
@@ -125,7 +125,7 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
   const { people, limits } = state;
   const most = limits.invitedPerPerson;
   const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
-    (one) => state.isLegacy || (people.get(one)?.state !== 'removed' && !state.ownBudgets.has(one)),
+    (one) => state.isLegacy || (people.get(one)?.state !== 'removed' && !state.table(OwnBudgets).has(one)),
   );
   if (counted.length >= most) {
     const why =

@@ -1,14 +1,14 @@
 /** What people say, in rooms and to each other. */
 
 import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
-import type { Application } from '../apply';
+import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
-import { noSuchLine, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf, roomOfKey } from '../checks';
-import type { Refusal } from '../events';
+import { noSuchLine, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../checks';
 import { command, event, feature, internal, line, listed, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
 import { isBot, type Person } from '../people';
+import type { Refusal } from '../refusals';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';

@@ -2,22 +2,35 @@
  * Locks that the room can see (ADR 45). The order of the log picks the holder, and the others wait in line. A person's claim lasts until
  * it is given up. That of a program is a lease: the leader ends it when it was not renewed in time (server/leases.ts).
  */
-import { addCount } from '../../lib/multimap';
-import { count, countTo, flag, oneOf, text, withDefault } from '../../lib/schema';
-import type { Application, Request } from '../apply';
+import { addCount, addTo, removeFrom } from '../../lib/multimap';
+import {
+  count,
+  countTo,
+  flag,
+  listOf,
+  type Of,
+  oneOf,
+  record,
+  SchemaError,
+  text,
+  textLike,
+  toRow,
+  typed,
+  withDefault,
+} from '../../lib/schema';
+import type { Application, Releasing, Request } from '../application';
 import { payerOf, refuseTreeShare, type UsedBy } from '../budgets';
 import { notInRoom, refuseInRoom, refuseMuted, requireOwner, requireVoice, roomOf } from '../checks';
-import type { Expire } from '../commands';
-import type { Refusal } from '../events';
+import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
-import { type PersonKey, withoutCommand } from '../ids';
-import type { Happening } from '../kinds';
+import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
-import { type Claim, ClaimId, LOCK_NAME, type Lock, MAX_QUEUE } from '../locks';
 import { findPerson, noSuchPerson } from '../nicks';
 import { isBot, type Person } from '../people';
-import type { Room } from '../rooms';
+import type { Refusal } from '../refusals';
+import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
@@ -30,6 +43,132 @@ export const MAX_LOCKS = 1000;
 const MAX_OTHER_ROOMS = 8;
 /** In `unlock`, this name means all locks. */
 const ALL = '*';
+
+// ---- State --------------------------------------------------------------------------------------------------------
+
+/** How many claims a lock has at most, that of its holder included. */
+export const MAX_QUEUE = 200;
+
+/** In lower case. All rooms share these names, as there is only one `staging`. */
+export const LOCK_NAME = /^[a-z0-9][a-z0-9_.:/-]{0,63}$/;
+export const LockName = textLike(LOCK_NAME, "a lock's name");
+/** Tells the claims of one person apart. A program makes one up; that of a person is ''. */
+export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ and -');
+
+/** Somebody holds a lock, or waits for it. */
+export const Claim = record({
+  person: PersonKey,
+  /** Whose share it counts against (`payerOf`). */
+  owner: PersonKey,
+  id: ClaimId,
+  /** The key of the room in which it was asked for; '' after that room has ended. */
+  room: text,
+  why: text,
+  /** The log's time when it began to wait, or to hold. */
+  since: count,
+  /** Greater than that of every earlier holder; 0 while it waits. */
+  fence: count,
+  /** It ends if it is not renewed for this long; 0: it does not end by itself. */
+  leaseMs: count,
+  /** The round in which it was last asked for or renewed. */
+  round: count,
+  /** Somebody else has ended it. Its program may still run, so it stays until its lease is over, and cannot be renewed. */
+  isRevoked: flag,
+});
+export type Claim = Of<typeof Claim>;
+
+/** The first claim holds it. A lock and its claims are replaced, never changed in place. */
+export const Lock = record({ name: LockName, claims: listOf(Claim, MAX_QUEUE) });
+export type Lock = Of<typeof Lock>;
+
+/** All locks, by name, in the order in which they were taken. */
+export class Locks implements Table<Lock>, Releasing {
+  static readonly format: TableFormat<Lock> = {
+    name: 'locks',
+    row: Lock,
+    check({ name, claims }, snapshot) {
+      snapshot.once('lock', name);
+      if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} has no holder`);
+    },
+    bounds: (limits) => ({ 'locks.claims.room': maxRoomKeyUnits(limits), 'locks.claims.why': limits.topicBytes }),
+  };
+
+  private readonly table = new Map<string, Lock>();
+  readonly byName: ReadonlyMap<string, Lock> = this.table;
+  /** The names of the locks in which a person or their bots, or a room, have a claim. */
+  private readonly byPerson = new Map<PersonKey, Set<string>>();
+  private readonly byRoom = new Map<string, Set<string>>();
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly Lock[] {
+    return [...this.table.values()];
+  }
+
+  restore(locks: readonly Lock[]): void {
+    for (const lock of locks) this.put(lock);
+  }
+
+  /** Adds or replaces a lock. One without claims ends. */
+  set(lock: Lock): void {
+    const { name, claims } = lock;
+    const before = new Set(this.table.get(name)?.claims);
+    this.put(lock);
+    this.state.note(`lock ${name} ${claims.length}`);
+    for (const claim of claims) if (!before.has(claim)) this.state.note(toRow(Claim, { ...claim, why: '' }).join(' '));
+  }
+
+  release({ application }: Request, accounts: ReadonlySet<PersonKey>): void {
+    endClaimsOf(application, accounts);
+  }
+
+  /** Claims outlive their room. Their reasons do not, and another room may get its key. */
+  onRoomRemoved(room: string): void {
+    for (const { name, claims } of this.ofRoom(room))
+      this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
+  }
+
+  onRoomDeleted(room: string): void {
+    this.onRoomRemoved(room);
+  }
+
+  private put(lock: Lock): void {
+    const { name, claims } = lock;
+    this.index(name, this.table.get(name)?.claims ?? [], removeFrom);
+    this.index(name, claims, addTo);
+    if (claims.length > 0) this.table.set(name, lock);
+    else this.table.delete(name);
+  }
+
+  /** Those with a claim of this person, or of one of their bots. */
+  ofPerson(key: PersonKey): readonly Lock[] {
+    return this.named(this.byPerson.get(key));
+  }
+
+  /** How many locks this account holds itself. */
+  heldBy(key: PersonKey): number {
+    return [...(this.byPerson.get(key) ?? [])].filter((name) => this.table.get(name)?.claims[0]?.person === key).length;
+  }
+
+  ofRoom(key: string): readonly Lock[] {
+    return this.named(this.byRoom.get(key));
+  }
+
+  private index(name: string, claims: readonly Claim[], change: typeof addTo): void {
+    for (const { person, owner, room } of claims) {
+      change(this.byPerson, person, name);
+      change(this.byPerson, owner, name);
+      change(this.byRoom, room, name);
+    }
+  }
+
+  /** Sorted, so that a restored state has the same order. */
+  private named(names: Iterable<string> = []): readonly Lock[] {
+    return [...names].sort().map((name) => this.table.get(name) as Lock);
+  }
+}
+
+// ---- Commands -----------------------------------------------------------------------------------------------------
 
 const WHICH = { name: text, claim: withDefault(ClaimId, '') };
 
@@ -133,6 +272,10 @@ function endAll(request: Request, { key, nick }: Person): Result {
   return { code: 'no-claim', message: `${nick} has no claim that you may end` };
 }
 
+/** The entry of the log that ends a lease, unless it was renewed after this round. */
+export const Expire = typed('expire', { lock: LockName, person: PersonKey, claim: ClaimId, round: count });
+export type Expire = Of<typeof Expire>;
+
 /** Ends a lease that has run out, unless it was renewed meanwhile. If the round is full, the leader proposes this again. */
 export function applyExpire(application: Application, { lock: name, person, claim: id, round }: Expire): void {
   if (application.work.isSpent) return;
@@ -154,7 +297,7 @@ function revokeAll(
   by: string,
 ): number {
   const { state } = application;
-  const locks = new Set(keys.flatMap((key) => state.locks.ofPerson(key)));
+  const locks = new Set(keys.flatMap((key) => state.table(Locks).ofPerson(key)));
   // From the end of each line, so that none of them gets the lock on its way out.
   const meant = [...locks].flatMap(({ name, claims }) =>
     claims
@@ -166,13 +309,13 @@ function revokeAll(
   return meant.length;
 }
 
-function lockNamed({ locks }: ChatState, asked: string): Lock {
+function lockNamed(state: ChatState, asked: string): Lock {
   const name = asked.toLowerCase();
-  return locks.byName.get(name) ?? { name, claims: [] };
+  return state.table(Locks).byName.get(name) ?? { name, claims: [] };
 }
 
 function renewClaim({ state, round }: Application, { name, claims }: Lock, claim: Claim): undefined {
-  state.setLock({ name, claims: claims.map((one) => (one === claim ? { ...one, round } : one)) });
+  state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? { ...one, round } : one)) });
 }
 
 function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: string): Claim | undefined {
@@ -191,7 +334,7 @@ function revoke(application: Application, { name, claims }: Lock, claim: Claim, 
   tell(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
   // Its person may be erased before the lease is over.
   const revoked = { ...claim, why: '', isRevoked: true };
-  application.state.setLock({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
+  application.state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
 }
 
 function drop(
@@ -209,10 +352,10 @@ function drop(
 /** Stores a lock. If nobody holds it, the first in line gets it. */
 function settle(application: Application, { name, claims: [first, ...others] }: Lock): void {
   const { state, time: since } = application;
-  if (!first) return state.setLock({ name, claims: [] });
+  if (!first) return state.table(Locks).set({ name, claims: [] });
   const holder = first.fence > 0 ? first : { ...first, since, fence: state.newNumber() };
   const next = { name, claims: [holder, ...others] };
-  state.setLock(next);
+  state.table(Locks).set(next);
   if (holder !== first) tell(application, next, holder, { kind: 'locked', lock: name, fence: holder.fence });
 }
 
@@ -273,9 +416,14 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
   const who = owner === key ? 'you and your bots' : `${state.nickOf(owner)} and their bots`;
   if (countIn(claims) >= SHARE_OF_QUEUE)
     return full(`${who} have ${SHARE_OF_QUEUE} claims to ${name}, the most allowed; /unlock one first`);
-  if (state.locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
+  if (
+    state
+      .table(Locks)
+      .ofPerson(owner)
+      .reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS
+  )
     return full(`${who} have ${MAX_CLAIMS} claims to locks, the most allowed; /unlock one first`);
-  const { locks } = state;
+  const locks = state.table(Locks);
   if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isOperator(key))
     return full(`there are ${MAX_LOCKS} locks, the most allowed; an operator can /unlock some`);
   const table =
@@ -319,7 +467,7 @@ const list = query('locks', CLAIM_ROW, {
     const isSeen = (claim: Claim) =>
       claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
     const isListed = ({ claims }: Lock) => state.isOperator(person) || claims.some(isSeen);
-    const all = name === '' ? [...state.locks.byName.values()].filter(isListed) : [lockNamed(state, name)];
+    const all = name === '' ? state.table(Locks).rows().filter(isListed) : [lockNamed(state, name)];
     return all
       .flatMap((one) => one.claims.map((claim) => ({ name: one.name, claim })))
       .slice(0, name === '' ? limit : MAX_QUEUE)
@@ -336,7 +484,12 @@ const list = query('locks', CLAIM_ROW, {
       }));
   },
   scans: ({ state, name }) =>
-    name === '' ? [...state.locks.byName.values()].reduce((sum, { claims }) => sum + claims.length, 0) : 0,
+    name === ''
+      ? state
+          .table(Locks)
+          .rows()
+          .reduce((sum, { claims }) => sum + claims.length, 0)
+      : 0,
   words: (rows, _, dateOf) =>
     listed(
       'locks',
@@ -378,4 +531,5 @@ export const locks = feature({
     }),
   ],
   queries: [list],
+  tables: [Locks],
 });

@@ -2,6 +2,7 @@
 
 import { firstOf } from '../../lib/first-of';
 import { count, flag, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { roomOfKey } from '../application';
 import {
   mayEnter,
   nameTaken,
@@ -14,7 +15,6 @@ import {
   refuseRoom,
   refuseTakeover,
   roomOf,
-  roomOfKey,
 } from '../checks';
 import { type Asking, command, event, feature, type Happened, internal, listed, query, type Result } from '../feature';
 import { forget } from '../forgetting';

@@ -1,12 +1,12 @@
 /** How operators keep order. The audit room records what operators of the cluster do; only they can read it. */
 import { countTo, type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
-import type { Request } from '../apply';
+import type { Request } from '../application';
 import { invitedTo, noSuchRoom, requireClusterOperator } from '../checks';
-import type { Refusal } from '../events';
 import { command, event, feature, line, type Result } from '../feature';
 import { MAX_PAUSE_MS } from '../limits';
 import { findPerson, findPresent } from '../nicks';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../owners';
+import type { Refusal } from '../refusals';
 import type { EditableRoom } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';

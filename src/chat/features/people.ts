@@ -2,16 +2,28 @@
 
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
-import { count, flag, listOf, oneOf, record, text, type ValuesOf, withDefault } from '../../lib/schema';
-import type { Application, Author, Request } from '../apply';
-import { treeOf } from '../budgets';
-import { refuseCode, roomOfKey } from '../checks';
-import type { Rescue } from '../commands';
-import { HAS_OPERATOR, type Refusal } from '../events';
+import {
+  count,
+  flag,
+  listOf,
+  type Of,
+  oneOf,
+  optional,
+  record,
+  text,
+  textLike,
+  type ValuesOf,
+  withDefault,
+} from '../../lib/schema';
+import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
+import { OwnBudgets, treeOf } from '../budgets';
+import { refuseCode } from '../checks';
+import { HAS_OPERATOR } from '../events';
+import { setConsumers } from '../exactly-once';
 import { type Asking, event, feature, internal, listed, query, since } from '../feature';
 import { endLinksOf, forget } from '../forgetting';
 import { addHostToken } from '../host-admin';
-import { HOST_ADMIN, madeUpKey, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
+import { CODE_HASH, HOST_ADMIN, madeUpKey, Name, NO_SESSION, type PersonKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
@@ -25,6 +37,7 @@ import {
   workingBotsOf,
 } from '../owners';
 import { type EditablePerson, isBot, MAX_DEVICES_EVER, newPerson, type Person, PersonState, Role } from '../people';
+import type { Refusal } from '../refusals';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, withReason } from '../text';
@@ -76,7 +89,8 @@ const setRole = operatorCommand(
 
 /** To be called when an admin loses the role. Otherwise all whom a founder has invited would become one invitation tree. */
 function detachInvitees(state: ChatState, admin: Person): void {
-  if (!state.isLegacy) for (const key of [...state.inviteesOf(admin.key)].sort()) state.setOwnBudget(key, true);
+  if (!state.isLegacy)
+    for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
 
 /** All devices of somebody stop working, and a new one can join with the code, of which this is the hash. Undoes a removal, too. */
@@ -193,24 +207,21 @@ function expel(
   lockOut(application, person, told);
   person.formerRooms = formerRooms;
   person.away = '';
-  state.setConsumers(person, []);
+  setConsumers(state, person, []);
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
   if (person.role === 'operator') detachInvitees(state, person);
   state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+  for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
   // The files and rooms that it leaves behind must not burden an admin who took it over in order to remove it.
-  if (state.isOperator(person.inviter)) state.setOwnBudget(person.key, true);
-  state.markers.removeAll(person.key);
+  if (state.isOperator(person.inviter)) state.table(OwnBudgets).set(person.key, true);
 }
 
-/** Frees what these accounts have taken of the cluster's tables: claims to locks, idempotency keys and unfinished uploads. */
-function release({ application, state, person }: Request, accounts: ReadonlySet<PersonKey>): void {
-  endClaimsOf(application, accounts);
-  for (const key of accounts) state.dropKeysOf(key);
-  if (![...accounts].some((key) => state.files.usedBy(key) > 0)) return;
-  application.work.chargeScan(person.key, state.files.size);
-  state.dropFiles(state.files.inRoom('', ({ share }) => accounts.has(share)));
+/** Frees what these accounts have taken of the cluster's tables, such as claims to locks. */
+function release(request: Request, accounts: ReadonlySet<PersonKey>): void {
+  const tables: readonly Releasing[] = request.state.tables;
+  for (const table of tables) table.release?.(request, accounts);
 }
 
 function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms'] {
@@ -254,12 +265,21 @@ const erasePerson = operatorCommand(
     if (found.state !== 'removed') remove(request, state.editPerson(key), '');
     if (state.people.has(key)) state.editPerson(key).lines = 0;
     state.unerased.addAuthor(number, state.position);
-    state.dropFiles(state.files.all.filter(({ author }) => author === number));
+    for (const table of state.tables) table.onPersonErased?.(number);
     return `erased ${nick} with ${lines}`;
   },
 );
 
 const erased = event('erased', { details: { person: count }, words: ({ nick }) => `all lines of ${nick} were erased` });
+
+/** Whoever has the key of a server makes somebody an operator, and gives them a new code; or gets a token (host-admin.ts). */
+export const Rescue = record({
+  nick: Name,
+  code: textLike(CODE_HASH, 'the hash of a code'),
+  /** Only while there is no operator, and nobody has come in with this nick. */
+  isFirst: optional(flag),
+});
+export type Rescue = Of<typeof Rescue>;
 
 /** Says why the key of a server cannot make this operator; undefined: it can. */
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {

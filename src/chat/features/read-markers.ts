@@ -1,28 +1,127 @@
 /** How far a person has read. All their devices share that, and others do not see it. */
 
-import { count, text } from '../../lib/schema';
+import { count, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
 import { noSuchLine, notInRoom, roomOrConversation } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import type { PersonKey } from '../ids';
-import { MAX_MARKERS_OF_ONE } from '../read-markers';
+import { PersonKey } from '../ids';
+import { isConversation } from '../names';
+import { isBot, type Person } from '../people';
+import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
 import { mayRead } from '../visibility';
+import { Pushes } from './push';
 
 /** How many conversations with unread lines are listed: the latest ones. */
 const MAX_UNREAD = 256;
+
+/** How far a person has read in one room. */
+export const ReadMarker = record({
+  /** The room's key. */
+  room: text,
+  /** The index of the last line read. */
+  index: count,
+});
+export type ReadMarker = Of<typeof ReadMarker>;
+
+/** The most markers of one person. Beyond that, the one changed least recently is dropped. */
+export const MAX_MARKERS_OF_ONE = 256;
+/** The most markers of all people by the rules of 0.2.0. */
+export const LEGACY_MAX_MARKERS = 200_000;
+
+/** How far one person has read in each room. */
+const MarkersOf = record({ key: PersonKey, markers: listOf(ReadMarker) });
+type MarkersOf = Of<typeof MarkersOf>;
+
+export class ReadMarkers implements Table<MarkersOf> {
+  static readonly format: TableFormat<MarkersOf> = {
+    name: 'markers',
+    row: MarkersOf,
+    check({ key, markers }, snapshot) {
+      snapshot.once('person with read markers', key);
+      if (new Set(markers.map(({ room }) => room)).size < markers.length)
+        throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
+      if (markers.some(({ room, index }) => index > snapshot.linesOf(room)))
+        throw new SchemaError(`a read marker of ${key} is ahead of its room`);
+    },
+    bounds: (limits) => ({ 'markers.markers': MAX_MARKERS_OF_ONE, 'markers.markers.room': maxRoomKeyUnits(limits) }),
+  };
+
+  /** People and their rooms, each sorted by when they were last changed. The lists are replaced, never changed in place. */
+  private readonly byKey = new Map<PersonKey, readonly ReadMarker[]>();
+  private count = 0;
+
+  constructor(private readonly state: ChatState) {}
+
+  restore(rows: readonly MarkersOf[]): void {
+    for (const { key, markers } of rows) this.put(key, markers);
+  }
+
+  /** How many markers all people have together. */
+  get size(): number {
+    return this.count;
+  }
+
+  rows(): readonly MarkersOf[] {
+    return Array.from(this.byKey, ([key, markers]) => ({ key, markers }));
+  }
+
+  of(key: PersonKey): readonly ReadMarker[] {
+    return this.byKey.get(key) ?? [];
+  }
+
+  /** Moves a marker forward, never back. @param max how many markers the person may keep */
+  advance(key: PersonKey, { room, index }: ReadMarker, max = MAX_MARKERS_OF_ONE): void {
+    const known = this.of(key);
+    if (index <= (known.find((marker) => marker.room === room)?.index ?? 0)) return;
+    // Removing the entry first moves the person to the end of the table.
+    this.put(key, []);
+    this.put(key, [...known.filter((marker) => marker.room !== room), { room, index }].slice(-max));
+    if (this.state.isLegacy && this.count > LEGACY_MAX_MARKERS) this.evictOldest();
+    this.state.note(`${key} read ${room} ${index}`);
+    this.state.table(Pushes).touch(key);
+  }
+
+  onPersonRemoved(person: Person): void {
+    if (isBot(person) && !this.state.isLegacy) this.put(person.key, []);
+  }
+
+  onPersonForgotten(key: PersonKey): void {
+    this.put(key, []);
+  }
+
+  /** Only a conversation can be removed while it has lines, and so markers. */
+  onRoomRemoved(room: string): void {
+    if (!isConversation(room)) return;
+    const isKept = (marker: ReadMarker) => marker.room !== room;
+    for (const key of conversationOf(room)) this.put(key, this.of(key).filter(isKept));
+  }
+
+  /** By the rules of 0.2.0, a full table takes a marker from whoever has read least recently. */
+  private evictOldest(): void {
+    const [key = ''] = this.byKey.keys();
+    this.put(key, this.of(key).slice(1));
+  }
+
+  private put(key: PersonKey, markers: readonly ReadMarker[]): void {
+    this.count += markers.length - this.of(key).length;
+    if (markers.length > 0) this.byKey.set(key, markers);
+    else this.byKey.delete(key);
+  }
+}
 
 /** Moves a marker forward. It stays where it is if the person has read farther on another device. */
 const read = command('read', { room: text, index: count }, ({ state, person }, { room: name, index }): Result => {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
   if (index > room.lines) return noSuchLine(room, name, index);
-  state.advanceMarker(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
+  state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
 
 /** Once the bots of a budget have too many markers together, a new one replaces the oldest of the same bot. */
 function maxMarkersOf(state: ChatState, key: PersonKey): number {
-  const countOf = (account: PersonKey) => state.markers.of(account).length;
+  const countOf = (account: PersonKey) => state.table(ReadMarkers).of(account).length;
   const isFull =
     payerOf(state, key) !== key && totalOf(botsInBudget(state, key), countOf) >= BOTS_FACTOR * MAX_MARKERS_OF_ONE;
   return isFull ? Math.max(1, countOf(key)) : MAX_MARKERS_OF_ONE;
@@ -34,7 +133,8 @@ const markers = query(
   { room: text, index: count },
   {
     answer: ({ state, person }) =>
-      state.markers
+      state
+        .table(ReadMarkers)
         .of(person)
         .filter(({ room }) => mayRead(state, person, room))
         .map(({ room, index }) => ({ room: state.nameFor(person, room), index })),
@@ -46,7 +146,7 @@ const markers = query(
   },
 );
 
-export const readMarkers = feature({ commands: [internal(read)], queries: [markers] });
+export const readMarkers = feature({ commands: [internal(read)], queries: [markers], tables: [ReadMarkers] });
 
 /** A room as its reader finds it. */
 export interface OwnRoom {
@@ -58,7 +158,12 @@ export interface OwnRoom {
 
 /** The rooms that a person is in, and their conversations with lines that they have not read. */
 export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom[] {
-  const read = new Map(state.markers.of(key).map(({ room, index }) => [room, index]));
+  const read = new Map(
+    state
+      .table(ReadMarkers)
+      .of(key)
+      .map(({ room, index }) => [room, index]),
+  );
   const stateOf = (room: string) => {
     const lines = state.roomsByKey.get(room)?.lines ?? 0;
     return { name: state.nameFor(key, room), lines, read: read.get(room) ?? 0 };

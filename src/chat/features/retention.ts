@@ -1,8 +1,8 @@
 /** Setting how much of a room is kept. ../retention.ts says when lines are deleted. */
 import { count, flag, text } from '../../lib/schema';
 import { notInRoom, refuseInRoom, refuseMuted, requireOperator, requireOwner, roomOf } from '../checks';
-import type { Refusal } from '../events';
 import { command, event, feature, internal, type Result } from '../feature';
+import type { Refusal } from '../refusals';
 import { forecast, keepsLess, type Retention, retentionText } from '../retention';
 import type { EditableRoom } from '../rooms';
 

@@ -2,14 +2,14 @@
 
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
-import type { Request } from '../apply';
+import type { Request } from '../application';
 import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireKeeper, roomOf } from '../checks';
-import type { Refusal } from '../events';
 import { command, event, feature, query, type Result } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
+import type { Refusal } from '../refusals';
 import { endOf } from '../retention';
 import { type EditableRoom, namesOf } from '../rooms';
 import { mayRead } from '../visibility';
@@ -53,7 +53,7 @@ const deleteRoom = command(
     request.emit(room, { kind: 'room-deleted' });
     for (const key of room.members) {
       endMembership(state.editPerson(key), room.key, state.position);
-      state.pushes.touch(key);
+      for (const table of state.tables) table.onRoomLeft?.(key);
     }
     const nobody = { members: [], operators: [], invited: [], speakers: [], quiet: [], recentPosts: [] };
     state.markDeleted(room);

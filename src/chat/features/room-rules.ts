@@ -6,7 +6,7 @@
  */
 
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
-import type { Request } from '../apply';
+import { type Request, roomOfKey } from '../application';
 import {
   invitedTo,
   mayRun,
@@ -21,9 +21,7 @@ import {
   requireOperator,
   requireOwner,
   roomOf,
-  roomOfKey,
 } from '../checks';
-import type { Refusal } from '../events';
 import { command, event, feature, line, listed, query, type Result } from '../feature';
 import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
@@ -31,6 +29,7 @@ import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
 import { isStray, removeStrayBots, watchForMuting } from '../owners';
 import { isBot, type Person } from '../people';
+import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type Room, RoomRule } from '../rooms';
 import type { ChatState } from '../state';

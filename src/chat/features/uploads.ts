@@ -1,31 +1,38 @@
 /**
  * Sending a file (ADR 39): `upload` takes its share of the quotas, the pieces follow as entries of their own, and `share` posts
- * its line. So nobody sees a file before a majority has all of it.
+ * its line. So nobody sees a file before a majority has all of it. The table `Files` records whose each file is, how much of it has
+ * arrived, and which line has it. The bytes are in the history.
  */
 
 import { formatBytes } from '../../lib/format';
-import { count, countFrom, flag, optional, text, textTo } from '../../lib/schema';
-import type { Application, Request } from '../apply';
+import { addCount } from '../../lib/multimap';
+import {
+  bytes,
+  count,
+  countFrom,
+  flag,
+  type Of,
+  optional,
+  record,
+  SchemaError,
+  text,
+  textTo,
+  typed,
+} from '../../lib/schema';
+import { type Application, type Releasing, type Request, roomOfKey } from '../application';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
-import {
-  budgetName,
-  notInRoom,
-  refuseInRoom,
-  refuseMuted,
-  refuseRoom,
-  requireVoice,
-  roomOf,
-  roomOfKey,
-} from '../checks';
-import type { Piece } from '../commands';
-import type { Refusal } from '../events';
+import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../checks';
 import { command, feature, internal, line, type Result } from '../feature';
-import { chargeOf, isWhole, lengthOfPiece, type StoredFile } from '../files';
+import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
+import type { Refusal } from '../refusals';
+import type { Mark } from '../retention';
+import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
 import { conversationFor, refuseTarget } from './lines';
 
@@ -36,6 +43,183 @@ export const NO_UPLOAD: Refusal = {
   message: 'the upload was cancelled, or stood still for an hour; send the file again',
 };
 
+// ---- State --------------------------------------------------------------------------------------------------------
+
+/** What a file takes of a quota at least. So the quotas also bound the number of files. */
+export const LEAST_BYTES = 128 * 1024;
+
+export const StoredFile = record({
+  id: FileId,
+  /** Never used again. It names the file in the history. */
+  number: count,
+  /** The number of whoever sent it. */
+  author: count,
+  /** The key of the account that sent it, or `guests`. It counts against that account's budget. */
+  share: text,
+  bytes: count,
+  /** Of a small picture of it, which is one more piece after the others; 0: there is none. */
+  previewBytes: count,
+  pieceBytes: countFrom(1),
+  /** How many pieces have come. */
+  pieces: count,
+  type: text,
+  /** Its pieces have positions above this one. */
+  after: count,
+  /** The key of the room with its line, and the index of that line; '' and 0 until it has one. */
+  room: text,
+  line: count,
+  /** When it is dropped unless it has a line, on the log's steady clock. */
+  until: count,
+});
+export type StoredFile = Of<typeof StoredFile>;
+
+/** How many pieces a file has without its preview. */
+export function contentPieces({ bytes, pieceBytes }: Pick<StoredFile, 'bytes' | 'pieceBytes'>): number {
+  return Math.ceil(bytes / pieceBytes);
+}
+
+/** The length of a piece; 0: the file has none with this index. @param index from 1 */
+export function lengthOfPiece(file: Pick<StoredFile, 'bytes' | 'previewBytes' | 'pieceBytes'>, index: number): number {
+  const { bytes, previewBytes, pieceBytes } = file;
+  if (index > contentPieces(file)) return index === contentPieces(file) + 1 ? previewBytes : 0;
+  return Math.min(pieceBytes, bytes - (index - 1) * pieceBytes);
+}
+
+export function isWhole(file: StoredFile): boolean {
+  return lengthOfPiece(file, file.pieces + 1) === 0;
+}
+
+/** What a file takes of a quota, bytes. */
+export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'previewBytes'>): number {
+  return Math.max(LEAST_BYTES, bytes + previewBytes);
+}
+
+/** A file is replaced, never changed in place, so a snapshot can share it. Lists are by age, also in a restored state. */
+export class Files implements Table<StoredFile>, Releasing {
+  static readonly format: TableFormat<StoredFile> = {
+    name: 'files',
+    row: StoredFile,
+    check({ id, room, line }, snapshot) {
+      snapshot.once('file', id);
+      if (line > snapshot.linesOf(room)) throw new SchemaError(`a file is ahead of its room ${room}`);
+    },
+    bounds: (limits) => ({ 'files.share': 43, 'files.type': 32, 'files.room': maxRoomKeyUnits(limits) }),
+  };
+
+  /** What all files take of the cluster's quota, bytes. */
+  used = 0;
+  private readonly byId = new Map<string, StoredFile>();
+  /** By the key of the room; '' has those without a line. */
+  private readonly byRoom = new Map<string, Map<number, StoredFile>>();
+  private readonly usedByShare = new Map<string, number>();
+
+  constructor(private readonly state: ChatState) {}
+
+  restore(files: readonly StoredFile[]): void {
+    for (const file of files) this.put(file);
+  }
+
+  get size(): number {
+    return this.byId.size;
+  }
+
+  rows(): readonly StoredFile[] {
+    return [...this.byId.values()];
+  }
+
+  get(id: string): StoredFile | undefined {
+    return this.byId.get(id);
+  }
+
+  ofLine(room: string, line: number): StoredFile | undefined {
+    return this.byRoom.get(room)?.get(line);
+  }
+
+  /** @param room '' for those without a line */
+  inRoom(room: string, isMeant: (file: StoredFile) => boolean = () => true): readonly StoredFile[] {
+    return [...(this.byRoom.get(room)?.values() ?? [])].filter(isMeant).sort((a, b) => a.number - b.number);
+  }
+
+  usedBy(share: string): number {
+    return this.usedByShare.get(share) ?? 0;
+  }
+
+  /** Adds a file, or replaces the one with its id. */
+  set(file: StoredFile): void {
+    this.put(file);
+    this.state.note(`file ${file.number} ${file.pieces} ${file.room} ${file.line}`);
+  }
+
+  private put(file: StoredFile): void {
+    const before = this.byId.get(file.id);
+    if (before) this.unindex(before);
+    this.byId.set(file.id, file);
+    this.byRoom.set(file.room, (this.byRoom.get(file.room) ?? new Map()).set(file.line || file.number, file));
+    this.charge(file.share, chargeOf(file));
+  }
+
+  /** Nobody gets these files any more, and the next erasure takes their pieces. */
+  drop(files: readonly StoredFile[]): void {
+    for (const file of files) {
+      this.byId.delete(file.id);
+      this.unindex(file);
+      if (file.pieces > 0) this.state.unerased.addFile(file);
+      this.state.note(`no file ${file.number}`);
+    }
+  }
+
+  /** Drops the unfinished uploads of these accounts. */
+  release({ application, person }: Request, accounts: ReadonlySet<PersonKey>): void {
+    if (![...accounts].some((key) => this.usedBy(key) > 0)) return;
+    application.work.chargeScan(person.key, this.size);
+    this.drop(this.inRoom('', ({ share }) => accounts.has(share)));
+  }
+
+  onPersonErased(author: number): void {
+    this.drop(this.rows().filter((file) => file.author === author));
+  }
+
+  onLineDeleted(room: string, index: number): void {
+    const file = this.ofLine(room, index);
+    if (file) this.drop([file]);
+  }
+
+  onFloorMoved(room: string, floor: Mark): void {
+    this.drop(this.inRoom(room, ({ line }) => line <= floor.index));
+  }
+
+  onRoomRemoved(room: string): void {
+    this.drop(this.inRoom(room));
+  }
+
+  isSweepDue(steady: number): boolean {
+    return this.overdue(steady).length > 0;
+  }
+
+  onSweep(steady: number): void {
+    this.drop(this.overdue(steady));
+  }
+
+  /** The files that have waited too long for their line. */
+  private overdue(steady: number): readonly StoredFile[] {
+    return this.inRoom('', ({ until }) => until < steady);
+  }
+
+  private unindex(file: StoredFile): void {
+    const others = this.byRoom.get(file.room);
+    others?.delete(file.line || file.number);
+    if (others?.size === 0) this.byRoom.delete(file.room);
+    this.charge(file.share, -chargeOf(file));
+  }
+
+  private charge(share: string, bytes: number): void {
+    this.used += bytes;
+    addCount(this.usedByShare, share, bytes);
+  }
+}
+
+// ---- Commands -----------------------------------------------------------------------------------------------------
+
 /** `room`: where the file will be posted; '' if that is not known yet. A preview that is larger than a piece is left out. */
 const upload = command(
   'upload',
@@ -44,7 +228,7 @@ const upload = command(
     const { application, state, person } = request;
     const id = idOfSecret(secret);
     // The next session repeats a command if it finds no event of it.
-    if (state.files.get(id)) return undefined;
+    if (state.table(Files).get(id)) return undefined;
     const size = { bytes, previewBytes: previewBytes <= state.limits.filePieceBytes ? previewBytes : 0 };
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
@@ -57,7 +241,7 @@ const upload = command(
 
 const cancelUpload = command('cancel-upload', { file: FileId }, ({ state, person }, { file: id }): Result => {
   const file = uploadOf(state, person, id);
-  if (file) state.dropFiles([file]);
+  if (file) state.table(Files).drop([file]);
   return undefined;
 });
 
@@ -91,7 +275,7 @@ const share = command(
     state.edit(request.author.session).lines += 1;
     const bot = isBot(person) || undefined;
     request.emit(room, { kind: 'message', text, target: sent.target, bot, file: file && attachmentOf(file, sent) });
-    if (file) state.setFile({ ...file, room: key, line: room.lines });
+    if (file) state.table(Files).set({ ...file, room: key, line: room.lines });
   },
 );
 
@@ -99,6 +283,7 @@ export const uploads = feature({
   commands: [internal(upload), internal(cancelUpload), internal(share)],
   // Stands in the history for a piece of a file. No client gets it as an event.
   events: [{ ...line('piece', 'written', {}), isBinary: true }],
+  tables: [Files],
 });
 
 /** Adds a file that has no pieces yet. @param sender undefined: it is imported, and its sender is no person */
@@ -109,24 +294,30 @@ export function beginFile(
 ): void {
   const whose = { number: state.newNumber(), author: sender?.number ?? 0, share: shareOf(sender) };
   const empty = { pieces: 0, type: DOWNLOAD, after: state.position, room: '', line: 0, until: steady + UPLOAD_MS };
-  state.setFile({ ...file, ...whose, ...empty });
+  state.table(Files).set({ ...file, ...whose, ...empty });
 }
+
+/** A piece of a file, with its index from 1. Its server has checked who sends it. */
+export const Piece = typed('piece', { file: FileId, number: count, index: count, bytes });
+export type Piece = Of<typeof Piece>;
 
 /** Only the next piece of a file counts. So one that comes twice, or too early, changes nothing. */
 export function applyPiece(application: Application, { file: id, number, index, bytes }: Omit<Piece, 'type'>): void {
   const { state, steady } = application;
-  const file = state.files.get(id);
+  const file = state.table(Files).get(id);
   // The file may be erased already, and the log has these bytes of it again.
   if (file?.number !== number) state.unerased.hasCopies = true;
   else if (index === file.pieces + 1 && bytes.length > 0 && bytes.length === lengthOfPiece(file, index)) {
-    state.setFile({ ...file, pieces: index, type: index === 1 ? typeOf(bytes) : file.type, until: steady + UPLOAD_MS });
+    state
+      .table(Files)
+      .set({ ...file, pieces: index, type: index === 1 ? typeOf(bytes) : file.type, until: steady + UPLOAD_MS });
     application.addPiece(file, index, bytes);
   }
 }
 
 /** A file of this person that has no line yet. */
-export function uploadOf({ files }: ChatState, { number }: Person, id: string): StoredFile | undefined {
-  const file = files.get(id);
+export function uploadOf(state: ChatState, { number }: Person, id: string): StoredFile | undefined {
+  const file = state.table(Files).get(id);
   return file?.author === number && file.room === '' ? file : undefined;
 }
 
@@ -156,7 +347,8 @@ function destinationOf({ application, state, person }: Request, name: string): s
 
 /** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */
 function refuseSize({ application, state, person }: Request, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
-  const { files, limits } = state;
+  const { limits } = state;
+  const files = state.table(Files);
   if (size.bytes === 0) return { code: 'bad-file', message: 'the file is empty' };
   if (limits.fileBytes === 0) return { code: 'file-too-large', message: 'this cluster takes no files' };
   if (size.bytes > limits.fileBytes) {

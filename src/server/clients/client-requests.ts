@@ -4,15 +4,15 @@
  */
 
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
-import { withoutErased } from '../../chat/erasure';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
-import { isWhole } from '../../chat/files';
+import { maySend } from '../../chat/features/push';
+import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
 import { fold } from '../../chat/names';
-import { maySend } from '../../chat/pushes';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
+import { withoutErased } from '../../chat/scrub';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
 import type { History } from '../../history/history';
@@ -407,7 +407,7 @@ export class ClientRequests {
     const error = (code: string, message: string): ServerMessage => ({ type: 'error', id, seq: 0, code, message });
     const fileNow = () => {
       const { chat } = this.parts;
-      const file = chat.files.get(request.file);
+      const file = chat.table(Files).get(request.file);
       if (file?.room && client.person !== '' && !mayRead(chat, client.person, file.room)) return undefined;
       return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
     };

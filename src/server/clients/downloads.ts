@@ -1,6 +1,6 @@
 /** Reads a part of a file for a client. */
 import { typeOf } from '../../chat/attachments';
-import { contentPieces, type StoredFile } from '../../chat/files';
+import { contentPieces, type StoredFile } from '../../chat/features/uploads';
 import type { History } from '../../history/history';
 import { readPiece } from '../../history/pieces';
 import type { Work } from '../../storage/work';

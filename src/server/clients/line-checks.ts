@@ -5,11 +5,11 @@
  * Later groups of the session wait meanwhile, so that all stay in order.
  */
 
-import { type CheckedLine, type Group, linesAskedBy } from '../../chat/commands';
-import { withoutErased } from '../../chat/erasure';
-import type { ChatEvent } from '../../chat/events';
+import { type Group, linesAskedBy } from '../../chat/commands';
+import type { ChatEvent, CheckedLine } from '../../chat/events';
 import { LINE_KINDS } from '../../chat/features/lines';
 import type { PersonKey } from '../../chat/ids';
+import { withoutErased } from '../../chat/scrub';
 import { lineAt } from '../../history/reading';
 import { unlessDamaged, type Work } from '../../storage/work';
 import { encodeEntry } from '../../wire/batch';

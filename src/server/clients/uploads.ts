@@ -4,8 +4,7 @@
  * full speed, and then `SUSTAINED_BYTES_PER_SEC`. A piece that gets lost is simply not confirmed, and its client sends it again.
  */
 import { isExempt } from '../../chat/budgets';
-import { NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
-import { lengthOfPiece } from '../../chat/files';
+import { lengthOfPiece, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
 import { formatBytes } from '../../lib/format';
 import { encodeEntry } from '../../wire/batch';
 import type { ClientRequest, ServerMessage } from '../../wire/client';

@@ -1,12 +1,11 @@
 /** Which new lines call for which subscriptions. It is the rule of `calls` in client/text/relevance.ts, for many people at once. */
 import type { ChatEvent } from '../../chat/events';
-import { MAX_CALLED, MAX_CALLS } from '../../chat/features/push';
+import { MAX_CALLED, MAX_CALLS, Pushes, type Subscription } from '../../chat/features/push';
 import { isPostedLine } from '../../chat/kinds';
 import { type Level, usualLevel } from '../../chat/levels';
 import { isForAllHere, wordsIn } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import { type Person, wasMember } from '../../chat/people';
-import type { Subscription } from '../../chat/pushes';
 import { listenersOf, type Room } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
@@ -56,7 +55,7 @@ export function mayBePushed(
 export function calledRanges(chat: ChatState, after: number): readonly Interval[] {
   const ranges: Interval[] = [];
   for (const room of after < chat.position ? chat.roomsByKey.values() : []) {
-    if (room.lastPosition > after && listenersOf(room).some((key) => chat.pushes.of(key)))
+    if (room.lastPosition > after && listenersOf(room).some((key) => chat.table(Pushes).of(key)))
       ranges.push({ room: room.key, from: chat.floorOf(room.key) + 1, to: chat.position });
   }
   return ranges;
@@ -85,7 +84,7 @@ export function findCalls(chat: ChatState, { events, through }: Missed) {
 
 function audienceOf(chat: ChatState, room: Room): Audience {
   const everybody = listenersOf(room).flatMap((key) => {
-    const [subscriber, person] = [chat.pushes.of(key), chat.people.get(key)];
+    const [subscriber, person] = [chat.table(Pushes).of(key), chat.people.get(key)];
     if (!subscriber || !person) return [];
     return { ...subscriber, person, level: levelOf(person, room.key), words: wordsIn(person.nick) };
   });

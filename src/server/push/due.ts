@@ -1,8 +1,10 @@
 /** What a subscription has to get next. That follows from the state alone, so every server and every sender come to the same. */
+
+import { ACTIVE_MS, type Call, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/features/push';
+import { ReadMarkers } from '../../chat/features/read-markers';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
 import type { Person } from '../../chat/people';
-import { ACTIVE_MS, type Call, MOST_RETRY_MS, type Subscriber, type Subscription } from '../../chat/pushes';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
@@ -69,7 +71,8 @@ function whyOver(
   const { room, index, time, isShown, isDeleted } = call;
   const isGone = isLost(chat, key, call);
   // An idle window and most IRC clients move the read marker by themselves.
-  const isRead = active.at >= time && chat.markers.of(key).some((one) => one.room === room && one.index >= index);
+  const markers = chat.table(ReadMarkers).of(key);
+  const isRead = active.at >= time && markers.some((one) => one.room === room && one.index >= index);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + KNOWN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';
   // A page closes its own notifications.

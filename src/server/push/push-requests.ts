@@ -3,17 +3,18 @@
  * told when a round may have changed its answer.
  */
 import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
-import type { PersonKey } from '../../chat/ids';
-import { isPostedLine } from '../../chat/kinds';
-import type { Person } from '../../chat/people';
 import {
   ACTIVE_MS,
   type Call,
   MAX_SUBSCRIPTIONS_OF_ONE,
+  Pushes,
   presentSender,
   type Subscriber,
   type Subscription,
-} from '../../chat/pushes';
+} from '../../chat/features/push';
+import type { PersonKey } from '../../chat/ids';
+import { isPostedLine } from '../../chat/kinds';
+import type { Person } from '../../chat/people';
 import { clipped, Texts } from '../../chat/text';
 import { editedLine, type Missed, readMissed } from '../../history/reading';
 import { TokenBucket } from '../../lib/rate';
@@ -73,7 +74,7 @@ export class PushRequests {
   /** The log gets it only if it has subscriptions of this person, and only if it can change what they get. */
   onActive(client: AttachedClient, on: boolean): void {
     const { chat, logClock, options, propose } = this.parts;
-    const { active, subscriptions } = chat.pushes.of(client.person) ?? {};
+    const { active, subscriptions } = chat.table(Pushes).of(client.person) ?? {};
     if (!active || !subscriptions) return;
     const isHere = active.session === client.session && active.on;
     const isRecent = Math.abs(logClock.now.time - active.at) < ACTIVE_MS / 4;
@@ -87,7 +88,7 @@ export class PushRequests {
 
   onApplied({ runs }: Applied): void {
     const { chat, clients, send } = this.parts;
-    const { touched, size } = chat.pushes;
+    const { touched, size } = chat.table(Pushes);
     for (const [client, gateway] of this.gateways) {
       if (clients.get(client.attachment) !== client) {
         this.gateways.delete(client);
@@ -104,15 +105,16 @@ export class PushRequests {
   onAsked(client: AttachedClient): void {
     const { chat } = this.parts;
     const isSender = presentSender(chat) === client.session;
-    const people = isSender ? (this.gateways.get(client)?.people ?? new Set(chat.pushes.byPerson.keys())) : undefined;
+    const pushes = chat.table(Pushes);
+    const people = isSender ? (this.gateways.get(client)?.people ?? new Set(pushes.byPerson.keys())) : undefined;
     this.gateways.set(client, { known: this.situation(), isWaiting: true, people });
   }
 
   *read(client: AttachedClient, { after, busy }: PushesRequest): Work<PushWork> {
     const { chat, history, options } = this.parts;
     const { people } = this.gateways.get(client) ?? {};
-    const from = Math.max(after, chat.pushes.sender.position);
-    const ranges = people && chat.pushes.size > 0 ? calledRanges(chat, from) : [];
+    const from = Math.max(after, pushes.sender.position);
+    const ranges = people && pushes.size > 0 ? calledRanges(chat, from) : [];
     const lookedAt = (people?.size ?? 0) + (ranges.length > 0 ? chat.roomsByKey.size : 0);
     const { chosen, againMs } = this.choose(people ?? new Set(), unpackBusy(busy));
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
@@ -146,10 +148,10 @@ export class PushRequests {
       type: 'pushes',
       id,
       sender: isSender ? 'you' : present === '' ? 'nobody' : 'another',
-      isInUse: chat.pushes.size > 0,
+      isInUse: chat.table(Pushes).size > 0,
       calls,
       through,
-      saved: chat.pushes.sender.position,
+      saved: chat.table(Pushes).sender.position,
       pushes: chosen.map((one) => this.pushOf(one, one.line && shown([one.line])[0])),
       againMs: isSender && Number.isFinite(againMs) ? againMs : undefined,
     };
@@ -158,13 +160,14 @@ export class PushRequests {
 
   private situation(): string {
     const { chat } = this.parts;
-    return `${presentSender(chat)} ${chat.pushes.size > 0}`;
+    return `${presentSender(chat)} ${chat.table(Pushes).size > 0}`;
   }
 
   /** While a line was read from the disk, its receiver may have lost the room, or the device. */
   private stillHolds({ subscriber: { person }, subscription, due }: Chosen): boolean {
     const { chat } = this.parts;
-    const isThere = chat.pushes.of(person)?.subscriptions.some(({ number }) => number === subscription.number);
+    const subscriber = chat.table(Pushes).of(person);
+    const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
     return isThere === true && !(due.type === 'line' && isLost(chat, person, due.call));
   }
 
@@ -183,7 +186,7 @@ export class PushRequests {
     for (const person of [...people]) {
       // A sender that has no room asks again when a push is done.
       if (chosen.length >= most) return { chosen: chosen.slice(0, most), againMs: most > 0 ? 0 : againMs };
-      const subscriber = chat.pushes.of(person);
+      const subscriber = chat.table(Pushes).of(person);
       let free = MAX_SUBSCRIPTIONS_OF_ONE - (underWay.get(chat.people.get(person)?.number) ?? 0);
       let [isIdle, isChosen] = [true, false];
       for (const subscription of subscriber?.subscriptions ?? []) {

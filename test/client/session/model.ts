@@ -4,14 +4,14 @@
  */
 
 import type { Entry } from '../../../src/chat/commands';
-import type { ChatEvent, EventRun, Opened, Outcome, Refusal } from '../../../src/chat/events';
-import { eventsOf, runOf } from '../../../src/chat/events';
+import { type ChatEvent, type EventRun, eventsOf, type Opened, type Outcome, runOf } from '../../../src/chat/events';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import type { PersonKey } from '../../../src/chat/ids';
 import { isPostedLine } from '../../../src/chat/kinds';
+import { ChatMachine } from '../../../src/chat/machine';
+import type { Refusal } from '../../../src/chat/refusals';
 import type { Session } from '../../../src/chat/sessions';
 import type { Chunk } from '../../../src/chat/snapshot';
-import { ChatState } from '../../../src/chat/state';
 import { lastLines } from '../../../src/history/reading';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { keyText } from '../../../src/lib/signer';
@@ -64,7 +64,7 @@ const CLOSED = { session: '', person: '', live: false };
 export class ModelCluster {
   /** All that ever happened. */
   events: ChatEvent[] = [];
-  chat = new ChatState();
+  chat = new ChatMachine();
   private readonly lines: Line[];
   private log: Entry[] = [];
   private round = 0;
@@ -155,7 +155,7 @@ export class ModelCluster {
     this.starts += 1;
     this.log = [];
     this.round = round;
-    this.chat = ChatState.restore(chunks);
+    this.chat = ChatMachine.restore(chunks);
     this.events = this.events.slice(0, runs);
   }
 

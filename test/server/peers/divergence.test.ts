@@ -1,11 +1,11 @@
 /** Servers compare their states while they run. One that differs from the majority gets everything again. */
-import type { ChatState } from '../../../src/chat/state';
+import type { ChatMachine } from '../../../src/chat/machine';
 import { VirtualCluster } from '../virtual';
 
 /** Changes the state of these servers, as a wrong log would. Two servers with the same mark have the same state. */
 function spoil(cluster: VirtualCluster, marks: Readonly<Record<number, string>>): void {
   for (const [id, mark] of Object.entries(marks)) {
-    const { parts } = cluster.core(Number(id)) as unknown as { readonly parts: { readonly chat: ChatState } };
+    const { parts } = cluster.core(Number(id)) as unknown as { readonly parts: { readonly chat: ChatMachine } };
     parts.chat.chain = mark.repeat(16);
   }
 }

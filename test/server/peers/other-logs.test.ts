@@ -2,7 +2,7 @@
 import { keepSnapshot } from '../../../src/backup/folder';
 import { restoreInto } from '../../../src/backup/restore';
 import { areOfOneLog, isBorn } from '../../../src/chat/birth';
-import { ChatState } from '../../../src/chat/state';
+import { ChatMachine } from '../../../src/chat/machine';
 import { History } from '../../../src/history/history';
 import { type Events, writeVolume } from '../../../src/history/volume';
 import { memoryStorage } from '../../../src/storage/server-storage';
@@ -168,7 +168,7 @@ test.each([
 
 test('a state continues another only if they have the same birth, and the same epoch where both have events', () => {
   const log = (birth: string, position: number, ...epochs: readonly [string, number][]) => {
-    const chat = Object.assign(new ChatState(), { birth, position });
+    const chat = Object.assign(new ChatMachine(), { birth, position });
     for (const [id, from] of epochs) chat.epochs.begin({ id, from });
     return chat;
   };

@@ -1,0 +1,257 @@
+/** What a command works with while a batch is applied: the state, and the events and outcomes so far. */
+
+import { keyOfFile } from './attachments';
+import { payerOf } from './budgets';
+import type { Erasure } from './erasure';
+import type { Applied, CheckedLine, Closed, EventRun, Gap, Happening, Opened, Outcome } from './events';
+import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
+import { AUDIT_ROOM, isConversation } from './names';
+import { type EditablePerson, endMembership, GUEST_MS, isBot, type Person } from './people';
+import type { Refusal } from './refusals';
+import { EVENT_BYTES, markBefore } from './retention';
+import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms';
+import { type EditableSession, SESSION_GONE, type Session } from './sessions';
+import type { ChatState } from './state';
+import type { Table } from './table';
+import { Texts, utf8Length } from './text';
+import { Work } from './work';
+
+/** How many conversations get an event when somebody changes their nick: the latest ones. */
+const MAX_TOLD_CONVERSATIONS = 256;
+
+/** Who caused an event. */
+export interface Author {
+  readonly session: SessionId;
+  /** The sequence of their command; 0: no command caused it. */
+  readonly seq: number;
+  readonly nick: string;
+  /** The person's number; 0 for nobody. */
+  readonly number: number;
+}
+
+/** A command of a person, while it is carried out. */
+export interface Request {
+  readonly application: Application;
+  readonly state: ChatState;
+  readonly person: EditablePerson;
+  readonly author: Author;
+  /** The lines that the commands of its group are about (`aboutLine`). */
+  readonly checked: readonly CheckedLine[];
+  /** Adds an event by this command to a room. */
+  emit(room: Room, happening: Happening): undefined;
+}
+
+/** A table with entries that count against the budget of an account. */
+export interface Releasing extends Table {
+  /** These accounts, or their owners, are about to be removed from the chat. Not called by the rules of 0.2.0. */
+  release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
+}
+
+/** What an application needs to know about the events of all features (kinds.ts). */
+interface EventRules {
+  readonly lines: ReadonlySet<EventRun['kind']>;
+  encodeDetails(happening: Happening): string | undefined;
+}
+
+/** Collects the events and outcomes of a batch while it is applied. */
+export class Application implements Applied {
+  readonly runs: EventRun[] = [];
+  readonly audiences: (readonly PersonKey[])[] = [];
+  readonly outcomes: Outcome[] = [];
+  readonly gaps: Gap[] = [];
+  readonly deferred = new Set<SessionId>();
+  readonly stale = new Set<SessionId>();
+  readonly opened: Opened[] = [];
+  readonly closed: Closed[] = [];
+  readonly changed = new Map<PersonKey, string>();
+  readonly newLevels = new Set<PersonKey>();
+  readonly work: Work;
+  erasure: Erasure | undefined;
+
+  constructor(
+    readonly state: ChatState,
+    private readonly events: EventRules,
+    readonly round: number,
+    readonly time: number,
+    /** Time on the log's steady clock, which measures durations. */
+    readonly steady: number,
+  ) {
+    this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
+  }
+
+  /** Adds an event to a room. It gets the next position, and the next index if it is a line. */
+  addEvent({ key }: Room, author: Author, happening: Happening): undefined {
+    const { kind, text = '', target } = happening;
+    this.addRun(this.state.editRoom(key), author, kind, Texts.of([text]), target, this.events.encodeDetails(happening));
+  }
+
+  /** Adds one event for each text, with the same result as adding them one by one. Only lines may be several. */
+  addRun(
+    room: EditableRoom,
+    author: Author,
+    kind: EventRun['kind'],
+    texts: Texts,
+    target?: number,
+    details?: string,
+  ): void {
+    const { state, round, time, steady } = this;
+    const isLine = this.events.lines.has(kind);
+    const position = state.position + 1;
+    const index = isLine ? room.lines + 1 : room.lines;
+    // Nobody can limit what a conversation keeps.
+    const hasMarks = !isConversation(room.key);
+    const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
+    for (let offset = 0; offset < texts.count; offset += 1) {
+      const size = eventBytes + texts.lengthOf(offset);
+      if (hasMarks) markBefore(room, steady, size, kind === 'retain');
+      state.position += 1;
+      room.lastPosition = state.position;
+      room.lastTime = steady;
+      room.bytes += size;
+      if (isLine) room.lines += 1;
+    }
+    const { session, seq, nick, number } = author;
+    const { key } = room;
+    const run = {
+      kind,
+      position,
+      round,
+      time,
+      room: key,
+      index,
+      session,
+      nick,
+      author: number,
+      seq,
+      texts,
+      target,
+      details,
+    };
+    this.runs.push(run);
+    this.work.addRun(run);
+    this.audiences.push(listenersOf(room));
+  }
+
+  /** Adds a piece of a file. It gets the next position, and goes to nobody. */
+  addPiece({ number, author }: { number: number; author: number }, index: number, bytes: Uint8Array): void {
+    const { state, round, time } = this;
+    state.position += 1;
+    const where = { position: state.position, round, time, room: keyOfFile(number), index };
+    const texts = new Texts(bytes, [bytes.length]);
+    const run = { kind: 'piece', ...where, session: NO_SESSION, nick: '', author, seq: 0, texts } as const;
+    this.runs.push(run);
+    this.work.addRun(run);
+    this.audiences.push([]);
+  }
+
+  /** Adds an event about a person, which none of their own commands caused. @param by the number of whoever did it */
+  addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
+    this.addEvent(room, withoutCommand(nick, by), happening);
+  }
+
+  /** Adds such an event to every room that the person is in, in the order of joining. */
+  addEverywhere(person: Person, happening: Happening, by = person.number): void {
+    for (const key of person.rooms.keys()) this.addAbout(this.state.editRoom(key), person, happening, by);
+  }
+
+  /** Adds a line to the audit room. */
+  audit(author: Author, text: string): void {
+    this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
+  }
+
+  /** Puts a person into a room. @param author the command with which they join; without it, somebody else did it */
+  enter(person: EditablePerson, room: EditableRoom, author?: Author): undefined {
+    room.members = [...room.members, person.key];
+    room.invited = room.invited.filter((one) => one !== person.key);
+    person.rooms.set(room.key, this.state.position + 1);
+    // Those in the room may not know it.
+    if (person.away !== '') this.onChanged(person);
+    const happening = {
+      kind: 'join',
+      guest: person.role === 'guest' || undefined,
+      bot: isBot(person) || undefined,
+    } as const;
+    if (author) this.addEvent(room, author, happening);
+    else this.addAbout(room, person, happening);
+  }
+
+  /** Removes a person from a room without an event. */
+  remove(person: EditablePerson, room: EditableRoom): void {
+    room.members = room.members.filter((key) => key !== person.key);
+    endMembership(person, room.key, this.state.position);
+    for (const table of this.state.tables) table.onRoomLeft?.(person.key);
+  }
+
+  /** Removes a person from all their rooms. @param text the reason that others see */
+  removeEverywhere(person: EditablePerson, text: string, kind: 'leave' | 'quit' = 'leave'): void {
+    this.addEverywhere(person, { kind, text });
+    for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
+  }
+
+  /** Calls a person by another nick, which must be free. The people with whom they have conversations see it as well. */
+  rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
+    const { state } = this;
+    const author = { session, seq, nick: person.nick, number: person.number };
+    const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
+    for (const key of [...person.rooms.keys(), ...conversations]) {
+      this.addEvent(state.editRoom(key), author, { kind: 'nick', text: nick });
+    }
+    this.onChanged(person);
+    state.setNick(person, nick);
+  }
+
+  /** Any sign of life brings an offline session back online. */
+  comeOnline(session: EditableSession): void {
+    if (session.online) return;
+    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+    session.online = true;
+    this.noteUse(session);
+  }
+
+  goOffline(session: EditableSession): void {
+    if (!session.online) return;
+    session.online = false;
+    session.lastActive = this.steady;
+    this.noteUse(session);
+    for (const table of this.state.tables) table.onSessionOffline?.(session.person);
+    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+  }
+
+  private noteUse({ person: key, device }: Session): void {
+    if (!this.state.people.has(key)) return;
+    const person = this.state.editPerson(key);
+    person.devices = person.devices.map((one) => (one.key === device ? { ...one, lastUse: this.time } : one));
+  }
+
+  /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */
+  end(session: EditableSession, refusal: Refusal = SESSION_GONE): void {
+    this.goOffline(session);
+    this.state.removeSession(session.id);
+    if (session.lines > 0 && this.state.people.has(session.person))
+      this.state.editPerson(session.person).lines += session.lines;
+    this.closed.push({ session: session.id, refusal });
+    // If it was opened in this round, its client gets the refusal instead of a welcome.
+    this.opened.forEach((one, at) => {
+      if (one.session === session.id && !one.refusal) this.opened[at] = { ...one, refusal };
+    });
+  }
+
+  /** A person has come or gone. */
+  private onAttendance(key: PersonKey): void {
+    const person = this.state.people.get(key);
+    if (!person) return;
+    this.onChanged(person);
+    if (person.role === 'guest') this.state.editPerson(key).until = this.steady + GUEST_MS;
+  }
+
+  /** To be called before the person changes. */
+  onChanged({ key, nick }: Person): void {
+    if (!this.changed.has(key)) this.changed.set(key, nick);
+  }
+}
+
+/** The room with this key. Creates it if necessary. */
+export function roomOfKey(state: ChatState, key: string, name: string, founder?: Person): EditableRoom {
+  if (!state.roomsByKey.has(key)) state.addRoom(newRoom(key, name, state, founder));
+  return state.editRoom(key);
+}

@@ -1,0 +1,50 @@
+/** An index of the people by their nicks. */
+import { addTo, removeFrom } from '../lib/multimap';
+import type { PersonKey } from './ids';
+import { fold, skeletonsOf } from './names';
+import type { Person } from './people';
+
+type Holder = Pick<Person, 'nick' | 'key'>;
+
+/** Finds who has a nick, or one that looks like it. */
+export class Nicks {
+  /** By folded nick. */
+  private readonly holders = new Map<string, Holder>();
+  /** Folded nicks by skeleton: those in one set look alike. */
+  private readonly bySkeleton = new Map<string, Set<string>>();
+
+  get size(): number {
+    return this.holders.size;
+  }
+
+  holderOf(nick: string): PersonKey | undefined {
+    return this.holders.get(fold(nick))?.key;
+  }
+
+  /** Whose nicks have this folded text, each with the folded nick, in any order. */
+  holdersWith(part: string): readonly { readonly folded: string; readonly key: PersonKey }[] {
+    const found = [];
+    for (const [folded, { key }] of this.holders) if (folded.includes(part)) found.push({ folded, key });
+    return found;
+  }
+
+  /** Somebody else who has this nick, or one that looks like it. */
+  conflictFor(nick: string, key: PersonKey): Holder | undefined {
+    // Sorted, so that a restored state names the same one.
+    const alike = skeletonsOf(nick).flatMap((skeleton) => [...(this.bySkeleton.get(skeleton) ?? [])].sort());
+    return alike.map((folded) => this.holders.get(folded) as Holder).find((holder) => holder.key !== key);
+  }
+
+  add({ nick, key }: Holder): void {
+    const folded = fold(nick);
+    this.holders.set(folded, { nick, key });
+    for (const skeleton of skeletonsOf(nick)) addTo(this.bySkeleton, skeleton, folded);
+  }
+
+  /** @param nick as it was added */
+  remove(nick: string): void {
+    const folded = fold(nick);
+    this.holders.delete(folded);
+    for (const skeleton of skeletonsOf(nick)) removeFrom(this.bySkeleton, skeleton, folded);
+  }
+}

@@ -1,0 +1,331 @@
+/** The layer of `ChatState` that has people, their devices, codes and sessions, and the indexes of these. */
+
+import { invariant } from '../lib/assert';
+import { addTo, removeFrom } from '../lib/multimap';
+import { type AccessRules, OPEN_TO_ALL } from './access';
+import { Digest } from './digest';
+import type { ChatEvent } from './events';
+import { HOST_ADMIN, type PersonKey, type SessionId } from './ids';
+import { LogState } from './log-state';
+import { fold } from './names';
+import { Nicks } from './nick-index';
+import {
+  type Device,
+  type EditablePerson,
+  editablePerson,
+  hasDevice,
+  isBot,
+  MAX_FORMER_NICKS,
+  type Person,
+  type Role,
+  unusedPasswordKey,
+} from './people';
+import { type EditableSession, editableSession, type Session } from './sessions';
+
+/** How much of the hash of their key names a person who has no nick any more. */
+const KEY_CHARS = 8;
+/** How many ended sessions are remembered. Late copies of messages come within seconds. */
+const MAX_ENDED = 8192;
+
+export abstract class PeopleState extends LogState {
+  /** Who may come in. Change it only with `setAccess`, which notes the change for the digest. */
+  access = OPEN_TO_ALL;
+  /** Who has which nick. An index of the people. */
+  readonly nicks = new Nicks();
+
+  private readonly personTable = new Map<PersonKey, EditablePerson>();
+  /** The person of each device, by its key; of removed ones too. */
+  private readonly deviceTable = new Map<PersonKey, PersonKey>();
+  /** Who has invited another device, by the hash of the code. */
+  private readonly codeTable = new Map<string, PersonKey>();
+  /** For whom each person has made a code that has not ended. */
+  private readonly linkTable = new Map<PersonKey, Set<PersonKey>>();
+  /** Whom each person has invited. */
+  private readonly inviteeTable = new Map<PersonKey, Set<PersonKey>>();
+  /** The bots and webhooks of each owner. */
+  private readonly botTable = new Map<PersonKey, Set<PersonKey>>();
+  private readonly numberTable = new Map<number, PersonKey>();
+  /** The operators who have joined. */
+  private readonly operatorTable = new Set<PersonKey>();
+  /** The people of `access.unlimited`; undefined: they have to be found again. */
+  private unlimited: ReadonlySet<PersonKey> | undefined;
+  private readonly sessionTable = new Map<SessionId, EditableSession>();
+  /** The sessions of each person, in the order of opening. */
+  private readonly sessionsByPerson = new Map<PersonKey, Set<SessionId>>();
+  /** The latest sessions that ended after they had sent commands, the oldest first. */
+  protected readonly endedTable = new Set<SessionId>();
+
+  /** In the order of their first session. */
+  readonly people: ReadonlyMap<PersonKey, Person> = this.personTable;
+  /** In the order of opening. */
+  readonly sessions: ReadonlyMap<SessionId, Session> = this.sessionTable;
+
+  // ---- Changes -------------------------------------------------------------------------------------------------------
+
+  /** The person, to be changed in this batch. Objects that `people` gave before may be outdated afterwards. */
+  editPerson(key: PersonKey): EditablePerson {
+    let person = this.personTable.get(key);
+    invariant(person, 'a person who is not there is edited');
+    if (person.edition === this.edition) return person;
+    if (person.edition <= this.frozen) {
+      person = editablePerson(person, this.edition);
+      this.personTable.set(key, person);
+    }
+    person.edition = this.edition;
+    this.edited.people.push(person);
+    return person;
+  }
+
+  /** The session, to be changed in this batch. Objects that `sessions` gave before may be outdated afterwards. */
+  edit(id: SessionId): EditableSession {
+    let session = this.sessionTable.get(id);
+    invariant(session, 'a session that is not there is edited');
+    if (session.edition === this.edition) return session;
+    if (session.edition <= this.frozen) {
+      session = editableSession(session, this.edition);
+      this.sessionTable.set(id, session);
+    }
+    session.edition = this.edition;
+    this.edited.sessions.push(session);
+    return session;
+  }
+
+  /** Adds a person, whose nick must be free. */
+  addPerson(person: Person): EditablePerson {
+    const added = editablePerson(person, this.edition);
+    const { key, code, codeBy, inviter } = person;
+    added.number ||= this.newNumber();
+    this.personTable.set(key, added);
+    this.numberTable.set(added.number, key);
+    if (key !== HOST_ADMIN) this.nicks.add(person);
+    for (const device of keysOf(person)) this.deviceTable.set(device, key);
+    if (code !== '') this.setCode(added, code, person.codeUntil, codeBy);
+    if (inviter !== '') addTo(this.indexByInviter(person), inviter, key);
+    this.onRights(person);
+    this.edited.people.push(added);
+    return added;
+  }
+
+  /** Forgets a person altogether. */
+  removePerson(key: PersonKey): void {
+    const person = this.editPerson(key);
+    for (const device of keysOf(person)) this.deviceTable.delete(device);
+    this.endCode(person);
+    this.nicks.remove(person.nick);
+    this.personTable.delete(key);
+    this.numberTable.delete(person.number);
+    removeFrom(this.indexByInviter(person), person.inviter, key);
+    for (const table of this.tables) table.onPersonForgotten?.(key);
+    this.unlimited = undefined;
+    this.note(`no person ${key}`);
+  }
+
+  /** The nick must be free. */
+  setNick(person: EditablePerson, nick: string): void {
+    const others = person.formerNicks.filter((one) => fold(one) !== fold(person.nick));
+    person.formerNicks = [...others, person.nick].filter((one) => fold(one) !== fold(nick)).slice(-MAX_FORMER_NICKS);
+    this.nicks.remove(person.nick);
+    person.nick = nick;
+    this.nicks.add(person);
+  }
+
+  setRights(person: EditablePerson, role: Role, state = person.state): void {
+    person.role = role;
+    person.state = state;
+    this.onRights(person);
+  }
+
+  private onRights({ key, role, state }: Person): void {
+    if (role === 'operator' && state === 'active' && key !== HOST_ADMIN) this.operatorTable.add(key);
+    else this.operatorTable.delete(key);
+    this.unlimited = undefined;
+  }
+
+  setInviter(person: EditablePerson, inviter: PersonKey): void {
+    removeFrom(this.indexByInviter(person), person.inviter, person.key);
+    person.inviter = inviter;
+    addTo(this.indexByInviter(person), inviter, person.key);
+  }
+
+  private indexByInviter(person: Person): Map<PersonKey, Set<PersonKey>> {
+    return isBot(person) ? this.botTable : this.inviteeTable;
+  }
+
+  /** With their first device, somebody who was invited has joined. */
+  addDevice(person: EditablePerson, device: Device): void {
+    person.devices = [...person.devices, device];
+    person.revoked = person.revoked.filter((key) => key !== device.key);
+    this.deviceTable.set(device.key, person.key);
+    person.until = 0;
+    this.setRights(person, person.role, 'active');
+    this.note(device.key);
+  }
+
+  /** A password is used for the first time. From now on its key counts, and its code no longer does. */
+  bindPassword(person: EditablePerson, code: string, key: PersonKey): void {
+    const unused = unusedPasswordKey(code);
+    const device = person.devices.find((one) => one.key === unused) as Device;
+    person.devices = person.devices.filter((one) => one !== device);
+    this.deviceTable.delete(unused);
+    this.addDevice(person, { ...device, key });
+  }
+
+  /** These devices stop working. So does the person's code, which one of them may have made. */
+  revokeDevices(person: EditablePerson, keys: readonly PersonKey[]): void {
+    person.devices = person.devices.filter(({ key }) => !keys.includes(key));
+    person.revoked = [...person.revoked, ...keys];
+    for (const table of this.tables) table.onDevicesRevoked?.(person.key, keys);
+    this.endCode(person);
+    this.edited.notes.push(...keys);
+  }
+
+  /** Forgets the oldest removed devices but so many. They count as unknown from now on. */
+  trimRevoked(person: EditablePerson, kept: number): void {
+    for (const key of person.revoked.slice(0, -kept)) this.deviceTable.delete(key);
+    person.revoked = person.revoked.slice(-kept);
+    this.unlimited = undefined;
+  }
+
+  /** Lets one more device join a person. @param code the hash of its code @param until on the steady clock */
+  setCode(person: EditablePerson, code: string, until: number, by: PersonKey): void {
+    this.endCode(person);
+    Object.assign(person, { code, codeUntil: until, codeBy: by });
+    this.codeTable.set(code, person.key);
+    addTo(this.linkTable, by, person.key);
+  }
+
+  endCode(person: EditablePerson): void {
+    this.codeTable.delete(person.code);
+    removeFrom(this.linkTable, person.codeBy, person.key);
+    Object.assign(person, { code: '', codeUntil: 0, codeBy: '' });
+  }
+
+  addSession(session: Session): void {
+    const added = editableSession(session, this.edition);
+    this.sessionTable.set(session.id, added);
+    addTo(this.sessionsByPerson, session.person, session.id);
+    this.edited.sessions.push(added);
+  }
+
+  removeSession(id: SessionId): void {
+    const session = this.sessionTable.get(id);
+    invariant(session, 'a session that is not there is removed');
+    this.sessionTable.delete(id);
+    if (session.lastSeq > 0) this.rememberEnded(id);
+    removeFrom(this.sessionsByPerson, session.person, id);
+  }
+
+  /** @see hasEnded */
+  rememberEnded(id: SessionId): void {
+    this.endedTable.add(id);
+    if (this.endedTable.size > MAX_ENDED) this.endedTable.delete(this.endedTable.values().next().value as SessionId);
+  }
+
+  setAccess(rules: AccessRules): void {
+    this.access = rules;
+    this.unlimited = undefined;
+    this.edited.notes.push(`${rules.mode} ${rules.firstOperator} ${rules.guests} ${rules.doorKey}`, ...rules.unlimited);
+  }
+
+  // ---- Queries -------------------------------------------------------------------------------------------------------
+
+  /** The person who has, or had, the device with this key; without one, the key names a person itself. */
+  personOf(key: PersonKey): PersonKey {
+    return this.deviceTable.get(key) ?? key;
+  }
+
+  /** As whom a code lets a new device in, given its hash; undefined: it is wrong, used or too old. */
+  invitedBy(code: string, steady: number): Person | undefined {
+    const person = this.people.get(this.codeTable.get(code) ?? '');
+    if (person) return person.codeUntil >= steady ? person : undefined;
+    const unused = unusedPasswordKey(code);
+    const owner = this.people.get(this.personOf(unused));
+    return owner && hasDevice(owner, unused) ? owner : undefined;
+  }
+
+  /** Whether anybody has this code, valid or not. */
+  hasCode(code: string): boolean {
+    return this.codeTable.has(code) || this.deviceTable.has(unusedPasswordKey(code));
+  }
+
+  /** For whom a person has made a code that has not ended. Sorted, so that a restored state has the same order. */
+  linksOf(maker: PersonKey): readonly PersonKey[] {
+    return [...(this.linkTable.get(maker) ?? [])].sort();
+  }
+
+  /** Whom a person has invited, in any order. */
+  inviteesOf(inviter: PersonKey): ReadonlySet<PersonKey> {
+    return this.inviteeTable.get(inviter) ?? new Set();
+  }
+
+  /** The bots and webhooks that a person owns, including removed ones, in any order. */
+  botsOf(owner: PersonKey): ReadonlySet<PersonKey> {
+    return this.botTable.get(owner) ?? new Set();
+  }
+
+  isHook(key: PersonKey): boolean {
+    return this.people.get(key)?.role === 'hook';
+  }
+
+  isOperator(key: PersonKey): boolean {
+    return this.operatorTable.has(key) || key === HOST_ADMIN;
+  }
+
+  /** In any order, without the host admin. */
+  get operators(): ReadonlySet<PersonKey> {
+    return this.operatorTable;
+  }
+
+  /** Whether this device would make its person the first operator. */
+  isFirstOperator(device: PersonKey): boolean {
+    return this.operatorTable.size === 0 && device === this.access.firstOperator;
+  }
+
+  isUnlimited(key: PersonKey): boolean {
+    if (this.access.unlimited.length === 0) return false;
+    this.unlimited ??= new Set(this.access.unlimited.map((device) => this.personOf(device)));
+    return this.unlimited.has(key);
+  }
+
+  /**
+   * What the author of an event is called now; undefined: the same as then. A forgotten guest whose nick somebody else has now
+   * gets `_` before it.
+   */
+  nickNow({ nick, author }: Pick<ChatEvent, 'nick' | 'author'>): string | undefined {
+    const now = this.people.get(this.numberTable.get(author) ?? '')?.nick;
+    if (now === undefined) return author > 0 && this.nicks.holderOf(nick) ? `_${nick}` : undefined;
+    return fold(now) === fold(nick) ? undefined : now;
+  }
+
+  /** A person's nick. Whoever was forgotten is called by a hash of their key, and `_` before it, as no nick begins. */
+  nickOf(key: PersonKey): string {
+    return this.people.get(key)?.nick ?? `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
+  }
+
+  /** Whether a session has ended lately. If it were opened again, late copies of its commands would be applied again. */
+  hasEnded(id: SessionId): boolean {
+    return this.endedTable.has(id);
+  }
+
+  /** The sessions of a person, in the order of opening. */
+  sessionsOf(person: PersonKey): readonly Session[] {
+    return Array.from(this.sessionsByPerson.get(person) ?? [], (id) => this.sessions.get(id) as Session);
+  }
+
+  /** Whether a device of the person is connected. */
+  isOnline(person: PersonKey): boolean {
+    for (const id of this.sessionsByPerson.get(person) ?? []) if (this.sessions.get(id)?.online) return true;
+    return false;
+  }
+
+  /** Whether a session has been offline for so long that it ends. */
+  isExpired({ online, person, lastActive }: Session, steady: number): boolean {
+    const { offlineAfterMs, sessionTtlMs } = this.limits;
+    return !online && lastActive < steady - (this.people.has(person) ? sessionTtlMs : offlineAfterMs);
+  }
+}
+
+/** The keys of all devices that a person has or had. */
+function keysOf({ devices, revoked }: Person): readonly PersonKey[] {
+  return [...devices.map(({ key }) => key), ...revoked];
+}

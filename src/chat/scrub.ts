@@ -1,0 +1,37 @@
+/** Removes from events what an erasure has deleted (ADR 37). */
+import type { Erasure } from './erasure';
+import { changeLines, type EventRun, sliceRun } from './events';
+import { isPostedLine, LINES, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
+import { Texts } from './text';
+
+const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
+
+/**
+ * What is left of a run. A deleted line keeps its place, without its text. Its edits and reactions go.
+ * @param room its key, if the run has that of an index
+ * @returns the run itself, alone, if nothing changes
+ */
+export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonly EventRun[] {
+  if (!erasure.concerns(room)) return [run];
+  const { position, index, texts, target = 0, author } = run;
+  const floor = erasure.floorOf(room) ?? { position: 0, index: 0 };
+  const isOfErased = position <= erasure.erasedThrough(author);
+  if (!LINES.has(run.kind)) {
+    // Events from an index have the index 0.
+    const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
+    const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasLine(room, target));
+    if (isBelow || (losesTarget && !outlivesTarget(run.kind))) return [];
+    const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
+    return [losesText ? { ...run, texts: BLANK.texts } : run];
+  }
+  const below = Math.max(0, floor.index + 1 - index);
+  if (below >= texts.count) return [];
+  const kept = sliceRun(run, below, texts.count);
+  if (!isPostedLine(run) || run.kind === 'deleted') return [kept];
+  return changeLines(kept, (line) => (isOfErased || erasure.hasLine(room, line) ? BLANK : undefined));
+}
+
+/** What readers get of these runs. */
+export function withoutErased(runs: readonly EventRun[], erasures: readonly Erasure[]): readonly EventRun[] {
+  return erasures.reduce((left, one) => (one.isEmpty ? left : left.flatMap((run) => scrub(one, run))), runs);
+}

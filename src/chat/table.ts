@@ -1,0 +1,66 @@
+/**
+ * A table is the state that one feature keeps (ADR 50). It is a class, which the feature lists in `feature({ tables })` and finds with
+ * `state.table(Locks)`. The core creates it, stores it in snapshots, and calls its hooks, without knowing what it holds.
+ *
+ * A table reports each change with `state.note`, so that the digest covers it. It replaces a row instead of changing it, because a
+ * snapshot that is still being written shares the rows.
+ */
+import type { Schema } from '../lib/schema';
+import type { PersonKey } from './ids';
+import type { ChatLimits } from './limits';
+import type { Person } from './people';
+import type { Mark } from './retention';
+
+/** Rooms are named by their keys. For a hook that needs to emit events, see `Releasing` in application.ts. */
+export interface Table<Row = unknown> {
+  /** The rows for a snapshot, in a new list. Restoring them must give a table that behaves the same, including its order. */
+  rows(): readonly Row[];
+  /** Fills the empty table from a snapshot. */
+  restore(rows: readonly Row[], head: unknown): void;
+  /** The value for `TableFormat.head`. */
+  head?(): unknown;
+
+  onRoundStart?(): void;
+  onSessionOffline?(person: PersonKey): void;
+  onRoomLeft?(person: PersonKey): void;
+  onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
+  /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
+  onPersonRemoved?(person: Person): void;
+  /** The person is no longer in the state. */
+  onPersonForgotten?(person: PersonKey): void;
+  /** All that the person with this number wrote was deleted. */
+  onPersonErased?(author: number): void;
+  onLineDeleted?(room: string, index: number): void;
+  /** All events of the room up to the floor were deleted. */
+  onFloorMoved?(room: string, floor: Mark): void;
+  /** Somebody deleted the room. It stays in the state, and its floor was moved to its end before. */
+  onRoomDeleted?(room: string): void;
+  /** The room is no longer in the state, and another room may get its key. */
+  onRoomRemoved?(room: string): void;
+  /** Whether the leader should propose a sweep for this table. @param steady now, on the log's monotonic clock */
+  isSweepDue?(steady: number): boolean;
+  onSweep?(steady: number): void;
+}
+
+/** How a table is stored in a snapshot. */
+export interface TableFormat<Row = unknown> {
+  readonly name: string;
+  readonly row: Schema<Row>;
+  /** The protocol version that introduced the table. Only the tables of 0.2.0 have none. */
+  readonly since?: number;
+  /** A value in the head of the snapshot. Only the layout of 0.2.0 needs this: older servers cannot read a longer head. */
+  readonly head?: Schema<unknown>;
+  /** Checks a row that was read. People and rooms were read before it. @throws SchemaError */
+  check(row: Row, snapshot: SnapshotCheck): void;
+  /** The greatest length of each text and list that `row` does not limit, by its path: `locks.claims.why`. test/greedy checks them. */
+  bounds?(limits: ChatLimits): Readonly<Record<string, number>>;
+}
+
+/** What a snapshot has had so far, while it is read. */
+export interface SnapshotCheck {
+  isPerson(key: PersonKey): boolean;
+  /** How many lines a room has; 0 if it does not exist. */
+  linesOf(room: string): number;
+  /** @param what completes `the snapshot has a … twice` @throws SchemaError if it was called with the same arguments before */
+  once(what: string, key: string): void;
+}
