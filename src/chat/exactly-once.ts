@@ -3,7 +3,18 @@
  * These do the same across sessions: `once` by a key, and `advance` by the position of a consumer.
  */
 import { addCount } from '../lib/multimap';
-import { count, countFrom, listOf, type Of, optional, record, type Schema, textLike, typed } from '../lib/schema';
+import {
+  count,
+  countFrom,
+  listOf,
+  type Of,
+  optional,
+  record,
+  type Schema,
+  textLike,
+  typed,
+  type ValuesOf,
+} from '../lib/schema';
 import type { Application, Releasing, Request } from './application';
 import { accountsOf, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { Result } from './feature';
@@ -16,6 +27,8 @@ import type { Table, TableFormat } from './table';
 
 /** Made with a secret of the sender, so that it lets nobody guess a text that was erased. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
+const ONCE = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countFrom(1, MAX_KEEP_MS) };
+const ADVANCE = { consumer: ConsumerName, from: count, to: count };
 
 /**
  * Carries out `command`, unless the person has used `key` before: then the outcome is that of the first time. `request` stands for what
@@ -23,8 +36,7 @@ const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
  * that counts as well if it was used, but is not remembered. Only gateways of 0.2.0 send one.
  */
 export function describeOnce<Inner>(command: Schema<Inner>) {
-  const fields = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countFrom(1, MAX_KEEP_MS), command };
-  return { ...typed('once', fields), type: 'once', isPublic: false } as const;
+  return { ...typed('once', { ...ONCE, command }), type: 'once', isPublic: false } as const;
 }
 
 /**
@@ -32,14 +44,14 @@ export function describeOnce<Inner>(command: Schema<Inner>) {
  * nothing is done. An answer that is refused is left out: the consumer moves all the same, and the outcome is the first refusal.
  */
 export function describeAdvance<Inner>(answer: Schema<Inner>) {
-  const fields = { consumer: ConsumerName, from: count, to: count, answers: listOf(answer, MAX_ANSWERS) };
+  const fields = { ...ADVANCE, answers: listOf(answer, MAX_ANSWERS) };
   return { ...typed('advance', fields), type: 'advance', isPublic: false } as const;
 }
 
 /** @returns why it was refused; or the position that it had the first time; undefined: it was carried out now */
 export function applyOnce<Inner>(
   { application, state, person }: Request,
-  { key, alias = key, request, keepMs, command }: Of<ReturnType<typeof describeOnce<Inner>>>,
+  { key, alias = key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
   run: (command: Inner) => Result,
 ): Result | number {
   if (person.role === 'guest') return NO_KEYS;
@@ -90,7 +102,7 @@ const KEY_REUSED: Refusal = { code: 'key-reused', message: 'this key was used fo
 
 export function applyAdvance<Inner>(
   { application, state, person }: Request,
-  { consumer: name, from, to, answers }: Of<ReturnType<typeof describeAdvance<Inner>>>,
+  { consumer: name, from, to, answers }: ValuesOf<typeof ADVANCE> & { readonly answers: readonly Inner[] },
   run: (command: Inner) => Result,
 ): Result {
   const found = person.consumers.find((one) => one.name === name);

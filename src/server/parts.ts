@@ -2,7 +2,7 @@
 
 import type { AccessRules } from '../chat/access';
 import type { ChatLimits } from '../chat/limits';
-import type { ChatState } from '../chat/state';
+import type { ChatMachine } from '../chat/machine';
 import type { Snapshot } from '../data-folder/snapshot-file';
 import type { History } from '../history/history';
 import type { Clock } from '../lib/machine';
@@ -56,7 +56,7 @@ export interface ServerCoreOptions {
 export interface ServerParts {
   readonly options: ServerCoreOptions;
   /** Replaced when the server continues from a peer's snapshot. */
-  chat: ChatState;
+  chat: ChatMachine;
   history: History;
   readonly files: FileWork;
   readonly questions: QuestionQueue;

@@ -375,7 +375,8 @@ test('a removal frees the uploads, locks and idempotency keys of the person and 
   team.addBot('mal', 'robot');
   for (const nick of ['mal', 'robot', 'calm']) team.does(nick, upload(nick), lock(nick), keyed(1));
   team.does('alice', remove('mal'));
-  const { files, locks, usedKeys } = team.world.state;
+  const { state } = team.world;
+  const [files, locks, usedKeys] = [state.table(Files), state.table(Locks), state.table(UsedKeys)];
   expect([files.used, [...locks.byName.keys()], usedKeys.size]).toEqual([LEAST_BYTES, ['calm'], 1]);
 });
 

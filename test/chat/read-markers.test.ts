@@ -95,13 +95,8 @@ test('markers are in the digests and in a snapshot', () => {
   one.does(ALICE, read('@bob', 1));
   const restored = ChatMachine.restore(chunksOf(one.state));
   expect(restored.table(ReadMarkers).rows()).toEqual(one.state.table(ReadMarkers).rows());
-  expect([
-    restored.table(ReadMarkers).size,
-    restored
-      .table(ReadMarkers)
-      .rows()
-      .map(([key]) => key),
-  ]).toEqual([3, [BOB, ALICE].map(keyFor)]);
+  const markers = restored.table(ReadMarkers);
+  expect([markers.size, markers.rows().map(({ key }) => key)]).toEqual([3, [BOB, ALICE].map(keyFor)]);
   expect(restored.fullDigest()).toBe(one.state.fullDigest());
   const changed = chunksOf(one.state) as unknown as [number, string, [string, [string, number]]][];
   (changed.find(([, kind]) => kind === 'markers')?.[2][1] ?? [])[1] = 0;

@@ -113,6 +113,7 @@ export class PushRequests {
   *read(client: AttachedClient, { after, busy }: PushesRequest): Work<PushWork> {
     const { chat, history, options } = this.parts;
     const { people } = this.gateways.get(client) ?? {};
+    const pushes = chat.table(Pushes);
     const from = Math.max(after, pushes.sender.position);
     const ranges = people && pushes.size > 0 ? calledRanges(chat, from) : [];
     const lookedAt = (people?.size ?? 0) + (ranges.length > 0 ? chat.roomsByKey.size : 0);
