@@ -66,7 +66,7 @@ describe('a rule sees what breaks it', () => {
     [
       'client/session/session.ts',
       `import { apply } from '../../chat/apply';`,
-      'client may import only names, commands, ids, text, events, kinds, queries, limits, digest, birth, epochs, erasure, levels, attachments, mentions of chat',
+      'client may import only names, commands, ids, text, events, kinds, queries, limits, digest, birth, epochs, erasure, scrub, refusals, cluster, levels, attachments, mentions of chat',
     ],
     [
       'client/session/session.ts',

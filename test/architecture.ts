@@ -47,7 +47,12 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   paxos: { lib: 'all' },
   generated: {},
   chat: { lib: 'all', generated: ['name-data'] },
-  wire: { lib: 'all', paxos: ['ballot', 'messages'], chat: [...WHAT_IS_SAID, 'features/push'], search: ['query'] },
+  wire: {
+    lib: 'all',
+    paxos: ['ballot', 'messages'],
+    chat: [...WHAT_IS_SAID, 'features/push', 'features/people'],
+    search: ['query'],
+  },
   search: { lib: 'all', chat: NAMES_AND_SAID, history: ['block'] },
   transport: { lib: 'all' },
   storage: { lib: 'all', paxos: ['ballot', 'messages'] },

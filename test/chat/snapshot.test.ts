@@ -2,7 +2,7 @@ import { type Command, type Entry, toGroupCommands } from '../../src/chat/comman
 import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { Session } from '../../src/chat/sessions';
-import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
+import { type Chunk, LISTS, type SnapshotWalk } from '../../src/chat/snapshot';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { listMembers } from './queries';
@@ -290,4 +290,10 @@ test('a snapshot keeps a member who leaves while it is taken', () => {
   world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
   const restored = ChatMachine.restore(chunksOf(walk, 9));
   expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
+});
+
+test('the lists of 0.2.0 keep their order, which is also that of their notes in the digest', () => {
+  const names = LISTS.filter(({ since }) => since === undefined).map(({ name }) => name);
+  expect(names).toEqual(['people', 'sessions', 'rooms', 'markers', 'files', 'usedKeys', 'locks', 'subscribers']);
+  expect(LISTS.slice(0, names.length).map(({ name }) => name)).toEqual(names);
 });
