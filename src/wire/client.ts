@@ -87,7 +87,7 @@ export const ClientRequest = union(
     named: flag,
     /** Whether a new person is only a guest, and forgotten soon after leaving. */
     guest: flag,
-    /** `position`, `epoch` and `settled` say what the client has seen (`Seen` in chat/commands.ts). */
+    /** `position`, `epoch` and `settled` say what the client has seen (`Seen` in chat/epochs.ts). */
     position: count,
     epoch: Name,
     settled: count,
