@@ -27,6 +27,9 @@ const WHAT_IS_SAID: readonly string[] = [
   'birth',
   'epochs',
   'erasure',
+  'scrub',
+  'refusals',
+  'cluster',
   'levels',
   'attachments',
   'mentions',
@@ -44,7 +47,12 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   paxos: { lib: 'all' },
   generated: {},
   chat: { lib: 'all', generated: ['name-data'] },
-  wire: { lib: 'all', paxos: ['ballot', 'messages'], chat: [...WHAT_IS_SAID, 'features/push'], search: ['query'] },
+  wire: {
+    lib: 'all',
+    paxos: ['ballot', 'messages'],
+    chat: [...WHAT_IS_SAID, 'features/push', 'features/people'],
+    search: ['query'],
+  },
   search: { lib: 'all', chat: NAMES_AND_SAID, history: ['block'] },
   transport: { lib: 'all' },
   storage: { lib: 'all', paxos: ['ballot', 'messages'] },
@@ -334,4 +342,23 @@ export function packagesBehind(start: string, files: readonly SourceFile[]): Rea
   };
   visit(start);
   return found;
+}
+
+/** The import cycles among these files, each as `a.ts → b.ts → a.ts`. Imports of types count. */
+export function cyclesAmong(files: readonly SourceFile[]): readonly string[] {
+  const byPath = new Map(files.map((file) => [file.path, file]));
+  const cycles: string[] = [];
+  const done = new Set<string>();
+  const visit = (name: string, trail: readonly string[]) => {
+    const file = byPath.get(name);
+    if (!file || done.has(name)) return;
+    if (trail.includes(name)) return void cycles.push([...trail.slice(trail.indexOf(name)), name].join(' → '));
+    for (const { from } of importsOf(parse(file))) {
+      if (from.startsWith('.'))
+        for (const ending of ['.ts', '/index.ts']) visit(target(file, from) + ending, [...trail, name]);
+    }
+    done.add(name);
+  };
+  for (const name of byPath.keys()) visit(name, []);
+  return cycles;
 }
