@@ -37,7 +37,9 @@ export class VirtualTransport implements Transport {
     });
     const publish = (payload: Uint8Array) => {
       const frames = copyOf([payload]);
-      for (const link of subscribers) if (link.connection.isOf(link)) link.connection.sendBack(frames);
+      const sent = [...subscribers].filter((link) => link.connection.isOf(link) && link.connection.sendBack(frames));
+      // The checks must also see a vote that goes to no subscriber, because its sender counts it (ADR 15).
+      if (sent.length === 0) this.network.tap.sent(this.process, 'nobody', 'publish', frames, 'lost');
     };
     return { publish, close };
   }
