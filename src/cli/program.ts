@@ -396,13 +396,13 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .action(async (folder) => onEnd(await (await import('./transfer')).exportChat(folder)));
   program
     .command('import')
-    .description('make a backup for synod restore from an export, or from the history of another chat')
-    .argument('<paths...>', 'JSON Lines, logs of irssi, WeeChat or ZNC, folders of these, or an unpacked Slack export')
+    .description('make a backup for synod restore from JSON Lines or from a Slack export')
+    .argument('<path>', 'a file of JSON Lines, or the folder of an unpacked Slack export')
     .addOption(config())
     .requiredOption('--out <folder>', 'an empty folder for the backup')
-    .option('--me <nick>', 'who you are in these files')
+    .option('--me <nick>', 'who you are in the imported chat')
     .option('--identity <file>', IDENTITY)
-    .action(async (paths, flags) => say(await (await import('./transfer')).importChat(paths, flags)));
+    .action(async (place, flags) => say(await (await import('./transfer')).importChat(place, flags)));
 }
 
 /** For a command that has a session of its own. */

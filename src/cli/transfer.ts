@@ -1,4 +1,4 @@
-/** `synod export` prints a backup as JSON Lines. `synod import` makes a backup of such lines, or of what other chats wrote. */
+/** `synod export` prints a backup as JSON Lines. `synod import` makes a backup of such lines, or of a Slack export. */
 import { withBackup } from '../backup/folder';
 import { EXIT } from '../lib/exit';
 import { thisMachine } from '../lib/machine';
@@ -34,12 +34,12 @@ export function exportChat(folder: string): Promise<number> {
 }
 
 /** @returns what to print */
-export async function importChat(paths: readonly string[], flags: ImportFlags): Promise<string> {
+export async function importChat(place: string, flags: ImportFlags): Promise<string> {
   const { limits, access } = configOf(flags);
   const me = { key: keyText(signerFor(flags).key), nick: flags.me };
   const volumeBytes = limits.server.snapshotBytes;
   const options = { limits: limits.chat, access, me, volumeBytes, machine: thisMachine, tell };
-  const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(paths, backup, options));
+  const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(place, backup, options));
   const isUnclaimed = [...snapshot.chat.people.values()].some(({ state }) => state === 'invited');
   const invite = isUnclaimed ? '; then give each person their nick with synod invite NICK' : '';
   return `${flags.out}: ${contentOf(snapshot)}\nbegin the cluster from it with synod restore${invite}`;

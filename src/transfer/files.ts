@@ -12,8 +12,6 @@ const READ_BYTES = 64 * 1024;
 /** Enough for a room with all people that a cluster can have. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
-/** Its characters from 0x80 on. */
-const WINDOWS_1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ';
 
 /** Calls the file system. @throws ExitError */
 export function reading<Result>(file: string, read: () => Result): Result {
@@ -30,9 +28,12 @@ export function namesIn(folder: string): readonly string[] {
   return names.filter((name) => !name.startsWith('.')).sort();
 }
 
-/** The lines of a file or a pipe. One that is not UTF-8 is read as Windows-1252, as old IRC logs mix both. @throws ExitError */
+/** The lines of a file or a pipe. @throws ExitError */
 export function* linesOf(file: string, mostBytes = MAX_LINE_BYTES): Generator<string, void> {
-  const decode = (line: Buffer) => (isUtf8(line) ? line.toString() : fromWindows(line)).replace(/^\ufeff|\r$/g, '');
+  const decode = (line: Buffer) => {
+    if (!isUtf8(line)) throw badInput(file, 'is not UTF-8 text; unpack or convert it first');
+    return line.toString().replace(/^\ufeff|\r$/g, '');
+  };
   const descriptor = reading(file, () => openSync(file, 'r'));
   try {
     let rest = Buffer.alloc(0);
@@ -51,11 +52,6 @@ export function* linesOf(file: string, mostBytes = MAX_LINE_BYTES): Generator<st
   } finally {
     closeSync(descriptor);
   }
-}
-
-/** Latin-1 would turn quotation marks and the euro sign into control characters. So does TextDecoder in some versions of Node. */
-function fromWindows(line: Buffer): string {
-  return line.toString('latin1').replace(/[\x80-\x9f]/g, (one) => WINDOWS_1252.charAt(one.charCodeAt(0) - 0x80));
 }
 
 /** The next item of a sorted file. */

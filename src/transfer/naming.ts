@@ -9,7 +9,6 @@ type What = 'nick' | 'room';
 interface Named {
   readonly id: string;
   readonly name: string;
-  readonly origin: Origin;
 }
 
 export class Naming {
@@ -18,23 +17,25 @@ export class Naming {
 
   constructor(
     private readonly limits: ChatLimits,
+    private readonly origin: Origin,
     private readonly tell: (text: string) => void,
   ) {}
 
   /** Who has the better claim comes first. A name that has to change must not take one that needs no change. */
   inOrder<One extends Named>(what: What, all: readonly One[]): readonly One[] {
-    const rank = ({ name, origin }: One) => (this.judge(what, name) !== name ? 2 : origin.kind === 'export' ? 0 : 1);
-    return [0, 1, 2].flatMap((wanted) => all.filter((one) => rank(one) === wanted));
+    const mustChange = ({ name }: One) => this.judge(what, name) !== name;
+    return [...all.filter((one) => !mustChange(one)), ...all.filter(mustChange)];
   }
 
   /** The first of `name`, `name-2`, … that is valid and free. */
-  give(what: What, { id, name: written, origin }: Named, isFree: (name: string) => boolean): string {
+  give(what: What, { id, name: written }: Named, isFree: (name: string) => boolean): string {
     const stem = this.stemOf(what, written);
     for (let number = 1; ; number = Math.max(number, this.numbers.get(what + stem) ?? 1) + 1) {
       const name = this.judge(what, this.numbered(stem, number));
       if (name === undefined || !isFree(name)) continue;
       if (number > 1) this.numbers.set(what + stem, number);
-      const from = number === 1 ? '' : whichOne(id, origin);
+      // In Slack, only the ID tells namesakes apart.
+      const from = number > 1 && this.origin.kind === 'slack' ? ` with the id ${shown(id)}` : '';
       if (name !== written) this.tell(`the ${what} ${shown(written)}${from} becomes ${name}`);
       return name;
     }
@@ -63,10 +64,4 @@ export class Naming {
   private judge(what: What, name: string): string | undefined {
     return (what === 'nick' ? nickName : roomName)(name, this.limits);
   }
-}
-
-/** Tells a name from its namesakes. */
-function whichOne(id: string, { kind, name }: Origin): string {
-  if (kind === 'slack') return ` with the id ${shown(id)}`;
-  return name === '' ? '' : ` of ${shown(name)}`;
 }

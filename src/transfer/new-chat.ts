@@ -24,7 +24,7 @@ import { splitLine } from '../gateway/irc/text';
 import { hexOf } from '../lib/format';
 import type { Machine } from '../lib/machine';
 import { isKeyText, KEY_BYTES, keyText } from '../lib/signer';
-import { type Catalogue, isPrivate, type Origin, type PersonEntry, type RoomEntry } from './catalogue';
+import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { Naming } from './naming';
 import { badInput, clean, type RecordOf, shown } from './records';
 
@@ -63,8 +63,9 @@ export class NewChat {
     state.time = state.steady = machine.clock.wallMs();
     state.lastNumber = catalogue.fenceAbove;
     state.limits = limits;
-    this.naming = new Naming(limits, options.tell);
-    const { people, rooms, importer } = catalogue.settle(options.me.nick);
+    this.naming = new Naming(limits, catalogue.origin, options.tell);
+    const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
+    const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
     const byClaim = (a: PersonEntry, b: PersonEntry) =>
       Number(b === importer) - Number(a === importer) || Number(!a.isPerson) - Number(!b.isPerson);
     for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
@@ -79,8 +80,8 @@ export class NewChat {
     this.addImporter(importer);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
-      // Lines without an origin may be meant for a private room of that name.
-      this.addRoom(entry, entry.origin.name === '' && privateNames.has(fold(entry.name)));
+      // Lines for a room without a record may be meant for the private room whose name differs only in spelling.
+      this.addRoom(entry, privateNames.has(fold(entry.name)));
     }
     state.setAccess(access);
   }
@@ -92,14 +93,13 @@ export class NewChat {
    */
   addLine(
     { room, time, nick, kind, text, bot, file: named }: RecordOf<'line'>,
-    origin: Origin,
     steady: number,
     target?: number,
   ): readonly EventRun[] {
     const { state } = this;
     const { textBytes } = state.limits;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
-    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
+    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
     const whole = clean(text);
     const found = named && kind === 'message' ? state.files.get(named.id) : undefined;
     let file = found?.room === '' && isWhole(found) ? found : undefined;
@@ -107,7 +107,7 @@ export class NewChat {
       this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its line`);
     for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
       if (part.trim() === '') continue;
-      const place = this.roomOf(origin, room);
+      const place = this.roomOf(room);
       application.addEvent(place, author, {
         kind,
         text: part,
@@ -117,20 +117,16 @@ export class NewChat {
       if (file) state.setFile({ ...file, room: place.key, line: place.lines });
       file = undefined;
     }
-    const person = this.people.get(this.catalogue.person(origin, nick) as PersonEntry);
+    const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
     if (person !== undefined) state.editPerson(person).lines += application.runs.length;
     return application.runs;
   }
 
   /** The first piece begins its file, whatever the quotas are. */
-  addPiece(
-    { file: id, time, nick, data, ...size }: RecordOf<'piece'>,
-    origin: Origin,
-    steady: number,
-  ): readonly EventRun[] {
+  addPiece({ file: id, time, nick, data, ...size }: RecordOf<'piece'>, steady: number): readonly EventRun[] {
     const { state } = this;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
-    const sender = state.people.get(this.people.get(this.catalogue.person(origin, nick) as PersonEntry) ?? '');
+    const sender = state.people.get(this.people.get(this.catalogue.people.get(nick) as PersonEntry) ?? '');
     const { bytes, previewBytes, pieceBytes } = size;
     if (!state.files.get(id)) beginFile(application, { id, bytes, previewBytes, pieceBytes }, sender);
     const { number, pieces } = state.files.get(id) as StoredFile;
@@ -139,24 +135,24 @@ export class NewChat {
   }
 
   /** @param target the index that its line has got; undefined: there is none, and the event is left out */
-  addEvent(record: RecordOf<'event'>, origin: Origin, steady: number, target: number | undefined): readonly EventRun[] {
+  addEvent(record: RecordOf<'event'>, steady: number, target: number | undefined): readonly EventRun[] {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
     const { state } = this;
     const { room, time, nick, kind, text = '', details } = record;
     const application = new Application(state, IMPORT_ROUND, time, Math.min(steady, state.steady));
-    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(origin, nick) };
+    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
     const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
     const happening = { ...JSON.parse(cleaned), kind, target, text: shorten(clean(text), state.limits.textBytes) };
-    application.addEvent(this.roomOf(origin, room), author, happening);
+    application.addEvent(this.roomOf(room), author, happening);
     return application.runs;
   }
 
   /** Puts people into their rooms, after all lines and with nothing unread. */
   finish(): ChatState {
     const { state } = this;
-    for (const [{ origin, record }, key] of this.rooms) {
+    for (const [{ record }, key] of this.rooms) {
       const room = state.editRoom(key);
-      room.members = this.keysOf(origin, record?.members).filter((one) => this.join(one, room));
+      room.members = this.keysOf(record?.members).filter((one) => this.join(one, room));
     }
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
@@ -218,7 +214,7 @@ export class NewChat {
 
   private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean): string {
     const ownerOf = (nick: string) =>
-      entry.origin.kind === 'export' && nick === entry.name ? entry.origin.name : `${this.given.size}`;
+      this.catalogue.isExport && nick === entry.name ? 'export' : `${this.given.size}`;
     const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
     this.given.add({ nick, key: ownerOf(nick) });
     return nick;
@@ -245,14 +241,11 @@ export class NewChat {
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
-    const { origin } = entry;
     const record: Partial<RecordOf<'room'>> = entry.record ?? { rules: mayBePrivate ? ['invite-only'] : [] };
     const name = this.naming.give('room', entry, (one) => !this.state.roomsByKey.has(fold(one)));
     const room = roomOfKey(this.state, fold(name), name);
     this.rooms.set(entry, room.key);
-    if (origin.kind === 'irc' && isPrivate(entry)) {
-      this.options.tell(`#${name} is invite-only, as the channel was secret, invite-only or had a key`);
-    } else if (mayBePrivate && !entry.record) {
+    if (mayBePrivate && !entry.record) {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
     room.topic = this.note(record.topic ?? '', `the topic of #${name}`);
@@ -262,19 +255,19 @@ export class NewChat {
       room,
       ROOM_RULES.filter((rule) => has(rule) && (rule !== 'auto-join' || mayStart)),
     );
-    room.operators = this.keysOf(origin, record.operators);
-    room.invited = this.keysOf(origin, record.invited);
-    room.speakers = this.keysOf(origin, record.speakers);
-    room.quiet = this.keysOf(origin, record.muted);
+    room.operators = this.keysOf(record.operators);
+    room.invited = this.keysOf(record.invited);
+    room.speakers = this.keysOf(record.speakers);
+    room.quiet = this.keysOf(record.muted);
     room.pauseMs = record.pauseMs ?? 0;
     room.retention = record.retention ?? KEEP_ALL;
   }
 
-  private roomOf(origin: Origin, room: RecordOf<'line'>['room']): EditableRoom {
+  private roomOf(room: RecordOf<'line'>['room']): EditableRoom {
     const key =
       typeof room === 'string'
-        ? (this.rooms.get(this.catalogue.room(origin, room) as RoomEntry) ?? AUDIT_ROOM)
-        : conversationKey(...room.map((one) => this.keyOf(origin, one)));
+        ? (this.rooms.get(this.catalogue.rooms.get(room) as RoomEntry) ?? AUDIT_ROOM)
+        : conversationKey(...room.map((one) => this.keyOf(one)));
     const { roomsByKey, limits } = this.state;
     if (!roomsByKey.has(key) && roomsByKey.size >= limits.rooms) {
       throw badInput(
@@ -285,24 +278,24 @@ export class NewChat {
     return roomOfKey(this.state, key, key);
   }
 
-  private authorOf(origin: Origin, written: string): { readonly nick: string; readonly number: number } {
+  private authorOf(written: string): { readonly nick: string; readonly number: number } {
     const { state } = this;
-    const entry = this.catalogue.person(origin, written) as PersonEntry;
+    const entry = this.catalogue.people.get(written) as PersonEntry;
     const key = this.people.get(entry) ?? '';
     const given = this.authors.get(entry) ?? state.nickOf(key);
     // The line keeps its own upper and lower case.
-    const own = origin.nameOf(written);
+    const own = this.catalogue.origin.nameOf(written);
     const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;
     return { nick, number: state.people.get(key)?.number ?? 0 };
   }
 
   /** @param who a person in the catalogue, or a key */
-  private keyOf(origin: Origin, who: string): PersonKey {
-    return this.people.get(this.catalogue.person(origin, who) as PersonEntry) ?? this.state.personOf(who);
+  private keyOf(who: string): PersonKey {
+    return this.people.get(this.catalogue.people.get(who) as PersonEntry) ?? this.state.personOf(who);
   }
 
-  private keysOf(origin: Origin, people: readonly string[] = []): readonly PersonKey[] {
-    return [...new Set(people.map((who) => this.keyOf(origin, who)))];
+  private keysOf(people: readonly string[] = []): readonly PersonKey[] {
+    return [...new Set(people.map((who) => this.keyOf(who)))];
   }
 
   private note(text: string, what: string): string {

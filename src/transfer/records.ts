@@ -1,4 +1,4 @@
-/** What an export has, one record on each line (docs/EXPORT.md). The files of other chats are turned into the same records. */
+/** What an export has, one record on each line (docs/EXPORT.md). A Slack export is turned into the same records. */
 
 import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
@@ -129,14 +129,6 @@ export const ChatRecord = z.discriminatedUnion('type', [
 export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
-
-/** What the readers of other chats' files are given. */
-export interface Reading {
-  /** The nick of whoever imports, if they gave it. */
-  readonly me: string | undefined;
-  /** @param what one of its kind: "a reaction" */
-  readonly leaveOut: (what: string, where: string, count?: number) => void;
-}
 
 /** Without what no text of the chat may have. */
 export function clean(text: string): string {

@@ -8,7 +8,6 @@ const named = z.object({ name: maybeText }).optional().catch(undefined);
 export const User = z.object({
   id: z.string(),
   name: maybeText,
-  team_id: maybeText,
   deleted: z.boolean().nullish(),
   is_bot: z.boolean().nullish(),
   profile: z.object({ bot_id: maybeText }).nullish(),

@@ -10,7 +10,7 @@ import { emojiOf } from '../client/text/emoji';
 import { plainMessage, type Workspace } from '../gateway/webhooks/slack-message';
 import type { Origin } from './catalogue';
 import { namesIn, reading } from './files';
-import { badInput, type ChatRecord, parse, type Reading, type RecordOf } from './records';
+import { badInput, type ChatRecord, parse, type RecordOf } from './records';
 import { Authors, isAboutBot, maybeText, Signed, User } from './slack-authors';
 
 /** Each file is read as a whole. */
@@ -79,7 +79,8 @@ export class SlackExport {
   /** @throws ExitError */
   constructor(
     private readonly folder: string,
-    private readonly leaveOut: Reading['leaveOut'],
+    /** Counts what is not imported. `what` names one of its kind: "a reaction". */
+    private readonly leaveOut: (what: string, where: string, count?: number) => void,
   ) {
     this.users = listIn(path.join(folder, 'users.json'), User);
     this.active = new Set(this.users.filter(({ deleted }) => !deleted).map(({ id }) => id));
@@ -94,9 +95,8 @@ export class SlackExport {
         });
       }
     }
-    const team = this.users.find(({ team_id }) => team_id)?.team_id;
     const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
-    this.origin = { kind: 'slack', name: team ?? folder, idOf: (id) => `${id} ${nameOf(id)}`, nameOf };
+    this.origin = { kind: 'slack', idOf: (id) => id, nameOf };
   }
 
   /** @throws ExitError */

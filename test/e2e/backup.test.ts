@@ -94,9 +94,9 @@ test('a backup under load has all that was acknowledged; old clients and an old 
 test('somebody from an imported log gets their nick by an invitation, and an export has old and new lines', async () => {
   const cluster = await created(1);
   const at = (name: string) => path.join(cluster.folder, name);
-  writeFileSync(at('#lobby.log'), '--- Log opened Di Okt 01 09:00:00 2019\n09:30 <@dora> long ago\n');
-  const env = { ...process.env, TZ: 'Europe/Berlin', LC_ALL: 'de_DE.UTF-8' };
-  await synod(['import', at('#lobby.log'), '--out', at('imported'), '--config', cluster.config], '', env);
+  const old = { type: 'line', room: 'lobby', time: '2019-10-01T09:30:00+02:00', nick: 'dora', text: 'long ago' };
+  writeFileSync(at('old.jsonl'), `{"type":"person","nick":"dora"}\n${JSON.stringify(old)}\n`);
+  await run(cluster, 'import', at('old.jsonl'), '--out', at('imported'));
   await run(cluster, 'restore', at('imported'));
   cluster.startAll();
   await cluster.untilServing();

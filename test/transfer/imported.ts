@@ -20,7 +20,7 @@ export const OPTIONS = {
   tell: () => {},
 };
 
-/** Imports a folder with these files. A list is written as JSON. */
+/** Imports the file `all`, or else the folder with these files as a Slack export. A list is written as JSON. */
 export async function imported(files: Record<string, string | Buffer | object[]>, nick?: string) {
   const [from, folder] = [newFolder(), newFolder()];
   for (const [name, content] of Object.entries(files)) {
@@ -29,7 +29,9 @@ export async function imported(files: Record<string, string | Buffer | object[]>
   }
   const told: string[] = [];
   const options = { ...OPTIONS, me: { ...me, nick }, tell: (text: string) => told.push(text.replace(`${from}/`, '')) };
-  const { chat } = await withBackup(folder, 'write', (backup) => importFiles([from], backup, options));
+  const { chat } = await withBackup(folder, 'write', (backup) =>
+    importFiles('all' in files ? path.join(from, 'all') : from, backup, options),
+  );
   const lines = await linesIn(folder);
   const said = lines.map((one) => `${one.room} ${one.kind} ${one.nick}: ${one.text}`);
   const privateRooms = [...chat.roomsByKey.values()].flatMap(({ key, rules }) =>

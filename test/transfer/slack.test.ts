@@ -83,18 +83,14 @@ test('each integration is an author, and each name under which it writes', async
   expect(chat.people.get(chat.nicks.holderOf('app') ?? '')?.role).toBe('bot');
 });
 
-test('people and channels of one name stay apart, but two exports of a workspace are one', async () => {
-  const workspace = (folder: string, team_id: string) => ({
-    [`${folder}/users.json`]: [
-      { id: 'U1', name: 'ann', team_id },
-      { id: 'U2', name: 'Ann', team_id },
-    ],
-    [`${folder}/channels.json`]: [{ id: 'C1', name: 'a' }],
-    [`${folder}/a/2024-05-17.json`]: day({ user: 'U1' }),
+test('people of one name stay apart', async () => {
+  const { lines, told } = await imported({
+    'users.json': [...users, { id: 'U2', name: 'Ann' }],
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'a/2024-05-17.json': day({ user: 'U1' }, { user: 'U2' }),
   });
-  const { lines, chat } = await imported({ ...workspace('1', 'T1'), ...workspace('2', 'T1'), ...workspace('3', 'T2') });
-  expect(lines.map(({ room, nick }) => `${room} ${nick}`)).toEqual(['a ann', 'a ann', 'a-2 ann-3']);
-  expect(chat.people.size).toBe(4);
+  expect(lines.map(({ nick }) => nick)).toEqual(['ann', 'Ann-2']);
+  expect(told).toEqual(['the nick "Ann" with the id "U2" becomes Ann-2']);
 });
 
 test('what only some could read stays so', async () => {

@@ -6,7 +6,7 @@ import { FIRST_LIMITS } from '../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../src/chat/names';
 import { refuseText } from '../../src/chat/text';
 import { mayRead } from '../../src/chat/visibility';
-import { Catalogue, originOfRecords } from '../../src/transfer/catalogue';
+import { Catalogue, JSON_LINES } from '../../src/transfer/catalogue';
 import { linesOf, Sorter } from '../../src/transfer/files';
 import { importFiles } from '../../src/transfer/import';
 import { NewChat } from '../../src/transfer/new-chat';
@@ -155,7 +155,7 @@ describe('JSON Lines', () => {
     expect([mayRead(chat, chat.personOf(laptop.key), 'staff'), mayRead(chat, me.key, 'staff')]).toEqual([true, false]);
   });
 
-  test('an event finds its line, though files are merged and a long text becomes several lines', async () => {
+  test('an event finds its line, though a long text becomes several lines', async () => {
     const event = (target: number) => ({
       type: 'event',
       room: 'lobby',
@@ -165,13 +165,12 @@ describe('JSON Lines', () => {
       target,
       details: { emoji: 'x' },
     });
-    const other = jsonl(line({ id: 7, time: '2001-01-01T00:00:00Z' }));
+    const other = line({ room: 'dev', id: 7, time: '2001-01-01T00:00:00Z' });
     const { folder, told } = await imported({
-      a: jsonl(line({ text: 'x '.repeat(3000) }), line({ id: 7, text: 'this' }), event(7), event(8)),
-      b: other,
+      all: jsonl(other, line({ text: 'x '.repeat(3000) }), line({ id: 7, text: 'this' }), event(7), event(8)),
     });
-    expect((await exported(folder)).slice(-3, -1)).toMatchObject([{ id: 4, text: 'this' }, { target: 4 }]);
-    expect(told).toEqual(['left out 1 event, as the target is no earlier line of the same file']);
+    expect((await exported(folder)).slice(-3, -1)).toMatchObject([{ id: 3, text: 'this' }, { target: 3 }]);
+    expect(told).toEqual(['left out 1 event, as the target is no earlier line of its room']);
   });
 
   test('replies and edits keep their lines', async () => {
@@ -213,10 +212,10 @@ describe('JSON Lines', () => {
     expect(chat.resolveRoom(chat.personOf(keyFor(BOB)), '@ann')).toBeDefined();
   });
 
-  test('files are merged by time, and each keeps the order of its rooms', async () => {
-    const at = (...days: number[]) =>
-      jsonl(...days.map((day) => line({ time: new Date(day * DAY_MS), text: `${day}` })));
-    const { lines } = await imported({ a: at(2, 5, 4), b: at(1, 3, 6) });
+  test('rooms are merged by time, and each keeps the order of its lines', async () => {
+    const at = (room: string, ...days: number[]) =>
+      days.map((day) => line({ room, time: new Date(day * DAY_MS), text: `${day}` }));
+    const { lines } = await imported({ all: jsonl(...at('a', 2, 5, 4), ...at('b', 1, 3, 6)) });
     expect(lines.map(({ text }) => text).join('')).toBe('123546');
   });
 
@@ -259,20 +258,17 @@ describe('JSON Lines', () => {
     expect(lines.at(-1)?.nick).toMatch(/^NickServ/);
   });
 
-  const anExport = (...records: readonly object[]) => jsonl({ type: 'synod', version: 1 }, ...records, { type: 'end' });
-
-  test('the people and rooms of two exports stay apart, unless a record of your own joins them', async () => {
-    const one = anExport({ type: 'person', nick: 'bob' }, line({}), line({ nick: 'b0b' }));
-    const apart = await imported({ a: one, b: anExport({ type: 'person', nick: 'bob' }, line({})) });
-    expect(apart.said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi', 'lobby-2 message bob-2: hi']);
-    const same = jsonl({ type: 'person', nick: 'bob' }, { type: 'room', name: 'lobby' });
-    const joined = await imported({ a: one, b: anExport({ type: 'person', nick: 'bob' }, line({})), same });
-    expect(joined.said.at(-1)).toBe('lobby message bob: hi');
+  test('nicks that look alike stay as they are in an export, where they already stood side by side', async () => {
+    const all = jsonl({ type: 'synod', version: 1 }, { type: 'person', nick: 'bob' }, line({}), line({ nick: 'b0b' }), {
+      type: 'end',
+    });
+    expect((await imported({ all })).said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
+    await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody has this nick');
   });
 
   test('a line for a private room never makes an open one', async () => {
     const room = { type: 'room', name: 'straße', rules: ['invite-only'] };
-    const files = { a: anExport(room), b: jsonl(line({ room: '#Straße' }), line({ room: 'STRASSE' })) };
+    const files = { all: jsonl(room, line({ room: '#Straße' }), line({ room: 'STRASSE' })) };
     const { lines, privateRooms } = await imported(files);
     expect(lines.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);
     expect(privateRooms).toEqual(['strasse', 'strasse-2']);
@@ -289,9 +285,9 @@ describe('JSON Lines', () => {
     const any = fc.oneof(fc.string({ unit: 'binary', minLength: 1 }), fc.string({ minLength: 1, size: 'medium' }));
     const property = fc.property(any, any, any, (room, nick, text) => {
       const record = { type: 'line', room, nick, text, time: 0, kind: 'message' } as const;
-      const catalogue = new Catalogue(FIRST_LIMITS);
-      catalogue.add(record, originOfRecords(), '');
-      for (const run of new NewChat(catalogue, OPTIONS).addLine(record, originOfRecords(), 0)) {
+      const catalogue = new Catalogue(FIRST_LIMITS, JSON_LINES);
+      catalogue.add(record, '');
+      for (const run of new NewChat(catalogue, OPTIONS).addLine(record, 0)) {
         expect(nickName(run.nick, FIRST_LIMITS)).toBe(run.nick);
         expect(roomName(run.room, FIRST_LIMITS)).toBeDefined();
         expect(refuseText(run.texts.at(0), FIRST_LIMITS)).toBeUndefined();
@@ -311,14 +307,19 @@ describe('JSON Lines', () => {
     ['the room "a" is there twice', jsonl(room, room)],
     ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
     ['all:1: room: expected a list of people', jsonl(line({ room: '@bob' }))],
-    ['neither JSON Lines nor a log', 'hello'],
+    ['all:1: not valid JSON', '09:30 <dora> hello'],
+    ['is not UTF-8', Buffer.from(jsonl(line({ text: 'ä' })), 'latin1')],
     ['found nothing to import', ''],
   ])('refused: %s', async (what, all) => {
     await expect(imported({ all })).rejects.toMatchObject({ status: 65, message: expect.stringContaining(what) });
   });
 
+  test('a folder must be a Slack export', async () => {
+    await expect(imported({ 'a.jsonl': jsonl(line({})) })).rejects.toThrow('is not a Slack export');
+  });
+
   test('an import does not replace a backup', async () => {
-    const again = withBackup(await backupOf(new World()), 'write', (backup) => importFiles([], backup, OPTIONS));
+    const again = withBackup(await backupOf(new World()), 'write', (backup) => importFiles('', backup, OPTIONS));
     await expect(again).rejects.toThrow('holds a backup already');
   });
 });
