@@ -183,10 +183,8 @@ export class Applier {
     const told = new Map<AttachedClient, Outcome[]>();
     const linesOf = linesBySession(events);
     for (const outcome of outcomes) {
-      const { session, firstSeq, count, round, refusal } = outcome;
-      const own = this.parts.pending.settle(session, firstSeq + count - 1, now);
-      // A repeated outcome belongs to an earlier round.
-      if (own && round === this.applied - 1) this.parts.trace.onOwn(round, own.takenAtMs, own.proposedAtMs);
+      const { session, firstSeq, count, refusal } = outcome;
+      this.parts.pending.settle(session, firstSeq + count - 1, now);
       const client = this.parts.clients.ofSession(session);
       if (!client) continue;
       if (!refusal && client.live && countPosted(linesOf.get(session) ?? [], outcome) === count) continue;

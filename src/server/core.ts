@@ -53,9 +53,9 @@ import { Members } from './peers/members';
 import { PeerLogs } from './peers/peer-logs';
 import { Restoring } from './peers/restoring';
 import { PushRequests } from './push/push-requests';
+import { AgreementTimer } from './reports/agreement-timer';
 import { answerBackup, type BackupQuestion } from './reports/backup-questions';
 import { Counters, type ServerFigures } from './reports/figures';
-import { RoundTrace } from './reports/round-trace';
 import { ownState, serverSummaries } from './reports/server-summaries';
 import { RoundError } from './round-error';
 import { Indexer } from './search/indexer';
@@ -74,6 +74,7 @@ const REST_AFTER_MS = 1000;
 export class ServerCore {
   readonly logClock: LogClock;
   readonly counters = new Counters();
+  private readonly agreementTimer = new AgreementTimer();
   readonly members: Members;
   private readonly replica: Replica;
   private readonly parts: ServerParts;
@@ -143,7 +144,6 @@ export class ServerCore {
       clients: this.clients,
       pending: this.pending,
       rateLimiter,
-      trace: new RoundTrace(options.id, servers),
       logClock: this.logClock,
       counters: this.counters,
       startedAtMs: clock.monotonicMs(),
@@ -198,7 +198,6 @@ export class ServerCore {
     // What was applied again is not new.
     this.counters.posts = 0;
     for (const file of missing) this.restoring.mend(file);
-    this.parts.trace.begin(this.replica.view().committed);
     return this.take();
   }
 
@@ -493,7 +492,7 @@ export class ServerCore {
     }
     if (message.type === 'Typing') return this.typing.tell(message);
     if (message.type === 'Unborn' || message.type === 'Declined') return;
-    this.parts.trace.onHeard(from, message, this.nowMs());
+    this.agreementTimer.onMessage(message, this.nowMs());
     switch (message.type) {
       case 'FindSnapshot':
         if (question !== undefined) this.fileSender.onFindSnapshot(from, question);
@@ -548,7 +547,7 @@ export class ServerCore {
   private carryOne(effect: Effect): void {
     switch (effect.type) {
       case 'broadcast':
-        this.parts.trace.onSaid(effect.message, this.nowMs());
+        this.agreementTimer.onMessage(effect.message, this.nowMs());
         this.out.push(effect);
         break;
       case 'persist':
@@ -587,7 +586,8 @@ export class ServerCore {
   }
 
   private onCommit({ round, ballot, value }: Extract<Effect, { readonly type: 'commit' }>): void {
-    this.parts.trace.onCommitted(round, ballot, this.nowMs());
+    const agreementMs = this.agreementTimer.elapsedMs(round, ballot, this.nowMs());
+    if (agreementMs !== undefined) this.counters.agreements.add(agreementMs);
     const [next, since] = [this.applier.applied, this.checkpoints.round];
     try {
       this.applier.onCommit(round, value);
@@ -595,9 +595,6 @@ export class ServerCore {
       throw new RoundError(this.options.id, round, cause);
     }
     if (this.applier.applied > next) this.divergence.onApplied(round, value, since);
-    this.parts.trace.onDelivered(round, this.nowMs());
-    const agreementMs = this.parts.trace.agreementMs(round);
-    if (agreementMs >= 0) this.counters.agreements.add(agreementMs);
   }
 
   /** Continues from a peer's snapshot, which replaces the chat's state here. */
@@ -617,14 +614,11 @@ export class ServerCore {
     this.checkpoints.continueFrom(snapshot);
     this.out.push({ type: 'log', level: 'info', text: `continues from the snapshot at round ${round}` });
     this.carry(this.replica.install(round, this.nowMs(), chat.cluster.change));
-    this.parts.trace.begin(this.replica.view().committed);
   }
 
   private onMembers(servers: readonly number[]): void {
     const { id } = this.options;
     this.logClock.members = servers.length;
-    this.parts.trace = new RoundTrace(id, servers);
-    this.parts.trace.begin(this.applier.applied);
     const text = `the members are ${servers.join(', ')} from round ${this.applier.applied} on`;
     this.out.push({ type: 'log', level: 'info', text });
     if (!servers.includes(id)) this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });

@@ -25,7 +25,6 @@ import type { FileWork } from './disk/file-work';
 import type { ServerLimits } from './limits';
 import type { LogClock } from './log-clock';
 import type { Counters } from './reports/figures';
-import type { RoundTrace } from './reports/round-trace';
 
 export interface ServerCoreOptions {
   readonly id: number;
@@ -63,8 +62,6 @@ export interface ServerParts {
   readonly clients: AttachedClients;
   readonly pending: Pending;
   readonly rateLimiter: RateLimiter;
-  /** Replaced when the members change. */
-  trace: RoundTrace;
   readonly counters: Counters;
   readonly logClock: LogClock;
   /** On the monotonic clock. */

@@ -125,33 +125,6 @@ export type ClientRequest = Of<typeof ClientRequest>;
 
 // ---- How the servers agree ----------------------------------------------------------------------------------------
 
-/** What the answering server can have seen of a round, in the usual order. Each step names a server. */
-export const StepKind = oneOf([
-  /** The answering server received the first command of this round that came from its own clients. */
-  'taken',
-  /** It proposed that command. Paxos forwards it to the leader if that is another server. */
-  'proposed',
-  /** The leader asked all servers to accept the round. Names the leader. */
-  'accept',
-  /** A server voted for the round, after writing it to disk. Names that server. */
-  'accepted',
-  /** A server sent the committed value, because the answering one had missed it. Names the sender. */
-  'told',
-  /** The answering server knew that this round and all before it were chosen. */
-  'committed',
-  /** It had applied the round and sent the events to its clients. */
-  'delivered',
-]);
-export type StepKind = Of<typeof StepKind>;
-
-const Step = record({
-  what: StepKind,
-  server: ServerId,
-  /** Microseconds since the epoch, by the clock of the answering server. */
-  timeUs: count,
-});
-export type Step = Of<typeof Step>;
-
 /** How a round was agreed on, as far as the answering server knows. */
 const Agreement = record({
   position: count,
@@ -163,17 +136,13 @@ const Agreement = record({
   servers: countTo(MAX_SERVERS),
   /** The ballot in which the round was chosen; counter and server are 0 if that is no longer known. */
   ballot: Ballot,
-  /** The servers that are known to have accepted the round in that ballot, ascending. */
+  // Release 0.2.0 sends a timeline of the round here, and its clients require the fields. This version ignores them.
   accepted: listOf(ServerId, MAX_SERVERS),
-  /** How often the answering server repeated its request to accept the round, if it was the leader. */
   repeats: count,
-  /**
-   * In order of time. Each kind occurs at most once, except `accepted`: once for each server. Empty if the round is too old:
-   * steps are kept only for the latest rounds.
-   */
-  steps: listOf(Step, 6 + MAX_SERVERS),
+  steps: listOf(record({ what: count, server: ServerId, timeUs: count }), 6 + MAX_SERVERS),
 });
 export type Agreement = Of<typeof Agreement>;
+export const NO_TIMELINE = { accepted: [], repeats: 0, steps: [] } as const;
 
 /** A summary of one server, as far as the answering server knows. */
 export const ServerGlance = record({

@@ -1,4 +1,4 @@
-/** Proof of agreement, with real processes: who led and who accepted a line, before and after a leader was killed. */
+/** Proof of agreement, with real processes: who led the round of a line, before and after a leader was killed. */
 import { Cluster } from './cluster';
 import type { ClientEvent, JsonClient } from './json-client';
 
@@ -8,9 +8,6 @@ interface Why extends ClientEvent {
   readonly position: number;
   readonly ballot: string;
   readonly leader: number;
-  readonly accepted: readonly number[];
-  readonly server: number;
-  readonly steps: readonly { readonly what: string; readonly server: number; readonly time: number }[];
 }
 
 let cluster: Cluster;
@@ -30,46 +27,25 @@ async function why(client: JsonClient, position: number, id: string): Promise<Wh
   return (await client.until((event) => event.type === 'why' && event.id === id, `why ${position}`)) as Why;
 }
 
-/** Milliseconds since the epoch of the first of these steps. */
-function timeOf({ steps }: Why, what: string): number {
-  return steps.find((step) => step.what === what)?.time ?? Number.NaN;
-}
-
-/** What must hold of every answer, whoever led. */
-function checkSteps(answer: Why): void {
-  // A vote of another server may come before what it votes for, by another way.
-  for (const step of ['accept', 'accepted']) {
-    const times = ['taken', 'proposed', step, 'committed', 'delivered'].map((what) => timeOf(answer, what));
-    expect(times).toEqual(times.toSorted((one, other) => one - other));
-    expect(times.every(Number.isFinite)).toBe(true);
-  }
-}
-
-test('lines before and after the leader was killed name each their leader, ballot and a majority', async () => {
+test('lines before and after the leader was killed name each their leader and ballot', async () => {
   const { leader: first, servers } = await cluster.untilServing();
   const alice = cluster.client('alice');
   await alice.joined();
   const early = await said(alice, 'early');
   const before = await why(alice, early, 'w1');
-  expect(before).toMatchObject({ room: 'lobby', position: early, leader: first, servers: 3 });
+  expect(before).toMatchObject({ room: 'lobby', position: early, leader: first });
   expect(before.ballot).toBe(servers.find(({ id }) => id === first)?.ballot);
-  expect(before.accepted.length).toBeGreaterThanOrEqual(2);
-  checkSteps(before);
 
   await cluster.signal(`server ${first}`, 'SIGKILL');
   const late = await said(alice, 'late');
   const after = await why(alice, late, 'w2');
   const report = await cluster.until(({ leader }) => leader !== 0 && leader !== first, 'another leader');
-  expect(after).toMatchObject({ position: late, leader: report.leader, servers: 3 });
+  expect(after).toMatchObject({ position: late, leader: report.leader });
   expect(after.ballot).toBe(report.servers.find(({ id }) => id === report.leader)?.ballot);
-  expect(after.accepted).toEqual([1, 2, 3].filter((id) => id !== first));
-  checkSteps(after);
 
   // Whichever server serves her now saw the early line too.
   const again = await why(alice, early, 'w3');
   expect(again).toMatchObject({ position: early, leader: first, ballot: before.ballot, round: before.round });
-  expect(again.server).not.toBe(first);
-  expect(again.accepted.length).toBeGreaterThanOrEqual(2);
 });
 
 test('/status tells which servers are there, and what one more failure would do', async () => {

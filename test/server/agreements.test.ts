@@ -1,54 +1,28 @@
 /** How a server answers questions about how a line was agreed on, and about the state of all servers. */
-import type { Agreement, Step } from '../../src/wire/client';
+import type { Agreement } from '../../src/wire/client';
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';
-
-const START_MS = 1_700_000_000_000;
 
 function why(position: number, room = 'lobby', index = 0) {
   return { type: 'why', id: 5, room, index, position } as const;
 }
 
-function namesOf({ steps }: Agreement): readonly string[] {
-  return steps.map(({ what, server }) => `${what} ${server}`);
-}
-
-function timesOf(steps: readonly Step[], what: Step['what']): readonly number[] {
-  return steps.filter((step) => step.what === what).map(({ timeUs }) => timeUs / 1000 - START_MS);
-}
-
-/** Alice posted one line on a single server, whose disk took a while. */
+/** Alice posted one line on a single server. */
 function saidToOne(): ServerHarness {
   const server = new ServerHarness();
   server.enter(7, 1, 'alice');
-  server.diskWorks = false;
   server.submit(7, 1, 2, [say('hello')]);
-  server.pass(100);
-  server.diskWorks = true;
-  server.sync();
   return server;
 }
 
 describe('a single server', () => {
-  test('reports when each step of a line happened', () => {
+  test('reports the round and the ballot of a line, with the empty timeline that clients of 0.2.0 require', () => {
     const server = saidToOne();
     const [line] = server.acked(7, 1).filter(({ firstSeq }) => firstSeq === 2);
-    server.nowMs += 5000;
     server.request(7, why(line?.firstPosition ?? 0));
     const [answer] = server.toldTo(7, 'why');
     expect(answer).toMatchObject({ id: 5, agreement: { position: line?.firstPosition, round: line?.round } });
-    const agreement = answer?.agreement as Agreement;
-    expect(agreement).toMatchObject({ server: 1, servers: 1, ballot: { counter: 1, server: 1 }, accepted: [1] });
-    expect(namesOf(agreement)).toEqual([
-      'taken 1',
-      'proposed 1',
-      'accept 1',
-      'accepted 1',
-      'committed 1',
-      'delivered 1',
-    ]);
-    const [taken] = timesOf(agreement.steps, 'taken');
-    expect(timesOf(agreement.steps, 'accepted')).toEqual([(taken ?? 0) + 100]);
+    expect(answer?.agreement).toMatchObject({ ballot: { counter: 1, server: 1 }, accepted: [], repeats: 0, steps: [] });
   });
 
   test('reports on the last line if no position is given', () => {
@@ -119,7 +93,7 @@ async function lastLine(cluster: VirtualCluster, server: number, client: number)
 }
 
 describe('three servers', () => {
-  test('a follower and the leader both say who led and who accepted, each as it saw it', async () => {
+  test('a follower and the leader name the same round and ballot', async () => {
     const cluster = await VirtualCluster.start({ limits: {} });
     const leader = cluster.leader();
     const follower = cluster.ids.find((id) => id !== leader) ?? 0;
@@ -128,12 +102,9 @@ describe('three servers', () => {
     await cluster.say(follower, 1, 2, 1);
     await cluster.until('equal', () => cluster.equal());
     const seen = await lastLine(cluster, follower, 1);
-    expect(seen).toMatchObject({ server: follower, servers: 3, ballot: { server: leader }, accepted: [1, 2, 3] });
-    expect(namesOf(seen)).toEqual(expect.arrayContaining([`taken ${follower}`, `accept ${leader}`]));
+    expect(seen).toMatchObject({ server: follower, servers: 3, ballot: { server: leader } });
     const led = await lastLine(cluster, leader, 2);
     expect(led).toMatchObject({ server: leader, position: seen.position, round: seen.round, ballot: seen.ballot });
-    expect(namesOf(led)).not.toContain(`taken ${leader}`);
-    expect(timesOf(led.steps, 'committed')).toHaveLength(1);
   });
 
   test('after an election, lines before and after it have the right leader', async () => {
@@ -149,32 +120,12 @@ describe('three servers', () => {
     await cluster.until('the line', () => cluster.core(asked).status().position > before.position);
     const after = await lastLine(cluster, asked, 1);
     const again = await cluster.ask(asked, 1, why(before.position), 'why');
-    expect(again.agreement).toMatchObject({ ballot: { server: first }, accepted: [1, 2, 3] });
+    expect(again.agreement).toMatchObject({ ballot: { server: first } });
     expect(after.ballot.server).toBe(cluster.leader());
     expect(after.ballot.counter).toBeGreaterThan(before.ballot.counter);
-    expect(after.accepted).toEqual(cluster.ids.filter((id) => id !== first));
   });
 
-  test('a leader whose Accepts are lost says how often it sent them again', async () => {
-    let losing = false;
-    const loses = (_from: number, _to: number, { type }: { readonly type: string }) => losing && type === 'Accept';
-    const cluster = await VirtualCluster.start({ limits: {}, loses });
-    const leader = cluster.leader();
-    await cluster.enter(leader, 1);
-    const { position } = cluster.core(leader).status();
-    losing = true;
-    await cluster.say(leader, 1, 2, 1);
-    await cluster.pass(300);
-    losing = false;
-    await cluster.until('the line', () => cluster.core(leader).status().position > position);
-    const { repeats, steps } = await lastLine(cluster, leader, 1);
-    expect(repeats).toBeGreaterThan(0);
-    const [asked] = timesOf(steps, 'accept');
-    const [committed] = timesOf(steps, 'committed');
-    expect((committed ?? 0) - (asked ?? 0)).toBeGreaterThanOrEqual(300);
-  });
-
-  test('a server that was restarted since then knows only what is in the log', async () => {
+  test('a server that was restarted since then gives the same answer', async () => {
     const cluster = await VirtualCluster.start({ limits: {} });
     const leader = cluster.leader();
     const server = cluster.ids.find((id) => id !== leader) ?? 0;
@@ -187,37 +138,7 @@ describe('three servers', () => {
     await cluster.pass(2000);
     await cluster.enter(server, 2);
     const { agreement } = await cluster.ask(server, 2, why(before.position), 'why');
-    const { position, round, time, ballot } = before;
-    expect(agreement).toEqual({
-      position,
-      round,
-      time,
-      ballot,
-      server,
-      servers: 3,
-      accepted: [],
-      repeats: 0,
-      steps: [],
-    });
-  });
-
-  test('a server that was away says from whom it got the round', async () => {
-    let cut = 0;
-    const loses = (from: number, to: number) => from === cut || to === cut;
-    const cluster = await VirtualCluster.start({ limits: {}, loses });
-    const leader = cluster.leader();
-    const [away, other] = cluster.ids.filter((id) => id !== leader) as [number, number];
-    await cluster.enter(away, 1);
-    await cluster.enter(other, 2);
-    cut = away;
-    await cluster.say(other, 2, 2, 1);
-    await cluster.pass(300);
-    cut = 0;
-    await cluster.until('equal', () => cluster.equal());
-    const agreement = await lastLine(cluster, away, 1);
-    expect(agreement.accepted).toEqual([]);
-    expect(namesOf(agreement)[0]).toMatch(/^told /);
-    expect(namesOf(agreement).slice(1)).toEqual([`committed ${away}`, `delivered ${away}`]);
+    expect(agreement).toEqual(before);
   });
 
   test('every server knows the state of all, including the silent ones', async () => {

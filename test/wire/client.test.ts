@@ -63,7 +63,7 @@ test('unknown requests and messages are refused', () => {
 
 test('an answer about a round or the servers has no more than there can be of them', () => {
   const ballot = { counter: 1, server: 2 };
-  const step = { what: 'accepted', server: 1, timeUs: 1 } as const;
+  const step = { what: 3, server: 1, timeUs: 1 } as const;
   const known = { position: 1, round: 1, time: 1, server: 1, servers: 16, ballot, repeats: 0 };
   const why = (accepted: number, steps: number) =>
     decodeMessage(

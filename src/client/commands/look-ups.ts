@@ -70,7 +70,7 @@ export const LOOK_UPS: readonly CommandEntry[] = [
   {
     name: 'why',
     usage: '[POSITION|#INDEX]',
-    help: 'show how the servers agreed on a line: this one, the one that /goto found, or the last one',
+    help: 'show the round and ballot of a line: this one, the one that /goto found, or the last one',
     action: (place, _, room) => askWhy(place, room),
     json: jsonForm(
       'why',

@@ -8,7 +8,7 @@ import type { Command } from '../../chat/commands';
 import type { DetailedOther, LineMarks } from '../../chat/kinds';
 import type { Answer, QueryKind } from '../../chat/queries';
 import type { Range } from '../../search/words';
-import type { ServerGlance, StepKind } from '../../wire/client';
+import type { ServerGlance } from '../../wire/client';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
@@ -309,7 +309,7 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<Answer, { 
   readonly id?: string;
 };
 
-/** How a line was agreed on, as the server of this client saw it. */
+/** The round and the ballot in which a line was agreed on. */
 export interface WhyEvent {
   readonly type: 'why';
   readonly room: string;
@@ -320,30 +320,12 @@ export interface WhyEvent {
   readonly ballot: string;
   /** The server of that ballot; 0 if it is not known. */
   readonly leader: number;
-  /** The servers that are known to have written the value to disk in that ballot, ascending. */
-  readonly accepted: readonly number[];
-  /** How many servers there are. */
-  readonly servers: number;
-  /** The server that answers. */
-  readonly server: number;
-  /** How often the server that answers repeated its request to accept the value, if it was the leader. */
-  readonly repeats: number;
-  /** What the server that answers saw of the round, by time. Empty for old rounds, and for those before its last start. */
-  readonly steps: readonly WhyStep[];
   /** How often the line was sent again, if this client posted it lately. */
   readonly resends?: number;
   /** Milliseconds from the post to its acknowledgement, if this client posted the line lately. */
   readonly afterMs?: number;
   /** The id of the question. */
   readonly id?: string;
-}
-
-export interface WhyStep {
-  readonly what: StepKind;
-  /** The server that did it. */
-  readonly server: number;
-  /** By the clock of the server that answers, with fractions of a millisecond. */
-  readonly time: number;
 }
 
 /** The state of all servers, as far as the server of this client knows it. */

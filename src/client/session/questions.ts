@@ -297,15 +297,16 @@ export class Questions {
       }
       case 'why': {
         if (question.type !== 'why') return undefined;
-        const { ballot, steps, ...known } = answer.agreement;
+        const { position, round, time, ballot } = answer.agreement;
         return {
           type: 'why',
           room: question.room,
-          ...known,
+          position,
+          round,
+          time,
           ballot: ballotText(ballot),
           leader: ballot.server,
-          steps: steps.map(({ what, server, timeUs }) => ({ what, server, time: timeUs / 1000 })),
-          ...this.own.deliveryOf(known.position),
+          ...this.own.deliveryOf(position),
         };
       }
       case 'cluster': {

@@ -3,65 +3,23 @@ import { isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { GlanceState } from '../../wire/client';
 import { linkTo } from '../commands/place';
-import type { ClusterEvent, WhyEvent, WhyStep } from '../session/events';
+import type { ClusterEvent, WhyEvent } from '../session/events';
 import { clockOf } from './dates';
 
 /** The answer to `/why`. */
 export function whyLines(event: WhyEvent): readonly string[] {
-  const { position, room, round, time, ballot, leader, accepted, servers, server, repeats, steps } = event;
+  const { position, room, round, time, ballot, leader } = event;
   const where = `position ${position} was agreed on in round ${round}, at ${clockOf(time, 'seconds')} by the log's clock`;
   const chosen = ballot === '' ? [] : [`ballot ${ballot}, led by server ${leader}`];
   // Nobody else can open a link into a conversation of two.
   const link = isConversation(room) ? [] : [`link: ${linkTo(room, position)}`];
-  const known = [where, ...chosen, ...link, resendsInWords(event)];
-  if (steps.length === 0) {
-    return [
-      ...known,
-      `server ${server} knows no more: it keeps the details of recent rounds only, and only until it stops`,
-    ];
-  }
-  const start = steps[0]?.time ?? 0;
-  const again = repeats === 0 ? [] : [`the leader repeated its request ${repeats === 1 ? 'once' : `${repeats} times`}`];
-  return [
-    ...known,
-    acceptedInWords(accepted, servers),
-    ...again,
-    `as server ${server} saw it, from ${clockOf(start, 'seconds')}.${millisecond(start)} on:`,
-    ...steps.map((step) => `  ${`+${(step.time - start).toFixed(1)} ms`.padStart(9)}  ${stepInWords(step, server)}`),
-  ];
+  return [where, ...chosen, ...link, resendsInWords(event)];
 }
 
 function resendsInWords({ resends, afterMs = 0 }: WhyEvent): string {
   if (resends === undefined) return 'only the client that posted it knows whether it was sent again';
   const again = resends === 0 ? 'sent once' : `sent again ${counted(resends, 'time')}`;
   return `${again}, acknowledged ${afterMs} ms after it was posted`;
-}
-
-function acceptedInWords(accepted: readonly number[], servers: number): string {
-  if (accepted.length === 0) return 'no server is known to have accepted it';
-  const who = accepted.length === 1 ? `server ${accepted[0]}` : `servers ${accepted.join(', ')}`;
-  return `accepted by ${who} of ${servers}, as far as known`;
-}
-
-function stepInWords({ what, server }: WhyStep, observer: number): string {
-  switch (what) {
-    case 'taken':
-      return 'received from the client';
-    case 'proposed':
-      return 'proposed';
-    case 'accept':
-      return server === observer
-        ? 'asked all servers to accept it'
-        : `server ${server}, the leader, asked to accept it`;
-    case 'accepted':
-      return `accepted by server ${server}: written to its disk`;
-    case 'told':
-      return `sent by server ${server}, which had it already`;
-    case 'committed':
-      return 'committed: chosen, with all rounds before it';
-    case 'delivered':
-      return 'applied, and sent to the clients';
-  }
 }
 
 /** The answer to `/status`. @param width of the screen. A table that is wider becomes sentences */
@@ -83,10 +41,6 @@ export function clusterLines(event: ClusterEvent, width = Number.POSITIVE_INFINI
 function serverInWords({ id, state, committed, lag, clients, silentMs }: ClusterEvent['servers'][number]): string {
   const since = state === 'silent' ? ` for ${(silentMs / 1000).toFixed(0)} s` : '';
   return `${id} ${state}${since}: round ${committed}, lag ${lag}, clients ${clients}`;
-}
-
-function millisecond(time: number): string {
-  return String(Math.floor(time) % 1000).padStart(3, '0');
 }
 
 // ---- How many may fail -------------------------------------------------------------------------------------------

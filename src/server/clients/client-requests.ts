@@ -35,6 +35,7 @@ import { decodeGroup } from '../../wire/batch';
 import {
   type Agreement,
   type ClientRequest,
+  NO_TIMELINE,
   type ServerMessage,
   TOO_MANY_QUESTIONS,
   type WireRun,
@@ -240,7 +241,7 @@ export class ClientRequests {
     if (session && firstSeq + count - 1 <= logged) {
       // All of it is in the log. The client only lacks the outcomes.
       for (const message of messagesOf(session.outcomes.of(firstSeq, count))) this.tell(client, message);
-    } else pending.add(client.session, logged, firstSeq, count, entry, this.nowMs());
+    } else pending.add(client.session, logged, firstSeq, count, entry);
   }
 
   /** Sends what the person missed, page by page. After the last page the client is live. */
@@ -579,22 +580,16 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
   return { type: 'error', id, seq: 0, code: 'no-such-line', message };
 }
 
-type Known = Pick<Agreement, 'ballot' | 'accepted' | 'repeats' | 'steps'>;
-
-/** How the round of an event was agreed on, as far as this server knows. */
+/** The round of an event, and its ballot as long as the log has it. */
 function agreementOf({ position, round, time }: ChatEvent, parts: ServerParts): Agreement {
-  const { id } = parts.options;
-  const { servers } = parts.view();
-  return { position, round, time, server: id, servers: servers.length, ...knownOf(round, parts) };
-}
-
-function knownOf(round: number, { trace, ballotOf, logClock, options: { clock } }: ServerParts): Known {
-  const seen = trace.of(round);
-  if (!seen) return { ballot: ballotOf(round) ?? NO_BALLOT, accepted: [], repeats: 0, steps: [] };
-  // The steps were timed by the monotonic clock, so the time between them is right even if the time of day was changed.
-  const startMs = logClock.now.time - clock.monotonicMs();
-  const steps = seen.steps.map(({ what, server, atMs }) => {
-    return { what, server, timeUs: Math.max(0, Math.round((startMs + atMs) * 1000)) };
-  });
-  return { ballot: seen.ballot, accepted: seen.accepted, repeats: seen.repeats, steps };
+  const ballot = parts.ballotOf(round) ?? NO_BALLOT;
+  return {
+    position,
+    round,
+    time,
+    server: parts.options.id,
+    servers: parts.view().servers.length,
+    ballot,
+    ...NO_TIMELINE,
+  };
 }

@@ -32,14 +32,7 @@ interface PendingGroup {
   admitted: boolean;
   /** Whether it arrived while its session had to wait. */
   readonly slowed: boolean;
-  /** When it arrived, on the monotonic clock. */
-  readonly takenAtMs: number;
-  /** When it was last proposed; NaN if it was not. */
-  proposedAtMs: number;
 }
-
-/** When a group arrived, and when it was proposed. */
-export type GroupTimes = Pick<PendingGroup, 'takenAtMs' | 'proposedAtMs'>;
 
 interface PendingSession {
   /** undefined: it is not limited. */
@@ -93,7 +86,7 @@ export class Pending {
    * @returns false if the group is not kept: it is already here, too much is waiting, or an earlier one is missing,
    * which the client has to send first
    */
-  add(session: SessionId, logged: number, firstSeq: number, count: number, bytes: Uint8Array, nowMs: number): boolean {
+  add(session: SessionId, logged: number, firstSeq: number, count: number, bytes: Uint8Array): boolean {
     const lastSeq = firstSeq + count - 1;
     const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.payerOf(session));
     const newest = waiting.groups[waiting.groups.length - 1];
@@ -107,8 +100,7 @@ export class Pending {
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
     if (waiting.bytes + bytes.length > mine || ofAll + bytes.length > all) return false;
     if (waiting.payer && !this.fits(waiting.payer, bytes.length)) return false;
-    const [takenAtMs, proposedAtMs] = [nowMs, Number.NaN];
-    waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed, takenAtMs, proposedAtMs });
+    waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed });
     waiting.commands += count;
     waiting.bytes += bytes.length;
     this.count(waiting, bytes.length, slowed);
@@ -138,7 +130,6 @@ export class Pending {
       const group = waiting?.groups[waiting.proposed];
       if (!waiting || !group) continue;
       if (!group.admitted && !this.admit(session, group, nowMs)) continue;
-      group.proposedAtMs = nowMs;
       if (waiting.proposed === 0) waiting.progressAtMs = nowMs;
       waiting.proposed += 1;
       taken.push(group.bytes);
@@ -149,14 +140,10 @@ export class Pending {
     return taken;
   }
 
-  /**
-   * The log has everything of this session up to `lastSeq`.
-   * @returns the first group that is now in the log completely, if any
-   */
-  settle(session: SessionId, lastSeq: number, nowMs: number): GroupTimes | undefined {
+  /** The log has everything of this session up to `lastSeq`. */
+  settle(session: SessionId, lastSeq: number, nowMs: number): void {
     const waiting = this.sessions.get(session);
-    if (!waiting) return undefined;
-    const [first] = waiting.groups;
+    if (!waiting) return;
     let settled = 0;
     for (const group of waiting.groups) {
       if (group.lastSeq > lastSeq) break;
@@ -165,13 +152,12 @@ export class Pending {
       this.count(waiting, -group.bytes.length, group.slowed);
       settled += 1;
     }
-    if (settled === 0) return undefined;
+    if (settled === 0) return;
     waiting.groups.splice(0, settled);
     waiting.proposed = Math.max(0, waiting.proposed - settled);
     waiting.progressAtMs = nowMs;
     waiting.retries = 0;
     if (waiting.groups.length === 0) this.forget(session);
-    return first;
   }
 
   /** The session is served elsewhere, or has ended. */

@@ -78,16 +78,6 @@ const WHY: WhyEvent = {
   time: TIME,
   ballot: '1.3',
   leader: 3,
-  accepted: [1, 3],
-  servers: 3,
-  server: 1,
-  repeats: 0,
-  steps: [
-    { what: 'taken', server: 1, time: TIME },
-    { what: 'accept', server: 3, time: TIME + 1.9 },
-    { what: 'accepted', server: 1, time: TIME + 3.7 },
-    { what: 'committed', server: 1, time: TIME + 5.8 },
-  ],
 };
 
 /** F2, with these servers silent. */

@@ -4,7 +4,7 @@ import { parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { plainFormat } from '../../../src/client/lines/formats';
 import type { ClusterEvent, WhyEvent } from '../../../src/client/session/events';
 import { clusterHealth, clusterLines, whyLines } from '../../../src/client/text/cluster';
-import type { GlanceState, ServerGlance } from '../../../src/wire/client';
+import { type GlanceState, NO_TIMELINE, type ServerGlance } from '../../../src/wire/client';
 import { eventsIn, NOBODY, requestsIn, Script } from '../session/script';
 import { Story, TIME } from '../window/window-model';
 
@@ -16,19 +16,6 @@ const WHY: WhyEvent = {
   time: TIME,
   ballot: '3.2',
   leader: 2,
-  accepted: [1, 2],
-  servers: 3,
-  server: 1,
-  repeats: 0,
-  steps: [
-    { what: 'taken', server: 1, time: TIME + 5 },
-    { what: 'proposed', server: 1, time: TIME + 5.25 },
-    { what: 'accept', server: 2, time: TIME + 6 },
-    { what: 'accepted', server: 2, time: TIME + 7 },
-    { what: 'accepted', server: 1, time: TIME + 7.5 },
-    { what: 'committed', server: 1, time: TIME + 7.5 },
-    { what: 'delivered', server: 1, time: TIME + 17 },
-  ],
 };
 
 function servers(...states: readonly GlanceState[]): readonly ServerGlance[] {
@@ -98,16 +85,15 @@ describe('the answer', () => {
       script.session.ask({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, { id: 'w', line: 3 }),
     );
     script.did(script.session.ask({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
-    const { position, round, time, accepted, repeats } = WHY;
+    const { position, round, time } = WHY;
     const ballot = { counter: 3, server: 2 };
-    const step = { what: 'accept', server: 2, timeUs: TIME * 1000 + 250 } as const;
-    const known = { position, round, time, accepted, repeats, server: 1, servers: 3, ballot, steps: [step] };
+    // A server of 0.2.0 also sends a timeline.
+    const timeline = { accepted: [1, 2], repeats: 1, steps: [{ what: 2, server: 2, timeUs: 250 }] };
+    const known = { position, round, time, server: 1, servers: 3, ballot, ...timeline };
     script.says({ type: 'why', id: 1, agreement: known }).says({ type: 'why', id: 1, agreement: known });
     script.says({ type: 'cluster', id: 2, server: 1, ballot, servers: CLUSTER.servers });
     const told = script.look();
-    expect(eventsIn(told, 'why')).toEqual([
-      { ...WHY, steps: [{ what: 'accept', server: 2, time: TIME + 0.25 }], id: 'w' },
-    ]);
+    expect(eventsIn(told, 'why')).toEqual([{ ...WHY, id: 'w' }]);
     expect(eventsIn(told, 'cluster')).toEqual([{ ...CLUSTER, id: 'c' }]);
   });
 
@@ -116,9 +102,9 @@ describe('the answer', () => {
     const asked = (position: number) => {
       script.did(script.session.ask({ type: 'why', room: 'lobby', index: 0, position }, script.nowMs));
       const [{ id } = { id: 0 }] = requestsIn(script.look(), 'why');
-      const { round, time, accepted, repeats } = WHY;
+      const { round, time } = WHY;
       const ballot = { counter: 3, server: 2 };
-      const agreement = { position, round, time, accepted, repeats, server: 1, servers: 3, ballot, steps: [] };
+      const agreement = { position, round, time, server: 1, servers: 3, ballot, ...NO_TIMELINE };
       return eventsIn(script.says({ type: 'why', id, agreement }).look(), 'why')[0];
     };
     script.command({ type: 'say', room: 'lobby', text: 'hi', kind: 'message' }).flush();
@@ -153,43 +139,20 @@ describe('the answer', () => {
 });
 
 describe('how a line was agreed on, in words', () => {
-  test('round, ballot, leader, who accepted it, and each step', () => {
+  test('round, ballot and leader', () => {
     expect(whyLines(WHY)).toEqual([
       "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",
       'ballot 3.2, led by server 2',
       'link: synod://lobby/1042',
       'only the client that posted it knows whether it was sent again',
-      'accepted by servers 1, 2 of 3, as far as known',
-      'as server 1 saw it, from 09:10:00.005 on:',
-      '    +0.0 ms  received from the client',
-      '    +0.3 ms  proposed',
-      '    +1.0 ms  server 2, the leader, asked to accept it',
-      '    +2.0 ms  accepted by server 2: written to its disk',
-      '    +2.5 ms  accepted by server 1: written to its disk',
-      '    +2.5 ms  committed: chosen, with all rounds before it',
-      '   +12.0 ms  applied, and sent to the clients',
     ]);
   });
 
-  test('the leader says how often it repeated its request', () => {
-    expect(whyLines({ ...WHY, server: 2, repeats: 1 })).toEqual(
-      expect.arrayContaining(['the leader repeated its request once', '    +1.0 ms  asked all servers to accept it']),
-    );
-    expect(whyLines({ ...WHY, server: 2, repeats: 3 })).toContain('the leader repeated its request 3 times');
-  });
-
-  test('a value from another server, and a round that the server no longer knows', () => {
-    const told = whyLines({ ...WHY, accepted: [], steps: [{ what: 'told', server: 3, time: TIME }] });
-    expect(told.slice(4)).toEqual([
-      'no server is known to have accepted it',
-      'as server 1 saw it, from 09:10:00.000 on:',
-      '    +0.0 ms  sent by server 3, which had it already',
-    ]);
-    expect(whyLines({ ...WHY, ballot: '', leader: 0, accepted: [], steps: [] })).toEqual([
+  test('a round that the log no longer has', () => {
+    expect(whyLines({ ...WHY, ballot: '', leader: 0 })).toEqual([
       "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",
       'link: synod://lobby/1042',
       'only the client that posted it knows whether it was sent again',
-      'server 1 knows no more: it keeps the details of recent rounds only, and only until it stops',
     ]);
   });
 

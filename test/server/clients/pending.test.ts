@@ -28,8 +28,8 @@ function taken(pending: Pending, mostBytes = 1000, nowMs = 0): readonly string[]
 
 test('keeps groups until the log has them', () => {
   const pending = new Pending(LIMITS, unlimited());
-  expect(pending.add('a', 0, 1, 2, bytes('one'), 0)).toBe(true);
-  expect(pending.add('a', 0, 3, 1, bytes('two'), 0)).toBe(true);
+  expect(pending.add('a', 0, 1, 2, bytes('one'))).toBe(true);
+  expect(pending.add('a', 0, 3, 1, bytes('two'))).toBe(true);
   expect(taken(pending)).toEqual(['one', 'two']);
   expect(taken(pending)).toEqual([]);
   pending.settle('a', 2, 5);
@@ -42,25 +42,25 @@ test('keeps groups until the log has them', () => {
 
 test('a group that is already waiting is not proposed again', () => {
   const pending = new Pending(LIMITS, unlimited());
-  pending.add('a', 0, 1, 3, bytes('one'), 0);
-  expect(pending.add('a', 0, 1, 3, bytes('one'), 0)).toBe(false);
-  expect(pending.add('a', 0, 2, 1, bytes('part'), 0)).toBe(false);
+  pending.add('a', 0, 1, 3, bytes('one'));
+  expect(pending.add('a', 0, 1, 3, bytes('one'))).toBe(false);
+  expect(pending.add('a', 0, 2, 1, bytes('part'))).toBe(false);
   expect(taken(pending)).toEqual(['one']);
 });
 
 test('a group is refused if the one before it got lost; the client sends both again', () => {
   const pending = new Pending(LIMITS, unlimited());
-  expect(pending.add('a', 4, 6, 1, bytes('late'), 0)).toBe(false);
-  expect(pending.add('a', 4, 5, 1, bytes('next'), 0)).toBe(true);
-  expect(pending.add('a', 4, 7, 1, bytes('late'), 0)).toBe(false);
-  expect(pending.add('a', 4, 6, 2, bytes('both'), 0)).toBe(true);
+  expect(pending.add('a', 4, 6, 1, bytes('late'))).toBe(false);
+  expect(pending.add('a', 4, 5, 1, bytes('next'))).toBe(true);
+  expect(pending.add('a', 4, 7, 1, bytes('late'))).toBe(false);
+  expect(pending.add('a', 4, 6, 2, bytes('both'))).toBe(true);
   expect(taken(pending)).toEqual(['next', 'both']);
 });
 
 test('if later commands overtook earlier ones, all are proposed again, but only once', () => {
   const pending = new Pending(LIMITS, unlimited());
-  pending.add('a', 0, 1, 1, bytes('one'), 0);
-  pending.add('a', 0, 2, 1, bytes('two'), 0);
+  pending.add('a', 0, 1, 1, bytes('one'));
+  pending.add('a', 0, 2, 1, bytes('two'));
   const after = (expectedSeq: number, beforeMs: number, nowMs: number) => {
     pending.overtaken('a', expectedSeq, beforeMs, nowMs);
     return taken(pending);
@@ -75,7 +75,7 @@ test('if later commands overtook earlier ones, all are proposed again, but only 
 
 test('commands are forgotten if the log needs earlier ones that only the client has', () => {
   const pending = new Pending(LIMITS, unlimited());
-  pending.add('a', 4, 5, 1, bytes('five'), 0);
+  pending.add('a', 4, 5, 1, bytes('five'));
   pending.overtaken('a', 3, 0, 100);
   pending.allAgain();
   expect(taken(pending)).toEqual([]);
@@ -83,22 +83,22 @@ test('commands are forgotten if the log needs earlier ones that only the client 
 
 test('has a limit for one session and for all', () => {
   const pending = new Pending(LIMITS, unlimited());
-  expect(pending.add('a', 0, 1, 11, bytes('many'), 0)).toBe(false);
-  expect(pending.add('a', 0, 1, 1, bytes('long', 101), 0)).toBe(false);
-  expect(pending.add('a', 0, 1, 1, bytes('a', 90), 0)).toBe(true);
-  expect(pending.add('a', 0, 2, 1, bytes('a', 20), 0)).toBe(false);
-  expect(pending.add('b', 0, 1, 1, bytes('b', 70), 0)).toBe(false);
-  expect(pending.add('b', 0, 1, 1, bytes('b', 60), 0)).toBe(true);
+  expect(pending.add('a', 0, 1, 11, bytes('many'))).toBe(false);
+  expect(pending.add('a', 0, 1, 1, bytes('long', 101))).toBe(false);
+  expect(pending.add('a', 0, 1, 1, bytes('a', 90))).toBe(true);
+  expect(pending.add('a', 0, 2, 1, bytes('a', 20))).toBe(false);
+  expect(pending.add('b', 0, 1, 1, bytes('b', 70))).toBe(false);
+  expect(pending.add('b', 0, 1, 1, bytes('b', 60))).toBe(true);
   pending.forget('a');
-  expect(pending.add('c', 0, 1, 1, bytes('c', 90), 0)).toBe(true);
+  expect(pending.add('c', 0, 1, 1, bytes('c', 90))).toBe(true);
   pending.settle('b', 1, 0);
-  expect(pending.add('c', 0, 2, 1, bytes('c', 10), 0)).toBe(true);
+  expect(pending.add('c', 0, 2, 1, bytes('c', 10))).toBe(true);
 });
 
 test('proposes as much as there is room for, one group of each session in turn', () => {
   const pending = new Pending(LIMITS, unlimited());
-  for (let seq = 1; seq <= 4; seq += 1) pending.add('a', 0, seq, 1, bytes(`a${seq}`, 20), 0);
-  for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20), 0);
+  for (let seq = 1; seq <= 4; seq += 1) pending.add('a', 0, seq, 1, bytes(`a${seq}`, 20));
+  for (let seq = 1; seq <= 2; seq += 1) pending.add('b', 0, seq, 1, bytes(`b${seq}`, 20));
   expect(taken(pending, 21)).toEqual(['a1', 'b1']);
   expect(taken(pending, 1)).toEqual(['a2']);
   // Another server may have proposed what is committed now, so it has no turn any more.
@@ -108,8 +108,8 @@ test('proposes as much as there is room for, one group of each session in turn',
 
 test('what has no result is proposed again, after twice the time at each attempt', () => {
   const pending = new Pending(LIMITS, unlimited());
-  pending.add('a', 0, 1, 1, bytes('one'), 0);
-  pending.add('a', 0, 2, 1, bytes('two'), 0);
+  pending.add('a', 0, 1, 1, bytes('one'));
+  pending.add('a', 0, 2, 1, bytes('two'));
   pending.overdueAgain(100, 1000);
   expect(taken(pending, 1000, 1000)).toEqual(['one', 'two']);
   const overdue = (nowMs: number) => {
@@ -149,7 +149,7 @@ describe('a session that posts too fast', () => {
   }
 
   function say(pending: Pending, session: string, from: number, to: number): void {
-    for (let seq = from; seq <= to; seq += 1) pending.add(session, from - 1, seq, 1, bytes(`${session}${seq}`), 0);
+    for (let seq = from; seq <= to; seq += 1) pending.add(session, from - 1, seq, 1, bytes(`${session}${seq}`));
   }
 
   test('has to wait and loses nothing; others do not wait for it', () => {
@@ -191,8 +191,8 @@ describe('a session that posts too fast', () => {
 
   test('may send a group that is larger than a burst, and pays for it afterwards', () => {
     const { pending } = paced();
-    pending.add('a', 0, 1, 10, bytes('ten'), 0);
-    pending.add('a', 0, 11, 1, bytes('next'), 0);
+    pending.add('a', 0, 1, 10, bytes('ten'));
+    pending.add('a', 0, 11, 1, bytes('next'));
     expect(proposed(pending, 0)).toEqual(['ten']);
     expect([proposed(pending, 3499), proposed(pending, 3500)]).toEqual([[], ['next']]);
   });
@@ -206,7 +206,7 @@ describe('a session that posts too fast', () => {
     }
     // Each session has two bytes waiting. One of them came before it had to wait, and does not count as such.
     const more = (session: string, from: number, length: number) =>
-      pending.add(session, from - 1, from, 1, bytes(`${session}${from}`, length), 0);
+      pending.add(session, from - 1, from, 1, bytes(`${session}${from}`, length));
     expect([more('a', 6, 19), more('a', 6, 18), more('b', 6, 13), more('b', 6, 12)]).toEqual([
       false,
       true,
@@ -230,13 +230,13 @@ describe('a session that posts too fast', () => {
 
   test('pays for long commands by their bytes', () => {
     const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
-    for (const seq of [1, 2]) pending.add('a', 0, seq, 1, bytes('long', 32 * 1024), 0);
+    for (const seq of [1, 2]) pending.add('a', 0, seq, 1, bytes('long', 32 * 1024));
     expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
   });
 
   test('waits with what was deferred until its person has paid for the fan-out, and pays for it only once', () => {
     const { pending, rateLimiter } = paced();
-    pending.add('a', 0, 1, 4, bytes('nicks'), 0);
+    pending.add('a', 0, 1, 4, bytes('nicks'));
     expect(proposed(pending, 0)).toEqual(['nicks']);
     rateLimiter.charge({ key: 'a' }, 20 * 2048, 0);
     pending.defer('a');
@@ -245,7 +245,7 @@ describe('a session that posts too fast', () => {
 
   test('cannot take the room of all with more sessions of its person', () => {
     const { pending } = paced({ pendingBytesOfAll: 300 });
-    const add = (session: string) => pending.add(session, 0, 1, 1, bytes(session, 100), 0);
+    const add = (session: string) => pending.add(session, 0, 1, 1, bytes(session, 100));
     expect(['a1', 'a2', 'a3', 'b'].map(add)).toEqual([true, true, false, true]);
     pending.settle('a1', 1, 0);
     expect(add('a3')).toBe(true);

@@ -305,7 +305,7 @@ const QUESTIONS = [
   question('search', 'messages with these words, in one room or in all'),
   question('inbox', 'mentions of you, and unread conversations'),
   question('place', 'the first message at or after a time', ROOM),
-  question('why', 'how the servers agreed on a message', ROOM),
+  question('why', 'the round and ballot in which the servers agreed on a message', ROOM),
   question('cluster', 'the state of the servers'),
 ];
 

@@ -6,7 +6,7 @@ import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/kinds';
 import type * as events from '../../../client/session/events';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
-import { ServerGlance, StepKind } from '../../../wire/client';
+import { ServerGlance } from '../../../wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A description of each field of an event, except the omitted ones. */
@@ -108,11 +108,6 @@ export const RESULTS = {
     time: count,
     ballot: text,
     leader: count,
-    accepted: listOf(count),
-    servers: count,
-    server: count,
-    repeats: count,
-    steps: arrayOf(objectOf({ what: StepKind, server: count, time: { type: 'number', format: 'double' } })),
     resends: optional(count),
     afterMs: optional(count),
   } satisfies Describes<events.WhyEvent>,
