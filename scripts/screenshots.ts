@@ -64,7 +64,7 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   await alice.until(/^ #plans/);
   alice.say('/private on');
   await alice.until(/#plans ◆/);
-  alice.say('/room lobby');
+  alice.say('/join lobby');
   bob.say('/msg alice do you see it, too?');
   await alice.until(/@bob +1 !1/);
   windows.get('carol')?.write('go');

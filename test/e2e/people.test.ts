@@ -141,8 +141,12 @@ test('who has lost their only device gets everything back, and the finder is out
   await fresh.joined('board');
   const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
   expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann'] });
-  expect(JSON.stringify(await does(fresh, '/history', 'board'))).toMatch(/"hello".*"after the loss"/);
-  expect(JSON.stringify(await does(fresh, '/history', '@ann'))).toMatch(new RegExp(`between us.*${told}`));
+  const historyOf = async (room: string) => {
+    fresh.write(JSON.stringify({ type: 'history', room, id: room }));
+    return JSON.stringify(await fresh.until(({ id }) => id === room, `the history of ${room}`));
+  };
+  expect(await historyOf('board')).toMatch(/"hello".*"after the loss"/);
+  expect(await historyOf('@ann')).toMatch(new RegExp(`between us.*${told}`));
   expect(await audited('bob')).toEqual([
     'ann: invited bob',
     'bob: has joined, invited by ann',
@@ -199,7 +203,7 @@ test('an operator keeps order and gives roles, and only operators read what was 
   mallory.write('second');
   await fails(mallory, 'slow-mode');
   await does(ann, '/slow off');
-  await does(ann, '/mute mallory shouting');
+  await does(ann, '/mute mallory everywhere shouting');
   await ann.until(({ event, nick }) => event === 'mute' && nick === 'mallory', 'the mute');
   mallory.write('third');
   expect((await fails(mallory, 'muted')).message).toBe('you are muted by ann: shouting');

@@ -11,10 +11,9 @@ const textOf = (file: string) => readFileSync(path.join(SHEETS, file), 'utf8');
 
 /** The sheet of each command, and what its buttons, switches or lists say there. */
 const BUTTONS: Readonly<Record<string, readonly [sheet: string, ...labels: string[]]>> = {
-  join: ['rooms', 'Join'],
+  join: ['rooms', 'Join', 'Open'],
   create: ['rooms', 'Create the room'],
   rooms: ['rooms', 'Find a room', 'archived'],
-  room: ['rooms', 'Open'],
   leave: ['room', 'Leave'],
   topic: ['room', 'Topic'],
   retain: ['room', 'Keep at most'],
@@ -30,9 +29,8 @@ const BUTTONS: Readonly<Record<string, readonly [sheet: string, ...labels: strin
   whois: ['person', 'Rooms'],
   op: ['person', 'Operator of the room'],
   voice: ['person', 'Voice'],
-  quiet: ['person', 'Muted here'],
   kick: ['person', 'Kick'],
-  mute: ['person', 'Mute', 'Unmute'],
+  mute: ['person', 'Muted here', 'Mute', 'Unmute'],
   nick: ['profile', 'Nick'],
   away: ['profile', 'Set away', 'I am back'],
   set: ['profile', 'Notify me', 'Show who joins and leaves', 'Words that count as a mention'],
@@ -55,7 +53,6 @@ const NOT_IN_SHEETS: Readonly<Record<string, string>> = {
     COMMANDS.flatMap(({ name, onLine }) => (onLine ? [[name, 'it is in the menu of a line']] : [])),
   ),
   ...{ upload: TALKING, save: TALKING, inbox: TALKING, search: TALKING, retry: TALKING, cancel: TALKING },
-  history: 'scrolling up loads earlier lines',
   goto: 'links, results of a search and the inbox lead to lines',
   open: 'a link opens with a click',
   me: 'it is a way to write, as *italics* are',

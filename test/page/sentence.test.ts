@@ -13,7 +13,7 @@ test.each([
     'a room that new people start in (/autojoin) cannot be private',
     'A room that new people start in cannot be private.',
   ],
-  ['you joined #ops: /room ops shows it', 'You joined #ops.'],
+  ['you joined #ops: /join ops shows it', 'You joined #ops.'],
   ['the name is not valid; use a-z and _.:/-', 'The name is not valid; use a-z and _.:/-'],
   ['there is no #anm. Did you mean ann?', 'There is no #anm. Did you mean ann?'],
   ['the topic is now https://example.org/plan', 'The topic is now https://example.org/plan'],

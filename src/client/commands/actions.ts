@@ -10,7 +10,7 @@ import type { Question } from '../session/questions';
 export type Action =
   /** A command for the log. */
   | { readonly type: 'command'; readonly command: Command }
-  /** Switch to a room that the person is in, or to a conversation. */
+  /** Switch to a room that is open, or to a conversation. */
   | { readonly type: 'switch'; readonly room: string }
   /** A question to the server. */
   | { readonly type: 'ask'; readonly question: Question }

@@ -4,6 +4,7 @@ import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
+import { HISTORY_JSON } from './look-ups';
 import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
 import { PROGRAMS_JSON } from './programs';
 import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './table';
@@ -83,6 +84,7 @@ export const JSON_FORMS: readonly JsonForm[] = [
     jsonForm(type, fields, (values) => post({ type, ...values } as Command)),
   ),
   ...COMMANDS.flatMap(({ json }) => json ?? []),
+  HISTORY_JSON,
   ...PEOPLE_JSON,
   ...PROGRAMS_JSON,
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
@@ -151,7 +153,7 @@ export function helpOn(operators: boolean, mode: Mode): { readonly rows: readonl
       ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const),
     ],
     last: operators
-      ? 'Operators of the cluster can also do what those of a room can, in any room that they join.'
+      ? 'Operators of the cluster can also /mute NICK everywhere, and do what those of a room can in any room that they join.'
       : 'Anything else is posted in the current room, also a /path/to/a/file; //text posts "/text".',
   };
 }

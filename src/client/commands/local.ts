@@ -31,7 +31,7 @@ export const LOCAL: readonly CommandEntry[] = [
   {
     name: 'goto',
     usage: 'PLACE',
-    ...onlyInWindow('use /history and /search, or synod history for any part of a room'),
+    ...onlyInWindow('use /search, or synod history for any part of a room'),
     help: 'go to unread lines (unread), a position (1042), a line (#12), 14:05, yesterday, 2026-11-24 14:05, or a synod:// link',
     action: (place) => window({ type: 'goto', place }),
   },

@@ -8,7 +8,6 @@ import { PEOPLE } from './people';
 
 /** The most lines that can be asked for at once. */
 export const MAX_HISTORY = 500;
-const DEFAULT_HISTORY = 50;
 /** How many lines a search shows, unless it asks for another number. */
 const DEFAULT_FOUND = 20;
 
@@ -46,17 +45,6 @@ export const LOOK_UPS: readonly CommandEntry[] = [
     json: jsonForm('whois', { nick: text }, ({ nick }) => ask({ type: 'query', what: 'whois', name: nick })),
   },
   {
-    name: 'history',
-    usage: '[COUNT]',
-    help: 'show earlier lines of this room',
-    action: (count, _, room) => inRoom(room, (name) => askHistory('history', name, count)),
-    json: jsonForm(
-      'history',
-      { room: optional(text), before: optional(count), limit: optional(count) },
-      (fields, room) => ask({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
-    ),
-  },
-  {
     name: 'search',
     usage: '[TEXT]',
     help: 'find lines in all that you may read: words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link',
@@ -91,11 +79,12 @@ export function searchFor(text: string, before = 0): Question {
   return { type: 'search', room: '', text, before, limit: DEFAULT_FOUND };
 }
 
-export function askHistory(name: string, room: string, typed: string): Action {
-  const limit = typed === '' ? DEFAULT_HISTORY : Number(typed);
-  const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
-  return isCount ? ask({ type: 'history', room, before: 0, limit }) : problem(`/${name} takes 1 to ${MAX_HISTORY}`);
-}
+/** Programs page through a room with this. People scroll instead, so it has no slash command. */
+export const HISTORY_JSON = jsonForm(
+  'history',
+  { room: optional(text), before: optional(count), limit: optional(count) },
+  (fields, room) => ask({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
+);
 
 /** @param place a position (`1042`), the index of a line (`#12`), or '' */
 function askWhy(place: string, room: string): Action {

@@ -2,23 +2,14 @@
 
 import { MAX_PAUSE_MS } from '../../chat/limits';
 import { AUDIT_ROOM } from '../../chat/names';
-import { bareNick, inRoom, needs, post } from './actions';
+import { ask, inRoom, needs, post, problem } from './actions';
 import type { CommandEntry } from './entry';
-import { askHistory } from './look-ups';
+import { MAX_HISTORY } from './look-ups';
 
+const DEFAULT_AUDIT_LINES = 50;
 const SECONDS = { s: 1, m: 60, h: 3600 } as const;
 
 export const FOR_OPERATORS: readonly CommandEntry[] = [
-  {
-    name: 'mute',
-    usage: 'NICK [WHY]',
-    operators: true,
-    help: 'stop somebody from posting anywhere; off after the nick takes that back',
-    action: (who, why) => {
-      const text = why.replace(/^off(\s+|$)/, '');
-      return post({ type: 'mute', who: bareNick(who), on: text === why, text });
-    },
-  },
   {
     name: 'slow',
     usage: '10s|5m|1h|off',
@@ -35,7 +26,13 @@ export const FOR_OPERATORS: readonly CommandEntry[] = [
     usage: '[COUNT]',
     operators: true,
     help: 'show what operators did',
-    action: (count) => askHistory('audit', AUDIT_ROOM, count),
+    action: (count) => {
+      const limit = count === '' ? DEFAULT_AUDIT_LINES : Number(count);
+      const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
+      return isCount
+        ? ask({ type: 'history', room: AUDIT_ROOM, before: 0, limit })
+        : problem(`/audit takes 1 to ${MAX_HISTORY}`);
+    },
   },
 ];
 

@@ -3,7 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { RoomRule } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { ask, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
+import { type Action, ask, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** The rules, as people call them. */
@@ -43,7 +43,12 @@ export const ROOM_RULES: readonly CommandEntry[] = [
   },
   ofRoomOperators('voice', 'let-speak', 'let somebody post here while the room is moderated'),
   ofRoomOperators('op', 'appoint', 'make somebody an operator of this room, as whoever created it is'),
-  ofRoomOperators('quiet', 'silence', 'stop somebody from posting in this room'),
+  {
+    name: 'mute',
+    usage: 'NICK [everywhere] [off] [WHY]',
+    help: 'stop somebody from posting in this room, or everywhere; off takes that back',
+    action: mute,
+  },
   {
     name: 'kick',
     usage: 'NICK [WHY]',
@@ -68,8 +73,20 @@ export const ROOM_RULES: readonly CommandEntry[] = [
   },
 ];
 
+/** The log has one command for a room and one for the whole chat. Only the second one has a reason. */
+function mute(nick: string, rest: string, room: string): Action {
+  // `/unmute` puts `off` first, so the two words may come in either order.
+  const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];
+  const [who, on] = [bareNick(nick), !options.includes('off')];
+  if (options.includes('everywhere')) return post({ type: 'mute', who, on, text });
+  if (text !== '') return problem('/mute takes a reason only after everywhere: /mute NICK everywhere WHY');
+  if (isConversation(room))
+    return problem('you cannot mute somebody in a direct message; /ignore hides their messages');
+  return inRoom(room, (place) => post({ type: 'silence', room: place, who, on }));
+}
+
 /** A command about somebody in this room, for its operators. */
-function ofRoomOperators(name: string, type: 'appoint' | 'silence' | 'let-speak', help: string): CommandEntry {
+function ofRoomOperators(name: string, type: 'appoint' | 'let-speak', help: string): CommandEntry {
   const action = (who: string, off: string, room: string) =>
     onOrOff(name, off, (on) => inRoom(room, (place) => post({ type, room: place, who: bareNick(who), on })));
   return { name, usage: 'NICK [off]', help, action };

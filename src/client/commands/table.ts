@@ -75,7 +75,6 @@ const ALIASES: Readonly<Record<string, string>> = {
   unignore: 'ignore $ off',
   devoice: 'voice $ off',
   deop: 'op $ off',
-  unquiet: 'quiet $ off',
   unmute: 'mute $ off',
 };
 

@@ -30,12 +30,6 @@ export const TALK: readonly CommandEntry[] = [
     action: (other, _, room) => inRoom(other || room, (name) => post({ type: 'leave', room: name, text: '' })),
   },
   {
-    name: 'room',
-    usage: 'ROOM',
-    help: 'switch to a room that you are in, or to @NICK',
-    action: (room) => ({ type: 'switch', room: bareRoom(room) }),
-  },
-  {
     name: 'msg',
     usage: 'NICK[,NICK…] [TEXT]',
     help: 'write to one person, or to up to seven together; without a text, switch to that conversation',

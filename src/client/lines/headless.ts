@@ -149,6 +149,9 @@ class Headless {
     if (action.type === 'invite') this.deleting = undefined;
     switch (action.type) {
       case 'command':
+        // Joining a room that the person is in causes no event, so nothing else would confirm the switch.
+        if (action.command.type === 'join' && this.options.input.isTTY)
+          this.output.write(this.options.format.switched(action.command.room));
         return this.post(this.withConfirmation(action.command, text, line), origin);
       case 'switch':
         this.currentRoom.switchTo(action.room);

@@ -74,7 +74,7 @@ const JOINING = /^\/join +\S*$/i;
 /** The words that may follow some commands. */
 const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Words) => readonly string[]])[] = [
   [JOINING, ({ rooms, others }) => [...others, ...rooms]],
-  [/^\/(leave|room|names) +\S*$/i, ({ rooms }) => rooms],
+  [/^\/(leave|names) +\S*$/i, ({ rooms }) => rooms],
   [/^\/help +\S*$/i, () => COMMANDS.map(({ name }) => name)],
   [/^\/set +\S*$/i, ({ preferenceNames }) => preferenceNames],
   ...Object.entries(PREFERENCE_CHOICES).map(

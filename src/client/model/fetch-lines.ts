@@ -10,17 +10,7 @@ import { arrive, isArrival } from './goto';
 import { findAfter, firstLogLine, gapBefore, isLogLine, linesBefore, scrollToEnd } from './lines';
 import type { ChatModel } from './model';
 import { afterHistory, earlierId, earlierLines, type RoomModel, type Scrolled } from './room';
-import {
-  changeCurrent,
-  changeRoom,
-  errorNotice,
-  findRoom,
-  NO_ROOM,
-  notice,
-  replaceRoom,
-  roomsOf,
-  viewerOf,
-} from './rooms';
+import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
 
 /** How many lines are fetched at once. */
 const HISTORY_LINES = 100;
@@ -40,7 +30,7 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
   const moved = changeCurrent(model, (same) => (scrolled ? { ...same, scrolled } : scrollToEnd(same)));
   // Earlier lines are fetched long before they are visible, so that nobody waits for them.
   const above = room.lines.length - (scrolled?.below ?? 0);
-  return above <= reserve ? fetchEarlier(moved, HISTORY_LINES) : noEffects(moved);
+  return above <= reserve ? fetchEarlier(moved) : noEffects(moved);
 }
 
 /**
@@ -50,33 +40,22 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
 export function fetchFirstLines(model: ChatModel): Updated {
   const { name, lines, readThrough, earlier } = model.current;
   const isOpen = isConversation(name) || readThrough !== undefined;
-  return isOpen && earlier === 'unasked' && !firstLogLine(lines)
-    ? fetchEarlier(model, HISTORY_LINES)
-    : noEffects(model);
+  return isOpen && earlier === 'unasked' && !firstLogLine(lines) ? fetchEarlier(model) : noEffects(model);
 }
 
 /** Fetches the last lines of all rooms that the person was in before the chat opened, so that unread lines are counted. */
 export function fetchLastLines(model: ChatModel): Updated {
   const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
-  return own.reduce<Updated>(
-    (done, room) => andThen(done, (next) => fetchEarlier(next, HISTORY_LINES, room)),
-    noEffects(model),
-  );
+  return own.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
 }
 
-/** `/history`: fetches as many earlier lines as the person asked for. */
-export function fetchHistory(model: ChatModel, limit: number): Updated {
-  if (earlierLines(model.current) === 'none') return noEffects(notice(model, 'there are no earlier lines here'));
-  return fetchEarlier(notice(model, 'loading earlier lines: scroll up with PgUp'), limit);
-}
-
-function fetchEarlier(model: ChatModel, limit: number, room = model.current): Updated {
+function fetchEarlier(model: ChatModel, room = model.current): Updated {
   if (room.name === NO_ROOM || earlierLines(room) !== 'maybe') return noEffects(model);
   const asked = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'asked' }));
   const oldest = firstLogLine(room.lines);
   // A presence line has the index of the message before it, and that message is needed, too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
-  const question = { type: 'history', room: room.name, before, limit } as const;
+  const question = { type: 'history', room: room.name, before, limit: HISTORY_LINES } as const;
   return { model: asked, effects: [ask(question, earlierId(room.name))] };
 }
 

@@ -11,7 +11,7 @@ import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, rooms
 export interface Joining {
   /** The room to join if the person is in none; undefined once that is known. */
   readonly defaultRoom: string | undefined;
-  /** Rooms to which the person switched before the servers said in which rooms they are. */
+  /** Rooms that are shown from the web app's offline copy, before the servers have said in which rooms the person is. */
   readonly assumedRooms: readonly string[];
   /** The key of the room that was shown when the person last asked to join one. */
   readonly joinedFrom: string | undefined;
@@ -30,7 +30,7 @@ export function askAbout(name: string): readonly Effect[] {
 /** The person has joined a room, here or on another device. */
 export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
   const { room } = event;
-  return showJoined(model, event) ?? notice(model, `you joined ${roomLabel(room)}: /room ${room} shows it`);
+  return showJoined(model, event) ?? notice(model, `you joined ${roomLabel(room)}: /join ${room} shows it`);
 }
 
 /**
@@ -67,7 +67,7 @@ function openOwnRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => ({ ...room, name, readThrough: room.readThrough ?? 0 }));
 }
 
-/** Closes the rooms to which the person switched and in which they are not. If they have said something there, its error says so. */
+/** Closes the assumed rooms in which the person is not. If they have said something there, its error says so. */
 function withoutWrongRooms(model: ChatModel, joined: readonly string[]): ChatModel {
   const own = new Set(joined.map(fold));
   const wrong = model.assumedRooms.filter((name) => !own.has(fold(name)) && findRoom(model, name)?.echoes.length === 0);

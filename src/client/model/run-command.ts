@@ -20,7 +20,6 @@ import { ignoredAfter, isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, ask, type Effect, joinRoom, noEffects, type Updated } from './effects';
-import { fetchHistory } from './fetch-lines';
 import { goToPlace } from './goto';
 import { findMessage, lastMessageOf, logLineBefore, scrollToEnd } from './lines';
 import { List } from './list';
@@ -216,7 +215,7 @@ function post(model: ChatModel, asked: Command): Updated {
   const partner = name.slice(1);
   const where = isConversation(name)
     ? `for ${partner} only: /msg ${partner} opens the conversation`
-    : `for ${roomLabel(name)}: /room ${name} shows it`;
+    : `for ${roomLabel(name)}: /join ${name} shows it`;
   return { model: notice(echoed, where), effects };
 }
 
@@ -260,18 +259,12 @@ function closeConversation(model: ChatModel, name: string): ChatModel {
 
 function switchTo(model: ChatModel, name: string): ChatModel {
   if (findRoom(model, name)) return showRoom(model, name);
-  if (name === '@' || name === '') return errorNotice(model, notIn(name));
-  const opened = showRoom(openRoom(model, name), name);
-  if (isConversation(name)) return opened;
-  // What the person types next is for this room, so it cannot wait until the servers say whether they are in it.
-  return model.session === ''
-    ? { ...opened, assumedRooms: [...model.assumedRooms, name] }
-    : errorNotice(model, notIn(name));
+  if (name === '@' || !isConversation(name)) return errorNotice(model, notIn(name));
+  return showRoom(openRoom(model, name), name);
 }
 
-/** Asks the servers. Earlier lines are added to the room; other answers are printed. */
+/** Asks the servers. Their answers are printed. */
 function askServer(model: ChatModel, question: Question): Updated {
-  if (question.type === 'history' && question.room === model.current.name) return fetchHistory(model, question.limit);
   if (question.type === 'search') return startSearch(model, question.text);
   if (question.type === 'why') {
     // Without a place, the question is about the message that `/goto` highlighted.

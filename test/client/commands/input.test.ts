@@ -21,7 +21,7 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, retain, inbox, names, rooms, whois, history, search, why, cluster, invite, locks, quit, people, accounts, account, invite-person, recover, add-bot, add-hook, place`;
+const TYPES = `post, command, ${OF_FEATURES}, thread, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, quit, history, people, accounts, account, invite-person, recover, add-bot, add-hook, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 lines, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -43,8 +43,6 @@ describe('a line typed in #lobby', () => {
     ['/join', problem('/join needs ROOM')],
     ['/leave', command({ type: 'leave', room: 'lobby', text: '' })],
     ['/leave #dev', command({ type: 'leave', room: 'dev', text: '' })],
-    ['/room @bob', { type: 'switch', room: '@bob' }],
-    ['/room #dev', { type: 'switch', room: 'dev' }],
     ['/msg bob  hi there', command({ type: 'direct', nick: 'bob', text: 'hi there', kind: 'message' })],
     ['/msg @bob hi', command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' })],
     ['/msg bob', { type: 'switch', room: '@bob' }],
@@ -57,8 +55,6 @@ describe('a line typed in #lobby', () => {
     ['/rooms', { type: 'ask', question: { type: 'query', what: 'rooms', name: '' } }],
     ['/whois bob', { type: 'ask', question: { type: 'query', what: 'whois', name: 'bob' } }],
     ['/whois', problem('/whois needs NICK')],
-    ['/history', { type: 'ask', question: { type: 'history', room: 'lobby', before: 0, limit: 50 } }],
-    ['/history 500', { type: 'ask', question: { type: 'history', room: 'lobby', before: 0, limit: 500 } }],
     [
       '/search two words',
       { type: 'ask', question: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
@@ -66,9 +62,6 @@ describe('a line typed in #lobby', () => {
     ['/search', { type: 'window', command: { type: 'found' } }],
     ['/why twelve', problem('/why takes a position, as 1042, or the index of a line, as #12')],
     ['/why 0', problem('/why takes a position, as 1042, or the index of a line, as #12')],
-    ['/history 501', problem('/history takes 1 to 500')],
-    ['/history 0', problem('/history takes 1 to 500')],
-    ['/history many', problem('/history takes 1 to 500')],
     ['/help', { type: 'help', about: '' }],
     ['/help operators', { type: 'help', about: 'operators' }],
     ['/help Join', { type: 'help', about: 'join' }],
@@ -81,9 +74,13 @@ describe('a line typed in #lobby', () => {
     ['/quit good night', { type: 'quit' }],
     ['/kick bob too loud', command({ type: 'kick', room: 'lobby', who: 'bob', text: 'too loud' })],
     ['/kick', problem('/kick needs NICK [WHY]')],
-    ['/mute @bob', command({ type: 'mute', who: 'bob', on: true, text: '' })],
-    ['/unmute bob sorry', command({ type: 'mute', who: 'bob', on: false, text: 'sorry' })],
-    ['/mute', problem('/mute needs NICK [WHY]')],
+    ['/mute @bob', command({ type: 'silence', room: 'lobby', who: 'bob', on: true })],
+    ['/unmute bob', command({ type: 'silence', room: 'lobby', who: 'bob', on: false })],
+    ['/mute bob offensive', problem('/mute takes a reason only after everywhere: /mute NICK everywhere WHY')],
+    ['/mute bob everywhere offensive', command({ type: 'mute', who: 'bob', on: true, text: 'offensive' })],
+    ['/mute bob everywhere off', command({ type: 'mute', who: 'bob', on: false, text: '' })],
+    ['/unmute bob everywhere sorry', command({ type: 'mute', who: 'bob', on: false, text: 'sorry' })],
+    ['/mute', problem('/mute needs NICK [everywhere] [off] [WHY]')],
     ['/people', query('people', '')],
     ['/people al*', query('people', 'al*')],
     ['/people list', query('accounts', '')],

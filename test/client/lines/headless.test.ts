@@ -234,7 +234,7 @@ describe('a post without a confirmation in time', () => {
 
 describe('a person', () => {
   test('reads which room the next lines go to', async () => {
-    const { status, out } = await run('/query bob\n/room lobby\n');
+    const { status, out } = await run('/query bob\n/join lobby\n');
     expect(status).toBe(0);
     expect(out).toContain('-- what you type goes to @bob now\n-- what you type goes to #lobby now\n');
   });

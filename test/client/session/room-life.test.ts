@@ -47,7 +47,7 @@ async function withBob(onlyJoined: boolean) {
   await joins('lobby');
   bobDoes({ type: 'join', room: 'old' });
   await joins('old');
-  story.enter('/room old').type('a draft').press('M-1');
+  story.press('M-2').type('a draft').press('M-1');
   bobDoes(say('old', 'one'));
   const told = () => events.flatMap((event) => (event.type === 'message' ? [`${event.room} ${event.text}`] : []));
   const untilTold = (line: string) => until(line, () => told().includes(line));

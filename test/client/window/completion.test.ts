@@ -52,7 +52,7 @@ test.each([
   ["don't", "don't|"],
   ['/help retai', '/help retain |'],
   ['/topic ', '/topic |'],
-  ['/room @b', '/room @bob |'],
+  ['/leave @b', '/leave @bob |'],
   ['see #d', 'see #dev |'],
   [':smile:', '😄 |'],
   ['so :tada', 'so 🎉 |'],

@@ -118,7 +118,7 @@ describe('what the person does on another device', () => {
     const story = Story.online().hear(presence({ room: 'dev', ...elsewhere }));
     expect(names(story)).toEqual(['lobby', 'dev']);
     expect(story.current).toBe('lobby');
-    expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /room dev shows it');
+    expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /join dev shows it');
     story.hear(presence({ room: 'dev', event: 'leave', index: 1, position: 2, ...elsewhere }));
     expect(names(story)).toEqual(['lobby']);
   });
@@ -169,7 +169,7 @@ describe('a conversation', () => {
     expect(roomOf(story, '@rob').draft).toBe('one\ntwo');
   });
 
-  test.each(['/room lobby', '/close'])('begins anew when the next guest has the same nick, after %s', (typed) => {
+  test.each(['/join lobby', '/close'])('begins anew when the next guest has the same nick, after %s', (typed) => {
     const story = Story.online().hear(
       { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
       ...lines('@gus', 1, 2),

@@ -84,12 +84,12 @@ test('in a narrow window each explanation is below its command or key', () => {
   expect(conversation(narrow).slice(1, 4)).toEqual(['/join ROOM', '  join a room and', '  switch to it; also']);
   const wide = conversation(Story.online({ columns: 80, rows: 24 }).press('f1'));
   const [at, next] = [
-    wide.findIndex((row) => row.startsWith('/room')),
-    wide.findIndex((row) => row.startsWith('/msg')),
+    wide.findIndex((row) => row.startsWith('/create')),
+    wide.findIndex((row) => row.startsWith('/leave')),
   ];
   expect(wide.slice(at, next)).toEqual([
-    expect.stringMatching(/^\/room ROOM +switch to/),
-    expect.stringMatching(/^ {37}@NICK$/),
+    expect.stringMatching(/^\/create ROOM +make a new room/),
+    expect.stringMatching(/^ {37}\S.*\/private on$/),
   ]);
 });
 

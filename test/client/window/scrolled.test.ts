@@ -196,7 +196,7 @@ describe('a room whose join is confirmed late', () => {
     const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
     story.hear(joinOf('dev'));
     expect(story.current).toBe('@bob');
-    expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /room dev shows it');
+    expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /join dev shows it');
     const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
     expect(typing.current).toBe('lobby');
   });

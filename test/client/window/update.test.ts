@@ -34,20 +34,6 @@ function ack(id: string, seq: number) {
   return { type: 'ack', id, seq, position: seq, round: seq } as const;
 }
 
-test('a room to which somebody switches before the servers answer is shown, if they are in it', () => {
-  const welcome = { type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 5 } as const;
-  const story = new Story().enter('/room dev').enter('hi');
-  expect(story.current).toBe('dev');
-  story.hear({ ...welcome, rooms: ['lobby', 'dev'] });
-  expect([story.current, names(story), notices(story)]).toEqual(['dev', ['lobby', 'dev'], []]);
-  const other = new Story().enter('/room dev').hear({ ...welcome, rooms: ['lobby'] });
-  expect([other.current, names(other), notices(other)]).toEqual([
-    'lobby',
-    ['lobby'],
-    ['you are not in dev; /join dev'],
-  ]);
-});
-
 test('the window first joins its room', () => {
   const story = new Story();
   expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: 'join lobby' }]);
@@ -397,7 +383,7 @@ describe('rooms', () => {
   });
 
   test('closing a conversation sends nothing', () => {
-    const story = Story.online().enter('/room @bob');
+    const story = Story.online().enter('/msg @bob');
     expect(story.current).toBe('@bob');
     story.effects();
     story.enter('/leave');
@@ -418,16 +404,10 @@ describe('rooms', () => {
     const story = two().enter('/notice lobby done').enter('/notice attic done').enter('/notice @bob psst');
     expect(names(story)).toEqual(['lobby', 'dev', '@bob']);
     expect(notices(story).slice(-3)).toEqual([
-      'for #lobby: /room lobby shows it',
+      'for #lobby: /join lobby shows it',
       'you are not in attic; /join attic',
       'for bob only: /msg bob opens the conversation',
     ]);
-  });
-
-  test('/room with a room that is not open says how to join it', () => {
-    const story = Story.online().enter('/room dev');
-    expect(names(story)).toEqual(['lobby']);
-    expect(notices(story)).toEqual(['you are not in dev; /join dev']);
   });
 
   test('keys switch between rooms', () => {
@@ -445,7 +425,7 @@ describe('rooms', () => {
     const story = two().enter('/query bob');
     expect(story.press('M-/').current).toBe('dev');
     expect(story.press('M-/').current).toBe('@bob');
-    story.press('M-/').enter('/room @bob').enter('/leave');
+    story.press('M-/').enter('/msg @bob').enter('/leave');
     expect(story.press('M-/').current).toBe('dev');
   });
 });
@@ -517,13 +497,8 @@ describe('earlier lines', () => {
       .press('pageup')
       .hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'earlier lobby' });
     story.effects();
-    story.press('pageup').enter('/history');
+    story.press('pageup');
     expect(story.effects()).toEqual([]);
-    expect(notices(story)).toEqual(['there are no earlier lines here']);
-  });
-
-  test('/history fetches as many as the person asks for', () => {
-    expect(late().enter('/history 7').effects()).toEqual([{ ...asked, question: { ...question, limit: 7 } }]);
   });
 
   test('are fetched again after an error', () => {
@@ -536,7 +511,7 @@ describe('earlier lines', () => {
   });
 
   test('of a new conversation do not exist, which is no error', () => {
-    const story = Story.online().enter('/room @zed').press('pageup');
+    const story = Story.online().enter('/msg @zed').press('pageup');
     expect(story.effects()).toMatchObject([{ question: { type: 'history', room: '@zed' }, id: 'earlier @zed' }]);
     story.hear({ type: 'error', code: 'no-such-room', message: 'there is none', id: 'earlier @zed' });
     expect(notices(story)).toEqual([]);
