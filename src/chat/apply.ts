@@ -35,6 +35,7 @@ import { endRescueLinks, forgetOverdue, GUEST_MS } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN, NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { type EventKind, encodeDetails, type Happening, LINES } from './kinds';
+import { endSlowMode } from './legacy-slow-mode';
 import { AUDIT_ROOM, isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { type EditablePerson, endMembership, isBot, type Person } from './people';
@@ -312,6 +313,7 @@ function applyEntry(application: Application, entry: Entry): void {
       return;
     case 'version':
       state.cluster = withVersion(state.cluster, entry.version);
+      endSlowMode(state);
       return;
     case 'members':
       state.cluster = withChange(state.cluster, entry.change);

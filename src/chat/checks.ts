@@ -5,6 +5,7 @@ import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeSha
 import type { Refusal } from './events';
 import type { Asking } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
+import { refuseInSlowMode } from './legacy-slow-mode';
 import { fold, isConversation } from './names';
 import { isBot, type Person } from './people';
 import { type EditableRoom, newRoom, type Room, shareOf } from './rooms';
@@ -12,8 +13,6 @@ import type { ChatState } from './state';
 import { excerpt } from './text';
 import { mayRead } from './visibility';
 
-/** How many recent posters a slow room remembers, at most. The earliest are forgotten first and may post again. */
-const MAX_RECENT_POSTS = 10_000;
 /** How many operators a refusal names, at most. */
 const MAX_NAMED = 4;
 
@@ -189,33 +188,9 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
   return { code: 'muted', message: `#${name} is moderated: only its operators and those whom they let speak may post` };
 }
 
-/**
- * Says why a person cannot post in these rooms now; undefined: the person can. In slow mode a person posts once, with all
- * devices together, and then has to wait. This counts the post. Operators never wait. Nor do hooks, as their senders would not try again.
- */
-export function refusePosting(
-  { state, steady }: Application,
-  key: PersonKey,
-  rooms: Iterable<string>,
-): Refusal | undefined {
-  const muted = refuseMuted(state, key);
-  if (muted || state.isOperator(key) || state.isHook(key)) return muted;
-  const slow: EditableRoom[] = [];
-  for (const room of rooms) if ((state.roomsByKey.get(room)?.pauseMs ?? 0) > 0) slow.push(state.editRoom(room));
-  for (const { name, pauseMs, recentPosts } of slow) {
-    const last = recentPosts.findLast((one) => one.key === key);
-    if (!last || last.time <= steady - pauseMs) continue;
-    const leftS = Math.ceil((last.time + pauseMs - steady) / 1000);
-    return {
-      code: 'slow-mode',
-      message: `#${name} is in slow mode: one post every ${pauseMs / 1000} s; wait ${leftS} s`,
-    };
-  }
-  for (const room of slow) {
-    const waiting = room.recentPosts.filter((one) => one.key !== key && one.time > steady - room.pauseMs);
-    room.recentPosts = [...waiting, { key, time: steady }].slice(-MAX_RECENT_POSTS);
-  }
-  return undefined;
+/** Says why a person cannot post in these rooms now; undefined: the person can. */
+export function refusePosting(application: Application, key: PersonKey, rooms: Iterable<string>): Refusal | undefined {
+  return refuseMuted(application.state, key) ?? refuseInSlowMode(application, key, rooms);
 }
 
 /**

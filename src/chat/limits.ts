@@ -11,8 +11,6 @@ export const MAX_IN_CONVERSATION = 8;
 export const MAX_NAME_UNITS = 512;
 /** Keys in one list of AccessRules. */
 export const MAX_KEYS = 2000;
-/** The longest pause between two posts of one person in a slow room, milliseconds. */
-export const MAX_PAUSE_MS = 24 * 3600 * 1000;
 /** Commands in one group. */
 export const MAX_GROUP_COMMANDS = 4096;
 /** How many people one answer lists. */

@@ -18,7 +18,7 @@ export type RoomRule = Of<typeof RoomRule>;
 /** How many rooms may have the rule `auto-join`. */
 export const MAX_AUTO_JOINED = 16;
 
-/** When a person last posted in a room in slow mode. */
+/** When a person last posted in a room (legacy-slow-mode.ts). */
 const RecentPost = record({
   key: PersonKey,
   /** On the log's steady clock. */
@@ -54,7 +54,7 @@ const facts = {
   /** Everything up to here is deleted. */
   floor: Mark,
   isDeleted: flag,
-  /** Slow mode: each person can post once every `pauseMs`; 0: off. */
+  /** Always 0, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   pauseMs: count,
   /** The rules that are on, in the order of `ROOM_RULES`. */
   rules: listOf(RoomRule, ROOM_RULES.length),
@@ -73,7 +73,7 @@ export const StoredRoom = record({
   // These lists are replaced, never changed in place: whoever has one may keep it.
   /** Where the floor can move to, ascending. */
   marks: listOf(Mark),
-  /** Slow mode: who has to wait, the earliest first. */
+  /** Always empty, except under the rules of 0.2.0 (legacy-slow-mode.ts). */
   recentPosts: listOf(RecentPost),
   /** Who may change and moderate the room. */
   operators: listOf(PersonKey),

@@ -104,7 +104,7 @@ function* peopleOf(chat: ChatState): Iterable<WrittenRecord> {
 function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
   const named = (keys: readonly PersonKey[]) =>
     keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
-  for (const { key, name, topic, pauseMs, retention, ...room } of chat.roomsByKey.values()) {
+  for (const { key, name, topic, retention, ...room } of chat.roomsByKey.values()) {
     if (isConversation(key) || key === AUDIT_ROOM || room.isDeleted) continue;
     yield {
       type: 'room',
@@ -116,7 +116,6 @@ function* roomsOf(chat: ChatState): Iterable<WrittenRecord> {
       invited: named(room.invited),
       speakers: named(room.speakers),
       muted: named(room.quiet),
-      pauseMs,
       retention,
     };
   }

@@ -259,7 +259,6 @@ export class NewChat {
     room.invited = this.keysOf(record.invited);
     room.speakers = this.keysOf(record.speakers);
     room.quiet = this.keysOf(record.muted);
-    room.pauseMs = record.pauseMs ?? 0;
     room.retention = record.retention ?? KEEP_ALL;
   }
 

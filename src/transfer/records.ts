@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
-import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_PAUSE_MS, MAX_STRING_BYTES } from '../chat/limits';
+import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
 import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
@@ -80,7 +80,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
     speakers: people,
     muted: people,
     closed: z.boolean().optional(),
-    pauseMs: count.max(MAX_PAUSE_MS).optional(),
+    // Exports of 0.2.0 have the pause of slow mode. It is ignored.
+    pauseMs: count.optional(),
     retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
   }),
   z.strictObject({

@@ -258,13 +258,6 @@ describe('a hook', () => {
     expect(verdicts(legacy.does(HOOK, ...commands))).toEqual(Array(5).fill('not-allowed'));
   });
 
-  test('does not wait in a slow room, as a bot does', () => {
-    const world = scene();
-    world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 60_000 });
-    const twice = (who: string) => verdicts(world.does(who, say('lobby', 'one'), say('lobby', 'two')));
-    expect([...twice(HOOK), ...twice(BOT)]).toEqual(['ok', 'ok', 'ok', 'slow-mode']);
-  });
-
   test('has the voice of its owner in a moderated room, unless it is muted itself', () => {
     const world = scene();
     const postsAfter = (command: Command) => {

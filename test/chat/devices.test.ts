@@ -14,7 +14,7 @@ const CODE = code('device');
 const MINUTE = 60_000;
 
 const invite = (hash = CODE): Command => ({ type: 'invite', code: hash });
-const SLOW: Command = { type: 'slow', room: 'lobby', pauseMs: 0 };
+const FOR_ADMINS: Command = { type: 'set-rule', room: 'lobby', rule: 'auto-join', on: false };
 const remove = (device: string): Command => ({ type: 'remove', device });
 
 /** Alice and Bob in the lobby, and Alice's phone, which joined with a code. */
@@ -101,7 +101,7 @@ describe('a device with a code', () => {
 
   test('may do what the configuration allows any device of its person', () => {
     const world = withPhone().governedBy(PHONE);
-    expect(verdicts(world.does(ALICE, SLOW))).toEqual(['ok']);
+    expect(verdicts(world.does(ALICE, FOR_ADMINS))).toEqual(['ok']);
   });
 
   test('is refused if the person has as many as allowed', () => {
@@ -300,6 +300,6 @@ test('after years away a member has the same nick, rooms and rights, and a remov
   for (const years of [0, 1, 30]) world.sweep(years * 365 * 24 * 60 * MINUTE);
   expect([world.state.sessions.size, world.state.sweepDue(1e13)]).toEqual([0, false]);
   expect([refused(world, ALICE), refused(world, PHONE)]).toEqual(['device-removed', undefined]);
-  expect(verdicts(world.does(PHONE, say('lobby', 'back'), SLOW))).toEqual(['ok', 'ok']);
+  expect(verdicts(world.does(PHONE, say('lobby', 'back'), FOR_ADMINS))).toEqual(['ok', 'ok']);
   expect(world.state.nicks.holderOf('ann')).toBe(keyFor(ALICE));
 });

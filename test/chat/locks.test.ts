@@ -289,7 +289,6 @@ describe('who sees what', () => {
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
     ['has no voice', { type: 'set-rule', room: 'lobby', rule: 'moderated', on: true }],
     ['finds it archived', { type: 'set-rule', room: 'lobby', rule: 'archived', on: true }],
-    ['has to wait there', { type: 'slow', room: 'lobby', pauseMs: 1000 }],
   ])("the holder's room hears of a claim only from somebody who may post there: one who %s", (_, barrier) => {
     const world = scene();
     world.does(BOB, lock());

@@ -213,7 +213,6 @@ describe('operators', () => {
     { type: 'recover', nick: 'alice', code: code('x') },
     { type: 'remove-person', who: 'alice', text: '' },
     mute('bob'),
-    { type: 'slow', room: 'lobby', pauseMs: 1000 },
   ];
 
   test.each(commands)('alone can use $type', (command) => {
@@ -264,34 +263,13 @@ describe('operators', () => {
     expect(verdicts(world.say(BOB, 'lobby', 'x'))).toEqual(['ok']);
   });
 
-  test('put a room into slow mode: each person posts once, then waits; operators never wait', () => {
-    const world = governed();
-    world.open(CAROL, '', { key: keyFor(BOB) });
-    world.does(ALICE, { type: 'appoint', room: 'lobby', who: 'bob', on: true });
-    const applied = world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 10_000 });
-    expect(told(applied)[0]).toBe('slow lobby alice: 10000');
-    expect(verdicts(world.does(ALICE, say('lobby', 'x'), say('lobby', 'y')))).toEqual(['ok', 'ok']);
-    expect(verdicts(world.does(BOB, say('lobby', 'x'), say('lobby', 'y')))).toEqual(['ok', 'slow-mode']);
-    world.timeMs += 4000;
-    const early = world.does(CAROL, say('lobby', 'x'));
-    expect(early.outcomes[0]?.refusal?.message).toBe('#lobby is in slow mode: one post every 10 s; wait 6 s');
-    world.timeMs += 6000;
-    expect(verdicts(world.does(CAROL, say('lobby', 'x')))).toEqual(['ok']);
-    expect(world.state.roomsByKey.get('lobby')?.recentPosts).toEqual([{ key: keyFor(BOB), time: 10_000 }]);
-    // Topics and nicks count too.
-    const topic: Command = { type: 'topic', room: 'lobby', text: 'x' };
-    expect(verdicts(world.does(CAROL, topic, { type: 'nick', nick: 'x' }))).toEqual(['slow-mode', 'slow-mode']);
-    world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 0 });
-    expect(verdicts(world.does(BOB, say('lobby', 'x'), say('lobby', 'y')))).toEqual(['ok', 'ok']);
-  });
-
   test('find all their commands, numbered, in a room that nobody else can read', () => {
     const world = governed();
-    world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 1000 }, mute('bob'), mute('nobody'));
+    world.does(ALICE, { type: 'kick', room: 'lobby', who: 'bob', text: '' }, mute('bob'), mute('nobody'));
     expect(audited(world)).toEqual([
       'configuration access is open, without guests; 0 unlimited',
       'alice is the first operator',
-      'alice posts in #lobby: once in 1 s',
+      'alice kicked bob from #lobby',
       'alice muted bob',
     ]);
     const lines = world.history.filter(({ kind }) => kind === 'audit');

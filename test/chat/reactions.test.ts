@@ -73,9 +73,3 @@ test('it needs a line that is kept, in a room in which one may post', () => {
   world.sweep(5);
   expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-line', 'ok']);
 });
-
-test('in slow mode it counts as a post', () => {
-  const world = withLine().governedBy(ALICE);
-  world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 5000 });
-  expect(verdicts(world.does(BOB, react('x'), react('y')))).toEqual(['ok', 'slow-mode']);
-});

@@ -229,8 +229,6 @@ test('tags are events and no lines, in rooms and in conversations', () => {
     'bad-text',
   ]);
   expect(verdicts(world.does(ALICE, tags('attic'), tags('@nobody')))).toEqual(['not-in-room', 'no-such-nick']);
-  world.governedBy(BOB).does(BOB, { type: 'slow', room: 'lobby', pauseMs: 5000 });
-  expect(verdicts(world.does(ALICE, tagged('b'), tags('lobby')))).toEqual(['ok', 'slow-mode']);
 });
 
 test('people are found by a mask of their nicks while they are here', () => {

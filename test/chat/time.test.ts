@@ -1,13 +1,12 @@
 /** The log has two times: one dates the lines, the other measures durations. */
-import { ALICE, BOB, id, say, told, verdicts, World } from './world';
+import { ALICE, BOB, id, say, told, World } from './world';
 
 const DAY_MS = 24 * 3_600_000;
 
-/** A lobby that keeps 30 days, is in slow mode, and has a line. */
+/** A lobby that keeps 30 days, and has a line. */
 function settled(): World {
   const world = World.withTwo().governedBy(ALICE);
   world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, count: 0, bytes: 0, confirmed: true });
-  world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 5000 });
   world.say(BOB, 'lobby', 'bring the keys');
   return world;
 }
@@ -19,7 +18,6 @@ test.each([60, -60])('clocks that jump %d days change only the dates of lines', 
   world.jumpMs += days * DAY_MS;
   expect(told(world.sweep(400))).toEqual([]);
   expect(world.state.floorOf('lobby')).toBe(0);
-  expect(verdicts(world.say(BOB, 'lobby', 'too soon'))).toEqual(['slow-mode']);
   world.timeMs += 5000;
   const { events } = world.say(BOB, 'lobby', 'later');
   expect(events.map(({ time }) => time)).toEqual([world.timeMs + world.jumpMs]);

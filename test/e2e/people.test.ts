@@ -198,11 +198,6 @@ test('of somebody who is removed nothing gets in any more, until that is undone'
 test('an operator keeps order and gives roles, and only operators read what was done', async () => {
   const mallory = await newcomer('mallory');
   expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'not-operator' });
-  await does(ann, '/slow 1h');
-  mallory.write('first');
-  mallory.write('second');
-  await fails(mallory, 'slow-mode');
-  await does(ann, '/slow off');
   await does(ann, '/mute mallory everywhere shouting');
   await ann.until(({ event, nick }) => event === 'mute' && nick === 'mallory', 'the mute');
   mallory.write('third');
@@ -216,9 +211,7 @@ test('an operator keeps order and gives roles, and only operators read what was 
   expect(await rowsOf('people', 'role', 'mallory', 'operator')).toEqual([{ nick: 'mallory', role: 'operator' }]);
   const printed = await run(...audit);
   expect(printed).toContain('<ann> is the first operator');
-  expect(printed.match(/(?<=<ann> ).*/g)?.slice(-5)).toEqual([
-    'posts in #lobby: once in 3600 s',
-    'posts in #lobby: as often as you like',
+  expect(printed.match(/(?<=<ann> ).*/g)?.slice(-3)).toEqual([
     'muted mallory: shouting',
     'kicked mallory from #lobby',
     'made mallory an operator',

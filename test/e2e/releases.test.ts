@@ -89,7 +89,8 @@ test.each(readdirSync(RELEASES))('the data folder of %s is served, and its expor
   await run('verify');
   cluster.startAll();
   await cluster.untilServing();
-  expect(recordsOf(await exported())).toMatchObject(records);
+  // Exports no longer have the pause of slow mode.
+  expect(recordsOf(await exported())).toMatchObject(records.map(({ pauseMs: _, ...record }) => record));
   const newcomer = cluster.client('newcomer', '--history', '1');
   await newcomer.sees(['The release is out']);
   const found = async () => JSON.stringify(await newcomer.command('/search release'));

@@ -21,7 +21,6 @@ const EXPECTED_ERRORS = [
   'not-in-room',
   'nick-in-use',
   'muted',
-  'slow-mode',
   'not-operator',
   'is-operator',
   'no-such-person',
@@ -34,8 +33,6 @@ const SOMEWHERE = -1;
 const WHOLE = 'whole';
 /** What the ids of what operators do begin with. */
 const RULING = 'ruling';
-/** How long a slow room makes a person wait, milliseconds. */
-const PAUSES_MS = [0, 0, 300, 2000];
 
 /** What somebody did as an operator: how often, and what came of it. */
 export interface Rulings {
@@ -174,7 +171,7 @@ export class Member {
     else if (dice < 0.94) this.command({ type: 'away', text: dice < 0.935 ? 'for a while' : '' });
     else if (dice < 0.945) this.rename();
     else if (dice < 0.95) this.wander();
-    else if (dice < 0.955) this.rule(room);
+    else if (dice < 0.955) this.rule();
     else if (dice < 0.965) this.client.ask({ type: 'query', what: 'names', name: room });
     else if (dice < 0.975) this.client.ask({ type: 'history', room: VAULT, before: 0, limit: 5 });
     else this.client.ask({ type: 'history', room, before: 0, limit: randomInt(this.random, 1, 60) });
@@ -245,11 +242,10 @@ export class Member {
   }
 
   /** Does what only operators may, whether it is one or not. */
-  private rule(room: string): void {
+  private rule(): void {
     const who = this.pickNick();
     const text = `${this.name} has a reason`;
     const command = this.pick<Command>([
-      { type: 'slow', room, pauseMs: this.pick(PAUSES_MS) },
       { type: 'mute', who, on: true, text },
       { type: 'mute', who, on: false, text },
       { type: 'mute', who, on: false, text },

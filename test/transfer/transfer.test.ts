@@ -147,7 +147,7 @@ describe('JSON Lines', () => {
     const removed = { removed: true, devices: [], removedDevices: [key] };
     const expected = records
       .filter(({ type }) => type !== 'ruling')
-      .map(({ closed: _, ...one }) => (one.key === key ? { ...one, ...removed } : one));
+      .map(({ closed: _, pauseMs: __, ...one }) => (one.key === key ? { ...one, ...removed } : one));
     expect(await exported(folder)).toMatchObject(expected);
     expect(told).toEqual([]);
     const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;

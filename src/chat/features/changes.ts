@@ -17,7 +17,7 @@ import { mayRead } from '../visibility';
 /** Of how many replies a line knows: the latest. */
 const MAX_REPLIES = 256;
 
-/** `index`: of the line. In slow mode it counts as a post. */
+/** `index`: of the line. */
 const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);

@@ -183,7 +183,7 @@ export function applyLines(application: Application, session: EditableSession, l
     (room
       ? (refuseTarget(room, lines.room, lines) ?? refuseInRoom(application, person.key, room))
       : notInRoom(lines.room));
-  // Fast path: most lines are valid, and then need no check one by one. In slow mode each line counts.
+  // Fast path: most lines are valid, and then need no check one by one. Slow mode counts each line (legacy-slow-mode.ts).
   if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
   const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());
   const results: LinesResult[] = [];

@@ -233,7 +233,7 @@ function tell(application: Application, { claims }: Lock, about: Claim, happenin
 }
 
 function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
-  const isSlowed = room.pauseMs > 0 && !state.isOperator(key);
+  const isSlowed = state.isLegacy && room.pauseMs > 0 && !state.isOperator(key);
   return rooms.has(room.key) && !isSlowed && !requireVoice(state, room, key) && !refuseMuted(state, key);
 }
 

@@ -1,10 +1,10 @@
 /** How operators keep order. The audit room records what operators of the cluster do; only they can read it. */
-import { countTo, type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../apply';
 import { invitedTo, noSuchRoom, requireClusterOperator } from '../checks';
 import type { Refusal } from '../events';
-import { command, event, feature, line, type Result } from '../feature';
-import { MAX_PAUSE_MS } from '../limits';
+import { command, event, feature, internal, line, type Result } from '../feature';
+import { PAUSE, setSlowMode, slowModeEvent } from '../legacy-slow-mode';
 import { findPerson, findPresent } from '../nicks';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../owners';
 import type { EditableRoom } from '../rooms';
@@ -92,18 +92,13 @@ const mute = operatorCommand(
   },
 );
 
-/** Slow mode: each person can post once every `pauseMs`; 0: without a limit. */
-const PAUSE = { pauseMs: countTo(MAX_PAUSE_MS) };
-const pauseWords = (pauseMs: number) => (pauseMs === 0 ? 'as often as you like' : `once in ${pauseMs / 1000} s`);
-
-const slow = operatorCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): Done => {
-  const room = anyRoom(request.state, name);
-  if (!room) return badRoom(name);
-  room.pauseMs = pauseMs;
-  if (pauseMs === 0) room.recentPosts = [];
-  request.emit(room, { kind: 'slow', pauseMs });
-  return `posts in #${room.name}: ${pauseWords(pauseMs)}`;
-});
+/** Only clients of 0.2.0 send this. It keeps its place, which is its number in the log. */
+const legacySlow = internal(
+  operatorCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): Done => {
+    const room = anyRoom(request.state, name);
+    return room ? setSlowMode(request, room, pauseMs) : badRoom(name);
+  }),
+);
 
 /** An event that ends with who did it, and why. */
 function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => string) {
@@ -111,16 +106,13 @@ function doneBy<const Kind extends string>(kind: Kind, what: (nick: string) => s
 }
 
 export const moderation = feature({
-  commands: [kick, mute, slow],
+  commands: [kick, mute, legacySlow],
   events: [
     doneBy('kick', (nick) => `${nick} was removed from the room`),
     doneBy('uninvited', (nick) => `the invitation of ${nick} was withdrawn`),
     doneBy('mute', (nick) => `${nick} was muted`),
     doneBy('unmute', (nick) => `${nick} was unmuted`),
-    event('slow', {
-      details: PAUSE,
-      words: ({ nick, pauseMs }) => `${nick} limited how often people may post here: ${pauseWords(pauseMs)}`,
-    }),
+    slowModeEvent,
     line('audit', 'written', {}),
   ],
 });

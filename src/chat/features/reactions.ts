@@ -22,7 +22,7 @@ type Reacted = { readonly reactions?: readonly Reaction[] };
 
 const REACTION = { emoji: textTo(MAX_EMOJI_UNITS), on: withDefault(flag, true) };
 
-/** `index`: of the line. With `on: false` the reaction is taken back. In slow mode it counts as a post. */
+/** `index`: of the line. With `on: false` the reaction is taken back. */
 const react = command(
   'react',
   { room: text, index: count, ...REACTION },

@@ -209,6 +209,7 @@ const settings = query(
   {
     name: text,
     rules: listOf(RoomRule),
+    /** Clients of 0.2.0 require this field (legacy-slow-mode.ts). */
     pauseMs: count,
     retention: Retention,
     lines: count,
@@ -233,10 +234,9 @@ const settings = query(
       ];
     },
     words: (rows) =>
-      rows.flatMap(({ name, rules, pauseMs, retention, muted }) =>
+      rows.flatMap(({ name, rules, retention, muted }) =>
         listed(`settings of #${name}`, [
           `rules: ${rules.join(', ') || 'none'}`,
-          `slow mode: ${pauseMs === 0 ? 'off' : `${pauseMs / 1000} s`}`,
           `kept: ${retentionText(retention)}`,
           `muted: ${muted.join(', ') || 'nobody'}`,
         ]),

@@ -4,17 +4,16 @@ import { isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { leaveRoom } from '../../client/model/drafts';
 import { NO_ROOM } from '../../client/model/rooms';
-import { counted, formatDuration } from '../../lib/format';
+import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { useRows, useScene } from './asking';
-import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
+import { Button, Field, Form, type Outcome, Switch } from './controls';
 import { bare, Entry, Group, Missing, Portrait, Tile, Way } from './layout';
 import { LevelChoice } from './profile';
 import { facts } from './words';
 
 type Settings = RowOf<'settings'>;
 
-const PAUSES_S = [5, 10, 30, 60, 300, 900, 3600, 6 * 3600, 24 * 3600];
 /** The limits of what a room keeps: the label of each field, its unit, and how many of what is counted that has. */
 const KEPT = [
   { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
@@ -105,7 +104,7 @@ export function Room() {
 const inUnits = (amount: number, size: number) => Number((amount / size).toPrecision(12));
 
 /** For those who cannot change them. */
-function RulesInWords({ rules, pauseMs, retention }: Settings) {
+function RulesInWords({ rules, retention }: Settings) {
   const limits = KEPT.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
@@ -113,28 +112,26 @@ function RulesInWords({ rules, pauseMs, retention }: Settings) {
     <Group title="Rules" hint="The operators of the room set them.">
       <Entry
         title="Who can post"
-        detail={facts(
+        detail={
           rules.includes('archived')
             ? 'Nobody'
             : rules.includes('moderated')
               ? 'Operators, and people with voice'
-              : 'All members',
-          pauseMs > 0 && `once in ${formatDuration(pauseMs)}`,
-        )}
+              : 'All members'
+        }
       />
       <Entry title="What is kept" detail={facts(...limits) || 'Everything'} />
     </Group>
   );
 }
 
-function Rules({ name: room, rules, pauseMs, retention }: Settings) {
+function Rules({ name: room, rules, retention }: Settings) {
   const { chat, me } = useScene();
   const { requests } = chat;
   const rule = (name: Settings['rules'][number]) => ({
     value: rules.includes(name),
     set: (on: boolean) => requests.post({ type: 'set-rule', room, rule: name, on }),
   });
-  const pauses = [...new Set([0, pauseMs, ...PAUSES_S.map((seconds) => seconds * 1000)])].sort((a, b) => a - b);
   const retain = (value: (name: string) => string, confirmed: boolean) => {
     const limits = { ...retention };
     for (const { name, size } of KEPT) limits[name] = Math.round(Number(value(name)) * size);
@@ -151,18 +148,7 @@ function Rules({ name: room, rules, pauseMs, retention }: Settings) {
         />
         <Switch title="Moderated" detail="Only operators, and people with voice, can post" {...rule('moderated')} />
         <Switch title="Open topic" detail="Every member can change the topic" {...rule('free-topic')} />
-        {me?.operator && (
-          <>
-            <Switch title="New people start here" {...rule('auto-join')} />
-            <Choice
-              title="Slow mode"
-              detail="The time between two posts of a person"
-              value={pauseMs}
-              options={new Map(pauses.map((ms) => [ms, ms === 0 ? 'Off' : formatDuration(ms)]))}
-              set={(ms) => requests.post({ type: 'slow', room, pauseMs: ms })}
-            />
-          </>
-        )}
+        {me?.operator && <Switch title="New people start here" {...rule('auto-join')} />}
       </Group>
       <Group title="Keep at most" hint="Older lines are deleted for everybody. An empty field is no limit.">
         <Form label="Save" of="What is kept" done="Saved." deed={retain}>

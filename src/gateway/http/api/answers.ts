@@ -39,7 +39,7 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
   411: ['length-needed'],
   413: ['too-large', 'text-too-long', 'file-too-large'],
   415: ['unsupported-type'],
-  429: ['too-many-requests', 'slow-mode', 'too-many-questions', 'too-many-sessions', 'too-many-keys'],
+  429: ['too-many-requests', 'too-many-questions', 'too-many-sessions', 'too-many-keys'],
   500: ['gateway-fault', 'damaged'],
   503: ['unavailable', 'unconfirmed', 'ended', 'not-posted'],
   507: ['over-quota', 'disk-full'],
@@ -65,11 +65,10 @@ export function respond(body: string, type: string, status = 200, headers = {}):
 export function problem(why: Problem, headers = {}): Response {
   const details = detailsOf(why);
   const { status } = details;
-  const waitS = (why.code === 'slow-mode' && /wait (\d+) s$/.exec(why.message)?.[1]) || '1';
   return respond(`${JSON.stringify(details)}\n`, 'application/problem+json', status, {
     ...(status === 401 && { 'www-authenticate': 'Bearer' }),
     ...(status === 408 && { connection: 'close' }),
-    ...((status === 429 || status === 503) && { 'retry-after': waitS }),
+    ...((status === 429 || status === 503) && { 'retry-after': '1' }),
     ...headers,
   });
 }

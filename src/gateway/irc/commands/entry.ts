@@ -43,7 +43,6 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'already-in-room': ERR.USERONCHANNEL,
   'not-operator': ERR.CHANOPRIVSNEEDED,
   muted: ERR.CANNOTSENDTOCHAN,
-  'slow-mode': ERR.CANNOTSENDTOCHAN,
   'text-too-long': ERR.INPUTTOOLONG,
   'bad-text': ERR.NOTEXTTOSEND,
 };
