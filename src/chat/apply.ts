@@ -30,6 +30,7 @@ import { applyPiece } from './features/uploads';
 import { endRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
+import { endSlowMode } from './legacy-slow-mode';
 import { isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { isBot } from './people';
@@ -87,6 +88,7 @@ function applyEntry(application: Application, entry: Entry): void {
       return;
     case 'version':
       state.cluster = withVersion(state.cluster, entry.version);
+      endSlowMode(state);
       return;
     case 'members':
       state.cluster = withChange(state.cluster, entry.change);

@@ -105,7 +105,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
   const named = (keys: readonly PersonKey[]) =>
     keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
-  for (const { key, name, topic, pauseMs, retention, ...room } of chat.roomsByKey.values()) {
+  for (const { key, name, topic, retention, ...room } of chat.roomsByKey.values()) {
     if (isConversation(key) || key === AUDIT_ROOM || room.isDeleted) continue;
     yield {
       type: 'room',
@@ -117,7 +117,6 @@ function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
       invited: named(room.invited),
       speakers: named(room.speakers),
       muted: named(room.quiet),
-      pauseMs,
       retention,
     };
   }

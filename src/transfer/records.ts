@@ -1,8 +1,8 @@
-/** What an export has, one record on each line (docs/EXPORT.md). The files of other chats are turned into the same records. */
+/** What an export has, one record on each line (docs/EXPORT.md). A Slack export is turned into the same records. */
 
 import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../chat/kinds';
-import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_PAUSE_MS, MAX_STRING_BYTES } from '../chat/limits';
+import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../chat/limits';
 import { MAX_DEVICES } from '../chat/people';
 import { ROOM_RULES } from '../chat/rooms';
 import { excerpt } from '../chat/text';
@@ -80,7 +80,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
     speakers: people,
     muted: people,
     closed: z.boolean().optional(),
-    pauseMs: count.max(MAX_PAUSE_MS).optional(),
+    // Exports of 0.2.0 have the pause of slow mode. It is ignored.
+    pauseMs: count.optional(),
     retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
   }),
   z.strictObject({
@@ -129,14 +130,6 @@ export const ChatRecord = z.discriminatedUnion('type', [
 export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
-
-/** What the readers of other chats' files are given. */
-export interface Reading {
-  /** The nick of whoever imports, if they gave it. */
-  readonly me: string | undefined;
-  /** @param what one of its kind: "a reaction" */
-  readonly leaveOut: (what: string, where: string, count?: number) => void;
-}
 
 /** Without what no text of the chat may have. */
 export function clean(text: string): string {

@@ -141,8 +141,12 @@ test('who has lost their only device gets everything back, and the finder is out
   await fresh.joined('board');
   const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
   expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann'] });
-  expect(JSON.stringify(await does(fresh, '/history', 'board'))).toMatch(/"hello".*"after the loss"/);
-  expect(JSON.stringify(await does(fresh, '/history', '@ann'))).toMatch(new RegExp(`between us.*${told}`));
+  const historyOf = async (room: string) => {
+    fresh.write(JSON.stringify({ type: 'history', room, id: room }));
+    return JSON.stringify(await fresh.until(({ id }) => id === room, `the history of ${room}`));
+  };
+  expect(await historyOf('board')).toMatch(/"hello".*"after the loss"/);
+  expect(await historyOf('@ann')).toMatch(new RegExp(`between us.*${told}`));
   expect(await audited('bob')).toEqual([
     'ann: invited bob',
     'bob: has joined, invited by ann',
@@ -194,12 +198,7 @@ test('of somebody who is removed nothing gets in any more, until that is undone'
 test('an operator keeps order and gives roles, and only operators read what was done', async () => {
   const mallory = await newcomer('mallory');
   expect(await mallory.command('/people remove ann')).toMatchObject({ code: 'not-operator' });
-  await does(ann, '/slow 1h');
-  mallory.write('first');
-  mallory.write('second');
-  await fails(mallory, 'slow-mode');
-  await does(ann, '/slow off');
-  await does(ann, '/mute mallory shouting');
+  await does(ann, '/mute mallory everywhere shouting');
   await ann.until(({ event, nick }) => event === 'mute' && nick === 'mallory', 'the mute');
   mallory.write('third');
   expect((await fails(mallory, 'muted')).message).toBe('you are muted by ann: shouting');
@@ -212,9 +211,7 @@ test('an operator keeps order and gives roles, and only operators read what was 
   expect(await rowsOf('people', 'role', 'mallory', 'operator')).toEqual([{ nick: 'mallory', role: 'operator' }]);
   const printed = await run(...audit);
   expect(printed).toContain('<ann> is the first operator');
-  expect(printed.match(/(?<=<ann> ).*/g)?.slice(-5)).toEqual([
-    'posts in #lobby: once in 3600 s',
-    'posts in #lobby: as often as you like',
+  expect(printed.match(/(?<=<ann> ).*/g)?.slice(-3)).toEqual([
     'muted mallory: shouting',
     'kicked mallory from #lobby',
     'made mallory an operator',
