@@ -1,5 +1,5 @@
 /** Carries lines over WebSockets, one in each message. */
-import type { IncomingMessage, Server } from 'node:http';
+import { IncomingMessage, type Server } from 'node:http';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { IRC_LINE_BYTES } from './connections';
 import { closeSoon, type Listener, type OnClient } from './listen';
@@ -12,6 +12,22 @@ const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];
 const MAX_MESSAGE_BYTES = 96 * 1024;
 /** Proxies close a connection that is silent for a minute. */
 const PING_MS = 25_000;
+
+/**
+ * A request that is an upgrade only if it asks for a WebSocket. Node would pass any offer of another protocol to the `upgrade` listener,
+ * and Java's HTTP client offers HTTP/2 with each request. Node 20 has no `shouldUpgradeCallback`.
+ */
+export class WebRequest extends IncomingMessage {
+  declare private isUpgrade: boolean;
+
+  get upgrade(): boolean {
+    return this.isUpgrade && this.headers.upgrade?.toLowerCase() === 'websocket';
+  }
+
+  set upgrade(isUpgrade: boolean) {
+    this.isUpgrade = isUpgrade;
+  }
+}
 
 /** Pages of any site may connect: no cookie or address identifies a client, so they get no more than a stranger does. */
 export function acceptWebSockets(server: Server, listener: Listener, onClient: OnClient): void {

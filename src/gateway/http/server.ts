@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { type ListenAddress, Listener, type OnClient } from '../listen';
 import { KEEP_ALIVE_MS } from '../senders';
-import { acceptWebSockets } from '../websockets';
+import { acceptWebSockets, WebRequest } from '../websockets';
 import { FairBudget } from './fairness';
 
 /** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */
@@ -51,8 +51,8 @@ export async function listenForWeb(
   warn: (text: string) => void,
   handler: HttpHandler,
 ): Promise<Listener> {
-  const timeouts = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS };
-  const server = place.tls ? createHttpsServer({ ...timeouts, ...place.tls.pems }) : createHttpServer(timeouts);
+  const options = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS, IncomingMessage: WebRequest };
+  const server = place.tls ? createHttpsServer({ ...options, ...place.tls.pems }) : createHttpServer(options);
   const listener = new Listener(server, place, warn);
   const onRequest = requestListener(handler, listener);
   server.on('request', onRequest).on('checkContinue', onRequest);

@@ -192,6 +192,15 @@ describe('a hook', () => {
       expect(await texts()).toEqual(['gzip', 'deflate', 'raw', 'Grüße', 'café', 'wait']);
     }));
 
+  test("ignores the offer of HTTP/2 that Java's client makes with each request", () =>
+    withPrograms(async ({ hookPath, raw, texts }) => {
+      const offer = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA';
+      const client = raw(`POST ${hookPath} HTTP/1.1\r\nHost: x\r\n${offer}\r\nContent-Length: 4\r\n\r\nJava`);
+      await until('it is answered', () => client.received !== '');
+      expect(client.received).toMatch(/^HTTP\/1.1 200 /);
+      expect(await texts()).toEqual(['Java']);
+    }));
+
   test('posts the files of a form, once for a key', () =>
     withPrograms(async ({ url, hook, call, room }) => {
       const files = { a: new File(['x'.repeat(200_000)], 'a.log'), b: new File(['two'], 'b.log') };
