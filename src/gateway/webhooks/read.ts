@@ -16,6 +16,8 @@ const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
 const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
 /** `curl -d 'payload={…}'` does not encode the JSON, which may contain `&`. */
 const RAW_PAYLOAD = /^(?:\w+=[^&\s]*&){0,16}payload(?:_json)?=(?=\{)/;
+/** The start of a multipart form whose sender has replaced its Content-Type, for example by that of JSON. */
+const MULTIPART = /^--\S+\r\ncontent-[\w-]+:/i;
 const FIELD_NAME = /(?:^|&)([\w.%+[\]-]{1,100})=/;
 const MAX_FIELDS = 1000;
 /** The media types with which a body may be bare text. */
@@ -43,6 +45,7 @@ export function readWebhook(body: Uint8Array, contentType: string, maxBytes: num
   if (typeof json === 'object' || (typeof json === 'string' && saysJson))
     return messageOf(json, true, maxBytes) || EMPTY;
   if (MEANT_AS_JSON.test(source) || (saysJson && UNQUOTED_JSON.test(source))) return BAD_JSON;
+  if (MULTIPART.test(source)) return BAD_TYPE;
   const form = urlEncodedForm(source, contentType);
   if (form) return 'fields' in form ? readForm(form.fields, false, maxBytes) : form;
   return TEXT_TYPES.test(contentType) ? messageOf(typed, false, maxBytes) || EMPTY : BAD_TYPE;

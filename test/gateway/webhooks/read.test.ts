@@ -136,6 +136,7 @@ test.each([
   ['a', 'text/plain; charset=klingon', 'unsupported-type'],
   ['<alert>full</alert>', 'application/xml', 'unsupported-type'],
   ['--x\r\n\r\na\r\n--x--', 'multipart/mixed; boundary=x', 'unsupported-type'],
+  ['--x\r\nContent-Disposition: form-data; name="text"\r\n\r\na\r\n--x--\r\n', JSON_TYPE, 'unsupported-type'],
 ])('a body that is not understood is refused: %#', (body, type, code) => {
   expect(read(body, type)).toEqual({ problem: expect.stringContaining(code) });
 });
