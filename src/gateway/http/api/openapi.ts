@@ -1,5 +1,5 @@
 /** The OpenAPI document of the API, made from the table of operations. */
-import { count, type Fields, text } from '../../../lib/schema';
+import { count, type Fields, optional, text } from '../../../lib/schema';
 import { VERSION } from '../../../lib/version';
 import { isRequired, type JsonSchema, jsonSchemaOf, objectOf, ref } from './json-schema';
 import { EVENTS_FIELDS, KEY_PATTERN, OPERATIONS, type Operation, UPLOAD_FIELDS } from './operations';
@@ -45,7 +45,7 @@ export function openApiDocument(): object {
         required: true,
         content: { 'application/octet-stream': { schema: { type: 'string', format: 'binary' } } },
       },
-      responses: responses('application/json', objectOf({ position: count, url: text })),
+      responses: responses('application/json', objectOf({ position: count, url: optional(text) })),
     },
   };
   return {
