@@ -31,6 +31,8 @@ const started: Program[] = [];
 let host: Program;
 let token = '';
 let hook = '';
+/** The configuration before servers are added. */
+let withOneServer = '';
 
 class Program {
   /** Both outputs, in their order. */
@@ -296,6 +298,7 @@ testWith(
 );
 
 test('synod members gives this host a name for the new ones, and each host runs its own part', async () => {
+  withOneServer = readFileSync(config, 'utf8');
   const add = ['members', 'add', '2=192.0.2.202:7402', '3=192.0.2.203:7402', '--config', config, '--timeout', '1'];
   const [nameless, mistyped] = await Promise.all([synod(add), synod([...add, '--this-host', '192.0.2.201'])]);
   expect(nameless.stderr).toContain('say with --this-host');
@@ -316,4 +319,16 @@ test('synod members gives this host a name for the new ones, and each host runs 
   // With several servers, a fault of the gateway must not take one of them with it.
   host.child.kill('SIGHUP');
   await until('each part has a process of its own', () => children().length === 3);
+});
+
+test('when the server of the one process is removed, its balancer and its gateway go on', async () => {
+  await host.stop();
+  const grown = JSON.parse(readFileSync(config, 'utf8'));
+  writeFileSync(config, withOneServer);
+  host = run();
+  await host.says(/gateway is ready/);
+  writeFileSync(config, JSON.stringify({ ...grown, servers: grown.servers.slice(1), members: [2], generation: 1 }));
+  await host.says(/goes on without its server.*gateway is ready/s);
+  expect(children()).toHaveLength(2);
+  expect((await fetch(`http://127.0.0.1:${ports.web}/`)).status).toBe(200);
 });
