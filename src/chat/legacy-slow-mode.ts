@@ -4,10 +4,10 @@
  * holds, and the entry that switches the next version on turns it off in every room.
  */
 import { countTo } from '../lib/schema';
-import type { Application, Request } from './apply';
-import type { Refusal } from './events';
+import type { Application, Request } from './application';
 import { event } from './feature';
 import type { PersonKey } from './ids';
+import type { Refusal } from './refusals';
 import type { EditableRoom } from './rooms';
 import type { ChatState } from './state';
 
