@@ -2,6 +2,8 @@
  * `npm run build`: compiles and bundles `src` into `dist`, unless that is up to date. A cluster may run from `dist` meanwhile, and
  * start a server from it at any moment: so this writes a new folder and puts it in the place of the old one as a whole. It checks
  * no types; `npm run typecheck` does.
+ *
+ * `dist` also has each module as a file of its own, for scripts in a checkout such as test/irctest. The package leaves those out.
  */
 'use strict';
 const { existsSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } = require('node:fs');
@@ -11,9 +13,9 @@ const root = path.join(__dirname, '..');
 const dist = path.join(root, 'dist');
 const inputs = ['src', 'package.json', 'tsconfig.json'].map((name) => path.join(root, name));
 /** Its time says when the build began. */
-const MAIN = 'main.js';
+const MAIN = 'program/main.js';
 
-module.exports = { isBuilt, writeImports };
+module.exports = { isBuilt };
 
 // `npx synod` in a checkout asks for a build before it runs: src/bin.js does without, and a cluster may be running.
 if (require.main === module && process.env.npm_command !== 'exec' && !isBuilt()) build();

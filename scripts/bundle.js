@@ -3,10 +3,8 @@
  * module is in one file only, and a command loads only the files that it needs (docs/adr/0042-the-program-is-bundled.md).
  */
 'use strict';
-const { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } = require('node:fs');
+const { readFileSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
-const { setFlagsFromString } = require('node:v8');
-const { Script } = require('node:vm');
 const { buildSync } = require('esbuild');
 const { dependencies } = require('../package.json');
 
@@ -56,23 +54,6 @@ function bundle(outdir) {
     footer: { js: 'module.exports = { ...module.exports };' },
   });
   writeFileSync(path.join(outdir, 'program/LICENSES.txt'), INCLUDED.map(licenceOf).join('\n'));
-  copyFileSync(path.join(__dirname, 'start.js'), path.join(outdir, 'main.js'));
-  saveBytecode(outdir);
-}
-
-/** In the form that start.js reads. */
-function saveBytecode(outdir) {
-  const folder = path.join(outdir, `bytecode/${process.version}-${process.platform}-${process.arch}`);
-  mkdirSync(folder, { recursive: true });
-  for (const name of readdirSync(path.join(outdir, 'program')).filter((one) => one.endsWith('.js'))) {
-    const source = readFileSync(path.join(outdir, 'program', name));
-    const code = `(function (module, require, __filename, __dirname) {${source}\n})`;
-    // Compiles every function. The bytecode records the flags, so they must be the usual ones again when it is saved.
-    setFlagsFromString('--no-lazy');
-    const script = new Script(code, { filename: `dist/program/${name}` });
-    setFlagsFromString('--lazy');
-    writeFileSync(path.join(folder, name), Buffer.concat([source, script.createCachedData()]));
-  }
 }
 
 function licenceOf(name) {

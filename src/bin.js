@@ -19,7 +19,7 @@ const root = path.join(__dirname, '..');
 const source = path.join(root, 'src', 'main.ts');
 
 if (!fs.existsSync(source) || require('../scripts/build').isBuilt()) {
-  require('../dist/main');
+  require('../dist/program/main');
 } else {
   require('ts-node').register({ swc: true, project: path.join(root, 'tsconfig.json') });
   require(source);

@@ -9,7 +9,7 @@ const ROOT = path.join(__dirname, '../..');
 /** Copies the build into a folder. It uses the dependencies of this checkout. @returns its executable */
 export function installNextVersion(folder: string): string {
   const root = path.join(folder, 'next-version');
-  for (const name of ['dist', 'src/bin.js', 'package.json']) {
+  for (const name of ['dist/program', 'dist/page', 'src/bin.js', 'package.json']) {
     cpSync(path.join(ROOT, name), path.join(root, name), { recursive: true });
   }
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(root, 'node_modules'));

@@ -1,7 +1,7 @@
 /** The package in somebody else's project: its command, its examples, and what a program can rely on, against a real cluster. */
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { allProcesses } from '../../src/lib/processes';
@@ -96,6 +96,13 @@ describe('the installed package', () => {
 
   test('has the page', () => {
     expect(readdirSync(installed('dist/page'))).toEqual(expect.arrayContaining(['index.html', 'main.js.br']));
+  });
+
+  test('has the program once, in less than 10 MB', () => {
+    const files = readdirSync(installed(''), { recursive: true, encoding: 'utf8' });
+    const unbundled = files.filter((name) => /^dist\/(?!program\/|page\/).*\.js$/.test(name));
+    expect(unbundled.sort()).toEqual(['dist/library/index.js', 'dist/paxos/index.js']);
+    expect(files.reduce((bytes, name) => bytes + statSync(installed(name)).size, 0)).toBeLessThan(10_000_000);
   });
 
   test('has the files for operators', () => {

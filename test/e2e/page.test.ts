@@ -339,7 +339,7 @@ testPage(
   {
     prepare: () => {
       const copy = path.join(cluster.folder, 'package');
-      for (const name of ['dist', 'src/bin.js', 'package.json'])
+      for (const name of ['dist/program', 'dist/page', 'src/bin.js', 'package.json'])
         cpSync(path.join(ROOT, name), path.join(copy, name), {
           recursive: true,
           filter: (file) => !/\.(map|ts)$/.test(file),

@@ -109,7 +109,7 @@ test('a link is all that a new machine needs, and only once', async () => {
   const home = path.join(cluster.folder, 'home');
   // Not this checkout, whose own cluster may have been started.
   const [checkout, installed] = [path.join(__dirname, '../..'), path.join(cluster.folder, 'package')];
-  for (const part of ['package.json', 'src/bin.js', 'dist'])
+  for (const part of ['package.json', 'src/bin.js', 'dist/program'])
     cpSync(path.join(checkout, part), path.join(installed, part), { recursive: true });
   symlinkSync(path.join(checkout, 'node_modules'), path.join(installed, 'node_modules'));
   const there = (args: readonly string[], input = '') =>
