@@ -302,6 +302,14 @@ test('a long text has the same graphemes as if it were segmented at once', () =>
   expect(graphemes(`e${'\u0301'.repeat(100)}x`)).toHaveLength(2);
 });
 
+test('characters that bypass the segmenter are split as it would split them', () => {
+  const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
+  for (let code = 0; code < 0x3100; code += 1) {
+    const text = `a${String.fromCharCode(code, code)}\n`;
+    expect(graphemes(text)).toEqual(Array.from(segmenter.segment(text), ({ segment }) => segment));
+  }
+});
+
 test('a long text is segmented in pieces', () => {
   const segment = jest.spyOn(Intl.Segmenter.prototype, 'segment');
   expect(graphemes('ab'.repeat(100))).toHaveLength(200);

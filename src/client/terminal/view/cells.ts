@@ -11,14 +11,16 @@ const MAX_MARKS = 4;
 const FLAG_LETTERS = 0x1f1e6;
 /** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
 const PIECE_UNITS = 64;
+/** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
+const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;
 
 /** Made when it is first needed, as that takes a while. */
 let segmenter: Intl.Segmenter | undefined;
 
 /** The characters as a person counts them: a letter with its accents is one, and so is a flag. */
 export function graphemes(text: string): readonly string[] {
-  // The segmenter is slow, and in ASCII it only joins CR and LF.
-  if (isAscii(text) && !text.includes('\r')) return text.split('');
+  // The segmenter is slow.
+  if (NEVER_JOINED.test(text)) return text.split('');
   const all: string[] = [];
   let length = PIECE_UNITS;
   for (let at = 0; at < text.length; ) {
