@@ -12,8 +12,8 @@ export function findProgram(name: string): string | undefined {
 
 export const CHROMIUM = ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean);
 
-export async function launchBrowser(): Promise<Browser> {
-  if (!CHROMIUM) throw new Error('there is no chromium on the PATH; install it');
+export async function launchBrowser(executablePath = CHROMIUM): Promise<Browser> {
+  if (!executablePath) throw new Error('there is no chromium on the PATH; install it');
   const { chromium } = await import('playwright-core');
-  return chromium.launch({ executablePath: CHROMIUM, args: ['--disable-gpu', '--disable-quic'] });
+  return chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
 }

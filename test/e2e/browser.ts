@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
-import { CHROMIUM, launchBrowser } from '../../bench/lib/browser';
+import { CHROMIUM, findProgram, launchBrowser } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
 import { until } from '../transport/until';
 import { Cluster, type ClusterSettings, synod } from './cluster';
@@ -15,6 +15,8 @@ import { closeAll, closedLater, testWith } from './programs';
 export const PHONE = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true };
 export const LAPTOP = { viewport: { width: 1440, height: 900 } };
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
+/** The same engine without the browser's own interface. It needs less than half the processor time. */
+const HEADLESS_SHELL = findProgram('chromium-headless-shell');
 
 /** Those of the test that runs. */
 export let cluster: Cluster;
@@ -22,13 +24,14 @@ export let ports: { readonly irc: number; readonly web: number };
 /** What no page may do. */
 export let offences: string[];
 let browser: Browser;
+let sharedBrowser: Browser;
 
 beforeAll(async () => {
   if (!CHROMIUM) return;
   execFileSync(process.execPath, [path.join(__dirname, '../../scripts/build.js')], { env: {} });
-  browser = await launchBrowser();
+  sharedBrowser = await launchBrowser(HEADLESS_SHELL ?? CHROMIUM);
 }, 120_000);
-afterAll(() => browser?.close());
+afterAll(() => sharedBrowser?.close());
 
 afterEach(async () => {
   await closeAll();
@@ -38,6 +41,8 @@ afterEach(async () => {
 
 interface Settings extends ClusterSettings {
   readonly programs?: readonly 'irssi'[];
+  /** The headless shell has no notifications, so such a test gets the whole of Chromium. */
+  readonly showsNotifications?: boolean;
   /** Runs before the gateway starts. */
   readonly prepare?: () => void;
 }
@@ -47,6 +52,7 @@ export function testPage(name: string, story: () => Promise<void>, settings: Set
   const { programs = [], prepare } = settings;
   testWith(['chromium', ...programs], name, async () => {
     offences = [];
+    browser = settings.showsNotifications ? closedLater(await launchBrowser()) : sharedBrowser;
     cluster = await Cluster.create({ servers: 1, ...settings });
     cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
     cluster.startAll();

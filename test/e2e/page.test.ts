@@ -574,80 +574,84 @@ testPage('what Safari and other browsers lack, or do differently, does no harm; 
   expect(await page.evaluate('window.shared')).toBe(await takeLink(page));
 });
 
-testPage('the keyboard is enough, text stays text, and axe finds nothing at any size', async () => {
-  const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
-  await Promise.all([ann.joined(), dana.joined()]);
-  const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
-  const { keyboard } = page;
-  const markup = '<b>bold?</b> javascript:void(0) https://example.org/"title="x';
-  ann.post('1', markup);
-  await sees(page, 'bold?');
-  expect([await shown(page), await shown(page, '.message .text a'), await page.locator('.text b').count()]).toEqual([
-    markup,
-    'https://example.org/',
-    0,
-  ]);
-  await say(page, 'x'.repeat(65_537));
-  await sees(page, /1 bytes too long/, '.toast');
-  await keyboard.press('Backspace');
-  await keyboard.press('Enter');
-  await ann.sees(['x'.repeat(65_536)]);
-  await inspect(page, 'long');
-  for (const key of [...'/clear', 'Enter', ...'an', 'Tab', ...'hi', 'Shift+Enter', ...'there', 'Enter'])
-    await keyboard.press(key);
-  await ann.sees(['ann: hi\nthere']);
-  dana.post('1', '3 things for bob');
+testPage(
+  'the keyboard is enough, text stays text, and axe finds nothing at any size',
+  async () => {
+    const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
+    await Promise.all([ann.joined(), dana.joined()]);
+    const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
+    const { keyboard } = page;
+    const markup = '<b>bold?</b> javascript:void(0) https://example.org/"title="x';
+    ann.post('1', markup);
+    await sees(page, 'bold?');
+    expect([await shown(page), await shown(page, '.message .text a'), await page.locator('.text b').count()]).toEqual([
+      markup,
+      'https://example.org/',
+      0,
+    ]);
+    await say(page, 'x'.repeat(65_537));
+    await sees(page, /1 bytes too long/, '.toast');
+    await keyboard.press('Backspace');
+    await keyboard.press('Enter');
+    await ann.sees(['x'.repeat(65_536)]);
+    await inspect(page, 'long');
+    for (const key of [...'/clear', 'Enter', ...'an', 'Tab', ...'hi', 'Shift+Enter', ...'there', 'Enter'])
+      await keyboard.press(key);
+    await ann.sees(['ann: hi\nthere']);
+    dana.post('1', '3 things for bob');
 
-  await keyboard.type('/set notify desktop\n');
-  await sees(page, 'notify: desktop', '.toast');
-  await sees(page, '3 things');
-  const worker = page.context().serviceWorkers()[0] ?? (await page.context().waitForEvent('serviceworker'));
-  await worker.evaluate(`{
+    await keyboard.type('/set notify desktop\n');
+    await sees(page, 'notify: desktop', '.toast');
+    await sees(page, '3 things');
+    const worker = page.context().serviceWorkers()[0] ?? (await page.context().waitForEvent('serviceworker'));
+    await worker.evaluate(`{
     const show = registration.showNotification.bind(registration);
     registration.showNotification = (title, how) => show(title, how).then(() => { self.notified = title + ': ' + how.body });
   }`);
-  ann.post('2', 'psst', '@bob');
-  await sees(page, '1 unread', 'nav');
-  await until('there is a notification', async () => (await worker.evaluate('self.notified')) === 'ann: psst');
-  await inspect(page, 'laptop');
-  await keyboard.press('Alt+ArrowDown');
-  await sees(page, 'psst');
-  await page.locator('.lines .new').waitFor();
-  await keyboard.type('yes?\n');
-  await ann.sees(['yes?'], '@bob');
+    ann.post('2', 'psst', '@bob');
+    await sees(page, '1 unread', 'nav');
+    await until('there is a notification', async () => (await worker.evaluate('self.notified')) === 'ann: psst');
+    await inspect(page, 'laptop');
+    await keyboard.press('Alt+ArrowDown');
+    await sees(page, 'psst');
+    await page.locator('.lines .new').waitFor();
+    await keyboard.type('yes?\n');
+    await ann.sees(['yes?'], '@bob');
 
-  await message(page, 'yes?').waitFor();
-  await keyboard.press('ArrowUp');
-  await keyboard.type('!\n');
-  await sees(page, 'yes?! (edited)');
-  await keyboard.press('Control+k');
-  await page.getByRole('combobox').pressSequentially('lob');
-  await inspect(page, 'switcher');
-  await keyboard.press('Enter');
-  await sees(page, '#lobby', 'h1');
-  for (const key of ['Shift+Tab', 'Shift+Tab', 'ArrowUp', 'Enter']) await keyboard.press(key);
-  await page.locator('.menu :focus').waitFor();
-  await keyboard.press('Enter');
-  await dana.until(({ nick, emoji }) => nick === 'bob' && emoji === '👍', 'the reaction');
-  await sees(page, '3 things', '.message:focus');
-  await keyboard.type('/help\n');
-  await sees(page, '/join', 'dialog');
-  await keyboard.press('Escape');
-  await page.locator('textarea:focus').waitFor();
+    await message(page, 'yes?').waitFor();
+    await keyboard.press('ArrowUp');
+    await keyboard.type('!\n');
+    await sees(page, 'yes?! (edited)');
+    await keyboard.press('Control+k');
+    await page.getByRole('combobox').pressSequentially('lob');
+    await inspect(page, 'switcher');
+    await keyboard.press('Enter');
+    await sees(page, '#lobby', 'h1');
+    for (const key of ['Shift+Tab', 'Shift+Tab', 'ArrowUp', 'Enter']) await keyboard.press(key);
+    await page.locator('.menu :focus').waitFor();
+    await keyboard.press('Enter');
+    await dana.until(({ nick, emoji }) => nick === 'bob' && emoji === '👍', 'the reaction');
+    await sees(page, '3 things', '.message:focus');
+    await keyboard.type('/help\n');
+    await sees(page, '/join', 'dialog');
+    await keyboard.press('Escape');
+    await page.locator('textarea:focus').waitFor();
 
-  const phone = await enter(await addDevice(page), PHONE);
-  await phone.fill('textarea', '/j');
-  await inspect(phone, 'phone');
-  await phone.fill('textarea', '');
-  await phone.evaluate(`document.documentElement.style.fontSize = '200%'`);
-  await inspect(phone, 'phone-large');
-  for (const name of ['Rooms', 'Members', 'Search']) {
-    await press(phone, new RegExp(`^${name}`));
-    await phone.locator('dialog, .panel').waitFor();
-    await inspect(phone, `phone-large-${name}`);
-    await phone.goBack();
-  }
-});
+    const phone = await enter(await addDevice(page), PHONE);
+    await phone.fill('textarea', '/j');
+    await inspect(phone, 'phone');
+    await phone.fill('textarea', '');
+    await phone.evaluate(`document.documentElement.style.fontSize = '200%'`);
+    await inspect(phone, 'phone-large');
+    for (const name of ['Rooms', 'Members', 'Search']) {
+      await press(phone, new RegExp(`^${name}`));
+      await phone.locator('dialog, .panel').waitFor();
+      await inspect(phone, `phone-large-${name}`);
+      await phone.goBack();
+    }
+  },
+  { showsNotifications: true },
+);
 
 testPage(
   'on a phone, Back undoes each step, the input stays above the keyboard, and covered lines stay unread',
