@@ -234,7 +234,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
 
 /** What is wrong with a file, a line each; empty: nothing. */
 export function violationsOf(file: SourceFile): readonly string[] {
-  const found = [...importsOf(parse(file))].flatMap((one) => [...layering(file, one), ...packages(file, one)]);
+  const found = importsOf(parse(file)).flatMap((one) => [...layering(file, one), ...packages(file, one)]);
   return found.map((what) => `${file.path}: ${what}`);
 }
 
@@ -250,25 +250,29 @@ interface Import {
 }
 
 function parse({ path: name, text }: SourceFile): ts.SourceFile {
-  return ts.createSourceFile(name, text, ts.ScriptTarget.ES2022, true);
+  return ts.createSourceFile(
+    name,
+    text,
+    { languageVersion: ts.ScriptTarget.ES2022, jsDocParsingMode: ts.JSDocParsingMode.ParseNone },
+    true,
+  );
 }
 
-function* importsOf(node: ts.Node): Generator<Import> {
+function importsOf(node: ts.Node, found: Import[] = []): readonly Import[] {
   if (ts.isImportDeclaration(node)) {
-    yield { from: literal(node.moduleSpecifier), typesOnly: importsTypes(node.importClause) };
+    found.push({ from: literal(node.moduleSpecifier), typesOnly: importsTypes(node.importClause) });
   } else if (ts.isExportDeclaration(node) && node.moduleSpecifier) {
-    yield { from: literal(node.moduleSpecifier), typesOnly: node.isTypeOnly };
+    found.push({ from: literal(node.moduleSpecifier), typesOnly: node.isTypeOnly });
   } else if (ts.isExternalModuleReference(node)) {
-    yield { from: literal(node.expression), typesOnly: false };
+    found.push({ from: literal(node.expression), typesOnly: false });
   } else if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument)) {
-    yield { from: literal(node.argument.literal), typesOnly: true };
+    found.push({ from: literal(node.argument.literal), typesOnly: true });
   } else if (ts.isCallExpression(node) && ['import', 'require'].includes(node.expression.getText())) {
     const [from] = node.arguments;
-    if (from) yield { from: literal(from), typesOnly: false };
+    if (from) found.push({ from: literal(from), typesOnly: false });
   }
-  const children: ts.Node[] = [];
-  ts.forEachChild(node, (child) => void children.push(child));
-  for (const child of children) yield* importsOf(child);
+  ts.forEachChild(node, (child) => void importsOf(child, found));
+  return found;
 }
 
 function literal(node: ts.Node): string {

@@ -1,10 +1,18 @@
-/** Jest's environment for Node, without three things that cost much time. Each test file still gets its own globals and modules. */
+/** Jest's environment for Node, without the things that cost much time. Each test file still gets its own globals and modules. */
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { mkdtempSync } = require('node:fs');
 const path = require('node:path');
+const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+
+// Each test file runs its modules anew, and V8 would spend a third of all processor time on optimizing them again. With these options
+// it optimizes later, and inlines less. Later versions of Node lack the first one.
+if (process.versions.node.startsWith('20.')) {
+  setFlagsFromString('--interrupt-budget=500000');
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
+}
 
 const { createContext } = vm;
 

@@ -1,12 +1,19 @@
-/** The order of test files. Until Jest has timed them, it takes large files for slow ones. So these would run last, and alone. */
+/**
+ * The order of test files. Jest starts the slowest first, but until it has timed them, it takes large files for slow ones. A slow
+ * file that starts late would run alone at the end.
+ */
 'use strict';
 const { default: Sequencer } = require('@jest/test-sequencer');
 
-const SMALL_AND_SLOW = /e2e\/(slow-client|upgrade|respawn|porcupine|members)\.test\.ts$/;
+/** Each group starts before the next one, and before all other files. */
+const FIRST = [
+  /e2e\/(page|library|slow-client)\.test\.ts$/,
+  /(e2e\/(upgrade|respawn|porcupine|members|history|push)|simulator\.long)\.test\.ts$/,
+];
 
 module.exports = class extends Sequencer {
   sort(tests) {
-    const rank = ({ path }) => (SMALL_AND_SLOW.test(path) ? 0 : 1);
+    const rank = ({ path }) => [...FIRST, /./].findIndex((group) => group.test(path));
     return super.sort(tests).sort((one, other) => rank(one) - rank(other));
   }
 };

@@ -1,12 +1,15 @@
 /** A client that does not read for a minute, while much is said: it costs no more than its queue, and misses nothing. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TIMES } from '../seeds';
 import { Cluster, type StatusReport } from './cluster';
 import type { JsonClient } from './json-client';
 import { checkTranscripts } from './load';
 
 jest.setTimeout(240_000);
 
+/** Only one server has a queue for the client, and each further one stores and indexes everything. `npm run search` takes three. */
+const SERVERS = TIMES > 1 ? 3 : 1;
 /** 120 megabytes: far more than all queues on the way may hold. */
 const POSTS = 30_000;
 const TEXT_BYTES = 4_000;
@@ -55,7 +58,7 @@ async function chat(poster: JsonClient, untilMs: number): Promise<readonly strin
 }
 
 test('it costs no more than its queue, and reads in order what it missed', async () => {
-  const all = await Cluster.start();
+  const all = await Cluster.start({ servers: SERVERS });
   cluster = all;
   const sleeper = all.client('sleeper');
   const poster = all.client('poster');

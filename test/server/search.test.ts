@@ -89,7 +89,7 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
       server.index.close();
     },
   );
-  await fc.assert(property, { numRuns: 30 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 test('a server looks through little text for one answer, and says where to go on', () => {

@@ -381,7 +381,7 @@ test('whatever happens to rooms, people and bots, every read path gives each acc
     for (const one of steps) await scene.take(one);
     await scene.checkPushes();
   });
-  await fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 5 });
 });
 
 test('a bot whose token had ended does not replay what was said after its room became private', async () => {

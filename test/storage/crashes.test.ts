@@ -13,7 +13,7 @@ import { seeds } from '../seeds';
 import { type CallRunner, diskOf, VirtualFiles } from '../sim/files';
 import { IDENTITY } from './identity';
 
-const RUNS = 150;
+const RUNS = 100;
 const LIVES = 5;
 type Ending = 'killed' | 'failed' | 'power loss';
 

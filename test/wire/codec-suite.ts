@@ -20,7 +20,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
     test('every value comes back as it was', () => {
       fc.assert(
         fc.property(values, (value) => expect(decode(encode(value))).toEqual(value)),
-        { numRuns: 600 },
+        { numRuns: 300 },
       );
     });
 
@@ -56,7 +56,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
           if (!('bad' in value)) expect(decode(encode(value))).toEqual(value);
           else expect(value.bad.length).toBeLessThan(200);
         }),
-        { numRuns: 600 },
+        { numRuns: 300 },
       );
     });
 

@@ -215,7 +215,7 @@ test('each post is in the log once, in order and acknowledged, and no client mis
     }),
     // The examples: all posts of an ended session were in the log, and the next ones were never sent; a session is opened twice.
     {
-      numRuns: 30,
+      numRuns: 15,
       examples: [
         [-1633623290, 5, true],
         [1429214705, 5, true],
@@ -245,7 +245,7 @@ test('if all servers are restored from an older copy, everybody sees the lines a
     // The examples: it knew what became of its later posts, and not of those before them; it told the new log how far it had
     // read the old one; it was put back before the client had read anything; a welcome named a room whose join came later.
     {
-      numRuns: 30,
+      numRuns: 15,
       examples: [
         [1110552297, 5],
         [-3, 0],

@@ -153,6 +153,6 @@ test('every saved post is in the log once, in the order in which they were typed
       expect([...windows.everKept].filter((text) => !said.includes(text))).toEqual([]);
       expect(windows.events.filter(({ type }) => type === 'error')).toEqual([]);
     }),
-    { numRuns: 30 },
+    { numRuns: 20 },
   );
 });

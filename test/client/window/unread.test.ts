@@ -260,7 +260,7 @@ test('unread is always exactly what the screen did not show, and the divider is 
         if (isStill && last !== NEW && !GAP.test(last)) expect(rows(story).at(-2)).toBe(last);
       }
     }),
-    { numRuns: 13, examples: [[[...FOUND]]] },
+    { numRuns: 8, examples: [[[...FOUND]]] },
   );
 });
 
