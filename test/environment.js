@@ -7,12 +7,7 @@ const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 
-// Each test file runs its modules anew, and V8 would spend a third of all processor time on optimizing them again. With these options
-// it optimizes later, and inlines less. Later versions of Node lack the first one.
-if (process.versions.node.startsWith('20.')) {
-  setFlagsFromString('--interrupt-budget=500000');
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
-}
+for (const flag of require('./v8-flags')) setFlagsFromString(flag);
 
 const { createContext } = vm;
 

@@ -33,6 +33,8 @@ export interface Configuration extends Record<string, unknown> {
 export interface Launch {
   /** A program that runs Node, such as `ip netns exec NAME`. */
   readonly wrapper?: readonly string[];
+  /** More options for Node. */
+  readonly nodeFlags?: readonly string[];
   /** A script that Node loads first. */
   readonly preload?: string;
   /** Whether it runs below `synod supervise`. */
@@ -115,8 +117,9 @@ export class RealCluster {
 
   /** Runs a command of synod with this configuration. It ends with this process, however that ends. */
   start(name: string, command: readonly string[], stdout: 'ignore' | 'pipe' = 'ignore'): ChildProcess {
-    const { wrapper = [], preload, supervised, flags = [], env, log } = this.launchOf(name);
-    const node = [...wrapper, process.execPath, ...nodeFlagsOf(command), ...(preload ? ['--require', preload] : [])];
+    const { wrapper = [], nodeFlags = [], preload, supervised, flags = [], env, log } = this.launchOf(name);
+    const node = [...wrapper, process.execPath, ...nodeFlagsOf(command), ...nodeFlags];
+    if (preload) node.push('--require', preload);
     const synod = [this.bin, ...(supervised ? ['supervise', '--'] : []), ...command, '--config', this.file, ...flags];
     const [program = '', ...args] = [...node, ...synod];
     const stderr = typeof log === 'object' ? openSync(log.file, 'a') : (log ?? 'pipe');

@@ -18,6 +18,7 @@ import { JsonClient } from './json-client';
 /** Between two looks at the status or at a log. */
 const LOOK_MS = 100;
 
+const V8_FLAGS: readonly string[] = require('../v8-flags');
 const FAULTY_DISK = path.resolve(__dirname, 'faulty-disk.js');
 const WRONG_CLOCK = path.resolve(__dirname, '../chaos/wrong-clock.js');
 
@@ -124,6 +125,7 @@ export class Cluster extends RealCluster {
     const stored = storage && name.startsWith('server') ? ['--storage', storage] : [];
     return {
       supervised,
+      nodeFlags: V8_FLAGS,
       env: this.environments.get(name) ?? {},
       flags: [...stored, ...this.security, ...(this.options.get(name) ?? [])],
       ...(disk && { preload: FAULTY_DISK, env: { FAULTY_DISK_FILE: disk.file } }),

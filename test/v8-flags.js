@@ -1,0 +1,9 @@
+/**
+ * V8 options for code that runs only for seconds, as a test file and its servers do. By default V8 spends up to a third of their
+ * processor time on optimizing. With these options it optimizes later, and inlines less.
+ */
+'use strict';
+// Later versions of Node refuse the first option.
+const isNode20 = process.versions.node.startsWith('20.');
+
+module.exports = isNode20 ? ['--interrupt-budget=500000', '--max-inlined-bytecode-size-cumulative=200'] : [];
