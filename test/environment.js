@@ -1,10 +1,13 @@
-/** Jest's environment for Node, without three things that cost much time. Each test file still gets its own globals and modules. */
+/** Jest's environment for Node, without the things that cost much time. Each test file still gets its own globals and modules. */
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { mkdtempSync } = require('node:fs');
 const path = require('node:path');
+const { setFlagsFromString } = require('node:v8');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
+
+for (const flag of require('./v8-flags')) setFlagsFromString(flag);
 
 const { createContext } = vm;
 
