@@ -54,7 +54,7 @@ function build() {
       '--outDir',
       next,
     ];
-    for (const step of [compiler, [path.join(__dirname, 'build-page.js'), path.join(next, 'page')]]) {
+    for (const step of [compiler, [path.join(__dirname, 'build-web.js'), path.join(next, 'web')]]) {
       process.exitCode = spawnSync(process.execPath, step, { stdio: 'inherit' }).status ?? 1;
       if (process.exitCode !== 0) return;
     }

@@ -15,8 +15,8 @@ const INCLUDED = ['commander', 'zod'];
 /** The search finds its worker beside its own file. The last two replace what the compiler has written. */
 const ENTRIES = {
   'program/main': 'src/main.ts',
-  'program/worker': 'src/search/worker.ts',
-  'library/index': 'src/library/index.ts',
+  'program/worker': 'src/store/search/worker.ts',
+  'client/library/index': 'src/client/library/index.ts',
   'paxos/index': 'src/paxos/index.ts',
 };
 

@@ -1,5 +1,5 @@
 /**
- * Writes the short names of emoji, and their groups, into src/generated. The package that has them takes 49 MB, so it is no dependency.
+ * Writes the short names of emoji, and their groups, into src/lib/generated. The package that has them takes 49 MB, so it is no dependency.
  *   npm pack emojibase-data && tar xzf emojibase-data-*.tgz
  *   node -r ts-node/register/transpile-only scripts/emoji.ts package
  */
@@ -17,7 +17,7 @@ const GROUPS = ['Smileys', 'People', '', 'Nature', 'Food', 'Places', 'Activities
 /** Many devices cannot draw later ones yet. */
 const LATEST_VERSION = 15;
 
-const write = (file: string, text: string) => writeFileSync(path.join(__dirname, '../src/generated', file), text);
+const write = (file: string, text: string) => writeFileSync(path.join(__dirname, '../src/lib/generated', file), text);
 const folder = process.argv[2] ?? 'package';
 const read = (file: string) => JSON.parse(readFileSync(path.join(folder, file), 'utf8'));
 

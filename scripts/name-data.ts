@@ -1,7 +1,7 @@
 /**
- * Makes src/generated/name-data.ts from Unicode's data:
+ * Makes src/lib/generated/name-data.ts from Unicode's data:
  *
- *   node -r ts-node/register/transpile-only scripts/name-data.ts TABLES AGES > src/generated/name-data.ts
+ *   node -r ts-node/register/transpile-only scripts/name-data.ts TABLES AGES > src/lib/generated/name-data.ts
  *
  * TABLES is `src/tables.rs` of the crate unicode-security, which is IdentifierType.txt and confusables.txt; AGES is
  * DerivedAge.txt, which Debian's package unicode-data has. Scripts and categories are those of the Node that runs this.

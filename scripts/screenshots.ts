@@ -8,8 +8,8 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ChatWindow } from '../test/e2e/chat-window';
 import { Cluster } from '../test/e2e/cluster';
-import { shootPage } from './page-pictures';
 import { screenSvg } from './screen-svg';
+import { shootPage } from './web-pictures';
 
 const FOLDER = path.join(__dirname, '..', 'docs', 'screens');
 const TYPING_MS = 300;

@@ -31,7 +31,7 @@ test('the balancer never loads what unpacks payloads', () => {
   const files = sources();
   expect(packagesBehind('balancer/core.ts', files)).not.toContain('msgpackr');
   expect(packagesBehind('balancer/process.ts', files)).not.toContain('msgpackr');
-  expect(packagesBehind('wire/peer.ts', files)).toContain('msgpackr');
+  expect(packagesBehind('protocol/wire/peer.ts', files)).toContain('msgpackr');
 });
 
 describe('a rule sees what breaks it', () => {
@@ -44,15 +44,23 @@ describe('a rule sees what breaks it', () => {
     ['config/load.ts', `export * from '../server/limits';`, 'config may import only types of server'],
     ['config/load.ts', `import { type ServerLimits, runServer } from '../server/process';`, 'only types of server'],
     ['config/load.ts', `import '../server/process';`, 'config may import only types of server'],
-    ['wire/peer.ts', `import { Replica } from '../paxos/replica';`, 'wire may import only ballot, messages of paxos'],
-    ['wire/frames.ts', `import type { Router } from '../transport/transport';`, 'wire may not import transport'],
     [
-      'storage/disk.ts',
+      'protocol/wire/peer.ts',
+      `import { Replica } from '../paxos/replica';`,
+      'wire may import only ballot, messages of paxos',
+    ],
+    [
+      'protocol/wire/frames.ts',
+      `import type { Router } from '../transport/transport';`,
+      'wire may not import transport',
+    ],
+    [
+      'store/journal/disk.ts',
       `import { Replica } from '../paxos/replica';`,
       'storage may import only ballot, messages of paxos',
     ],
     [
-      'page/chat.ts',
+      'web/chat.ts',
       `import type { Key } from '../client/terminal/input/keys';`,
       'only session/, model/, commands/, text/',
     ],
@@ -97,7 +105,7 @@ describe('a rule sees what breaks it', () => {
     ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in transport/'],
     ['storage/records.ts', `import { Packr } from 'msgpackr';`, 'msgpackr lives in wire/'],
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
-    ['wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
+    ['protocol/wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
   ])('%s: %s', (name, text, expected) => {
     expect(violationsOf({ path: name, text }).join('\n')).toContain(expected);
@@ -106,8 +114,8 @@ describe('a rule sees what breaks it', () => {
 
 describe('a rule lets pass what keeps it', () => {
   test.each([
-    ['wire/peer.ts', `import type { Ballot } from '../paxos/ballot'; import { scan } from './scan';`],
-    ['wire/peer.ts', `import { type Ballot, type Round } from '../paxos/ballot';`],
+    ['protocol/wire/peer.ts', `import type { Ballot } from '../paxos/ballot'; import { scan } from './scan';`],
+    ['protocol/wire/peer.ts', `import { type Ballot, type Round } from '../paxos/ballot';`],
     [
       'client/session/session.ts',
       `import type { EventKind } from '../../chat/events'; import { fold } from '../../chat/names';`,

@@ -218,8 +218,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
 /** Each third-party package has one home. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
   zeromq: ['transport/'],
-  uqr: ['cli/invite.ts', 'page/sheets/secret.tsx'],
-  'node-sqlite3-wasm': ['search/database.ts'],
+  uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
+  'node-sqlite3-wasm': ['store/search/database.ts'],
   msgpackr: ['wire/'],
   'fs-native-extensions': ['storage/'],
   zod: ['config/', 'keys/', 'backup/', 'transfer/'],
@@ -227,7 +227,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'string-width': ['client/terminal/'],
   'markdown-it': ['client/text/markdown.ts'],
   preact: ['page/'],
-  'highlight.js/': ['page/view/highlighter.tsx'],
+  'highlight.js/': ['web/view/highlighter.tsx'],
   'preact/hooks': ['page/sheets/'],
   '@noble/hashes/sha2.js': ['page/'],
   'prom-client': ['monitor/endpoint.ts'],

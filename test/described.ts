@@ -3,7 +3,7 @@ import { KINDS, numberOfKind } from '../src/chat/kinds';
 import { record, type Schema } from '../src/lib/schema';
 import { Ballot } from '../src/paxos/ballot';
 import { AcceptedValue, CrashVector } from '../src/paxos/messages';
-import { WireRuns } from '../src/wire/events';
+import { WireRuns } from '../src/protocol/wire/events';
 
 /** Records that several messages have: the document describes them once. */
 const NAMED = new Map<Schema<unknown>, string>([

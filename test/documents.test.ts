@@ -2,17 +2,24 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
+import { ChatRecord, readRecords } from '../src/backup/export/records';
 import { Entry, GroupCommand } from '../src/chat/commands';
 import { Answer } from '../src/chat/queries';
 import { parseJsonInput } from '../src/client/commands/input';
 import { LIMIT_SETTINGS, TIMEOUT_SETTINGS } from '../src/config/limits';
 import { clusterSchema } from '../src/config/schema';
 import { EXIT } from '../src/lib/exit';
-import { FORMAT } from '../src/storage/folder';
-import { ChatRecord, readRecords } from '../src/transfer/records';
-import { ClientRequest, ServerMessage } from '../src/wire/client';
-import { FromClient, FromServer, OLDEST_VERSION, PROTOCOL_VERSION, ToClient, ToServer } from '../src/wire/frames';
-import { PeerMessage } from '../src/wire/peer';
+import { ClientRequest, ServerMessage } from '../src/protocol/wire/client';
+import {
+  FromClient,
+  FromServer,
+  OLDEST_VERSION,
+  PROTOCOL_VERSION,
+  ToClient,
+  ToServer,
+} from '../src/protocol/wire/frames';
+import { PeerMessage } from '../src/protocol/wire/peer';
+import { FORMAT } from '../src/store/journal/folder';
 import { tableOf, tableOfKinds } from './described';
 
 const root = path.join(__dirname, '..');

@@ -3,8 +3,8 @@ import { createPrivateKey, createPublicKey } from 'node:crypto';
 import type { Seen } from '../src/chat/epochs';
 import type { PersonKey, SessionId } from '../src/chat/ids';
 import { keyText, type Signer, signerOf } from '../src/lib/signer';
-import type { ClientRequest } from '../src/wire/client';
-import { proofOf, SALT_BYTES, sessionOf } from '../src/wire/proof';
+import type { ClientRequest } from '../src/protocol/wire/client';
+import { proofOf, SALT_BYTES, sessionOf } from '../src/protocol/wire/proof';
 
 /** What stands before the 32 bytes of a private Ed25519 key in DER. */
 const DER_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');

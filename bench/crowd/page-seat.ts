@@ -1,11 +1,11 @@
-/** Somebody of a crowd with a page: the real client, over a WebSocket to the gateway (src/page/socket.ts). */
+/** Somebody of a crowd with a page: the real client, over a WebSocket to the gateway (src/web/socket.ts). */
 import { WebSocket } from 'ws';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
-import type { Greeting } from '../../src/gateway/http/page-link';
+import type { Greeting } from '../../src/gateway/http/web-connection';
 import { thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
-import type { ClientTransport, Frames, OnLink } from '../../src/transport/transport';
+import type { ClientTransport, Frames, OnLink } from '../../src/protocol/transport/transport';
 import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;

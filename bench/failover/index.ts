@@ -1,6 +1,6 @@
 /** How long people wait when the leader or a balancer is lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterReport } from '../../src/cli/status';
+import type { ClusterReport } from '../../src/cli/maintain/status';
 import type { BenchCluster } from '../lib/cluster';
 import { figure } from '../lib/figures';
 import { Load } from '../lib/load';

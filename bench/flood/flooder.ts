@@ -9,11 +9,11 @@ import { Client } from '../../src/client/session/client';
 import { loadConfig } from '../../src/config/load';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
-import type { Dealer, Frames, Transport } from '../../src/transport/transport';
-import { createZeroMqTransport } from '../../src/transport/zeromq';
-import { encodeEntry } from '../../src/wire/batch';
-import { createClientCodec } from '../../src/wire/client';
-import { decodeToClient, encodeClient, PROTOCOL_VERSION } from '../../src/wire/frames';
+import type { Dealer, Frames, Transport } from '../../src/protocol/transport/transport';
+import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
+import { encodeEntry } from '../../src/protocol/wire/batch';
+import { createClientCodec } from '../../src/protocol/wire/client';
+import { decodeToClient, encodeClient, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { newSigner } from '../lib/signer';
 import { FLOODS, type FloodKind } from './floods';
 

@@ -5,14 +5,14 @@ import { type Command, type Entry, toGroupCommands } from '../../src/chat/comman
 import { ChatMachine } from '../../src/chat/machine';
 import { identityOf } from '../../src/cli/folders';
 import type { ClusterConfig } from '../../src/config/schema';
-import { snapshotChunks } from '../../src/data-folder/snapshot-file';
-import { History } from '../../src/history/history';
-import { writeVolume } from '../../src/history/volume';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
-import { KINDS } from '../../src/storage/files';
-import { openStorage } from '../../src/storage/server-storage';
-import type { Storage } from '../../src/storage/storage';
-import { finish } from '../../src/storage/work';
+import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
+import { History } from '../../src/store/history/history';
+import { writeVolume } from '../../src/store/history/segment';
+import { KINDS } from '../../src/store/journal/files';
+import { openStorage } from '../../src/store/journal/server-storage';
+import type { Storage } from '../../src/store/journal/storage';
+import { finish } from '../../src/store/journal/work';
 
 const SPEAKERS = 10;
 const BATCH = 500;

@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
-import { synod } from '../../src/cli/supervise';
+import { synod } from '../../src/cli/run/supervise';
 import type { ClientEvent } from '../../src/client/session/events';
 import { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';

@@ -5,7 +5,7 @@ import type { ClientEvent } from '../../src/client/session/events';
 import type { ClusterConfig } from '../../src/config/schema';
 import { thisMachine } from '../../src/lib/machine';
 import type { Signer } from '../../src/lib/signer';
-import type { Transport } from '../../src/transport/transport';
+import type { Transport } from '../../src/protocol/transport/transport';
 
 /** Makes clients of one cluster in this process. */
 export type NewClient = (nick: string, onEvent: (event: ClientEvent) => void) => Client;

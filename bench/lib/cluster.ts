@@ -1,13 +1,14 @@
 /** A cluster of its own for a measurement: real processes, fresh data folders, gone at the end. */
+
+import { type ClusterReport, look, type ServerReport } from '../../src/cli/maintain/status';
 import { statusKeys } from '../../src/cli/security';
-import { type ClusterReport, look, type ServerReport } from '../../src/cli/status';
 import { DEFAULT_LIMITS } from '../../src/config/limits';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
 import { seededRandom } from '../../src/lib/prng';
 import { keyText, type Signer } from '../../src/lib/signer';
-import type { Transport } from '../../src/transport/transport';
-import { createZeroMqTransport } from '../../src/transport/zeromq';
+import type { Transport } from '../../src/protocol/transport/transport';
+import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { clientsOf, type NewClient } from './client';
 import { temporaryFolder } from './folders';
 import { type End, type Launch, RealCluster } from './real-cluster';

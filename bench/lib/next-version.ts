@@ -1,15 +1,15 @@
 /** A stand-in for the version after this one, for tests and measurements of upgrades: this build with higher version numbers. */
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { FORMAT } from '../../src/storage/folder';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { FORMAT } from '../../src/store/journal/folder';
 
 const ROOT = path.join(__dirname, '../..');
 
 /** Copies the build into a folder. It uses the dependencies of this checkout. @returns its executable */
 export function installNextVersion(folder: string): string {
   const root = path.join(folder, 'next-version');
-  for (const name of ['dist/program', 'dist/page', 'src/bin.js', 'package.json']) {
+  for (const name of ['dist/program', 'dist/web', 'src/bin.js', 'package.json']) {
     cpSync(path.join(ROOT, name), path.join(root, name), { recursive: true });
   }
   symlinkSync(path.join(ROOT, 'node_modules'), path.join(root, 'node_modules'));

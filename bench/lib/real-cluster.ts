@@ -6,7 +6,7 @@ import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_pro
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { childEnv, nodeFlagsOf } from '../../src/cli/supervise';
+import { childEnv, nodeFlagsOf } from '../../src/cli/run/supervise';
 import { freePorts } from './ports';
 
 export const BIN = path.resolve(__dirname, '../../src/bin.js');

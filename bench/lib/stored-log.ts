@@ -4,11 +4,11 @@ import { type ChatEvent, eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
 import { openFolderOf } from '../../src/cli/folders';
 import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
-import { loadStored, type StoredServer } from '../../src/data-folder/stored';
-import { runsOf } from '../../src/history/block';
-import { readVolume } from '../../src/history/volume';
-import { finish } from '../../src/storage/work';
-import { decodeBatch } from '../../src/wire/batch';
+import { decodeBatch } from '../../src/protocol/wire/batch';
+import { loadStored, type StoredServer } from '../../src/store/data-folder/stored';
+import { runsOf } from '../../src/store/history/block';
+import { readVolume } from '../../src/store/history/segment';
+import { finish } from '../../src/store/journal/work';
 
 /** Some at a time, each once; those of the history room by room. @throws StorageError, HistoryError */
 export async function* storedEvents(

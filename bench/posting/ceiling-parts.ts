@@ -8,8 +8,8 @@
  */
 import { closeSync, fdatasync, openSync, write } from 'node:fs';
 import { Context, Dealer, Publisher, Reply, Request, Router, Subscriber } from 'zeromq';
-import type { KeyPair } from '../../src/transport/security';
-import { receiveAll, type Source } from '../../src/transport/sockets';
+import type { KeyPair } from '../../src/protocol/transport/security';
+import { receiveAll, type Source } from '../../src/protocol/transport/sockets';
 
 export interface CeilingPart {
   readonly role: 'balancer' | 'server';

@@ -7,7 +7,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import path from 'node:path';
 import { curveKeyPair, Dealer } from 'zeromq';
 import { defaultLimits } from '../../src/config/limits';
-import type { KeyPair } from '../../src/transport/security';
+import type { KeyPair } from '../../src/protocol/transport/security';
 import { removeFolder, temporaryFolder } from '../lib/folders';
 import { freePorts } from '../lib/ports';
 import { steady } from '../lib/steady';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { spawn } from '@lydell/node-pty';
 import { Command } from 'commander';
-import { MAX_LINES_SCROLLED } from '../../src/client/model/lines';
+import { MAX_LINES_SCROLLED } from '../../src/client/model/messages';
 import { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
 import { Load } from '../lib/load';

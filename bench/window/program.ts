@@ -4,13 +4,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { statusKeys } from '../../src/cli/security';
-import { MAX_LINES_SCROLLED } from '../../src/client/model/lines';
+import { MAX_LINES_SCROLLED } from '../../src/client/model/messages';
 import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { showWindow } from '../../src/client/terminal/window';
 import { loadConfig } from '../../src/config/load';
 import { seededRandom } from '../../src/lib/prng';
-import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { clientsOf } from '../lib/client';
 import { quantile } from '../lib/figures';
 import { newSigner } from '../lib/signer';

@@ -9,25 +9,26 @@
  * A post is acknowledged only when its round and all before are chosen, so the mark gets a later round. That is why the backup
  * has all that was acknowledged before it began, even if the server that it asks is behind or a deposed leader.
  */
-import { isBorn } from '../chat/birth';
+
 import { NO_SESSION } from '../chat/ids';
+import { isBorn } from '../chat/log-id';
 import { ChatMachine } from '../chat/machine';
-import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
-import { openStored } from '../data-folder/stored';
 import { EXIT, ExitError } from '../lib/exit';
 import { hexOf } from '../lib/format';
 import { freshRandom, type Machine } from '../lib/machine';
 import { randomInt } from '../lib/prng';
+import type { Requester } from '../protocol/transport/transport';
+import { decodeBatch, encodeEntry } from '../protocol/wire/batch';
+import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus } from '../protocol/wire/peer';
 import { MAX_QUESTION } from '../server/perform';
-import { BACKUP } from '../server/reports/backup-questions';
-import type { KeptFile } from '../storage/storage';
-import type { Requester } from '../transport/transport';
-import { decodeBatch, encodeEntry } from '../wire/batch';
-import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus } from '../wire/peer';
+import { BACKUP } from '../server/reports/backup-requests';
+import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
+import { openStored } from '../store/data-folder/stored';
+import type { KeptFile } from '../store/journal/storage';
 import type { Backup } from './folder';
 
 const ANSWER_MS = 3000;
-/** How often a question is asked while the server answers with nothing (server/peers/peer-questions.ts). */
+/** How often a question is asked while the server answers with nothing (server/peers/peer-requests.ts). */
 const MOST_REPEATS = 10;
 /** How often each server is tried, and the pause in between, in which they can elect a leader. */
 const PASSES = 4;

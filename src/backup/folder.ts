@@ -2,7 +2,7 @@
  * A backup is a folder with a snapshot and the volumes that it names, as servers have them:
  *
  *   backup.json            which snapshot counts
- *   snapshots/, history/   files that never change (storage/files.ts)
+ *   snapshots/, history/   files that never change (store/journal/files.ts)
  *
  * `backup.json` is replaced once all new files are durable and checked, and old files are removed after that. So wherever a
  * backup is interrupted, the folder has a whole one: the earlier or the new.
@@ -11,24 +11,24 @@
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { areOfOneLog } from '../chat/birth';
 import { NEVER_ERASED } from '../chat/erasure';
+import { areOfOneLog } from '../chat/log-id';
 import type { ChatMachine } from '../chat/machine';
 import { parseJson } from '../config/json';
-import { checkVolumes } from '../data-folder/examine';
-import { type Snapshot, snapshotChunks } from '../data-folder/snapshot-file';
-import { openStored } from '../data-folder/stored';
-import { rewrite } from '../history/erasing';
-import type { History } from '../history/history';
-import { type VolumeInfo, writeVolume } from '../history/volume';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
-import { systemFailure } from '../storage/failures';
-import { KINDS } from '../storage/files';
-import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../storage/folder';
-import { openFiles } from '../storage/server-storage';
-import { type KeptFile, type Storage, StorageError } from '../storage/storage';
-import { finish } from '../storage/work';
+import { checkVolumes } from '../store/data-folder/examine';
+import { type Snapshot, snapshotChunks } from '../store/data-folder/snapshot-file';
+import { openStored } from '../store/data-folder/stored';
+import { rewrite } from '../store/history/erasing';
+import type { History } from '../store/history/history';
+import { type VolumeInfo, writeVolume } from '../store/history/segment';
+import { systemFailure } from '../store/journal/failures';
+import { KINDS } from '../store/journal/files';
+import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../store/journal/folder';
+import { openFiles } from '../store/journal/server-storage';
+import { type KeptFile, type Storage, StorageError } from '../store/journal/storage';
+import { finish } from '../store/journal/work';
 
 const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;

@@ -6,18 +6,18 @@
  * start (server/peers/founding.ts), so no two restores have the same one.
  */
 
-import { isRestored, restoredFrom } from '../chat/birth';
 import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest } from '../chat/digest';
 import { Locks } from '../chat/features/locks';
-import type { Snapshot } from '../data-folder/snapshot-file';
-import { loadStored } from '../data-folder/stored';
-import { keepVolume, readVolume } from '../history/volume';
+import { isRestored, restoredFrom } from '../chat/log-id';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
-import { createStorage, isFree, openStorage } from '../storage/server-storage';
-import { type Storage, StorageError, type StorageIdentity } from '../storage/storage';
-import { finish } from '../storage/work';
+import type { Snapshot } from '../store/data-folder/snapshot-file';
+import { loadStored } from '../store/data-folder/stored';
+import { keepVolume, readVolume } from '../store/history/segment';
+import { createStorage, isFree, openStorage } from '../store/journal/server-storage';
+import { type Storage, StorageError, type StorageIdentity } from '../store/journal/storage';
+import { finish } from '../store/journal/work';
 import { type Backup, keepSnapshot } from './folder';
 
 /**

@@ -7,15 +7,15 @@
  */
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { isBorn } from '../chat/birth';
+import { isBorn } from '../chat/log-id';
 import { ChatMachine } from '../chat/machine';
-import { historyOf, type Snapshot } from '../data-folder/snapshot-file';
-import { openStored } from '../data-folder/stored';
 import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';
+import { decodeBatch } from '../protocol/wire/batch';
 import { RoundError } from '../server/round-error';
-import { isDamagedFile, type KeptFile, type Storage } from '../storage/storage';
-import { decodeBatch } from '../wire/batch';
+import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
+import { openStored } from '../store/data-folder/stored';
+import { isDamagedFile, type KeptFile, type Storage } from '../store/journal/storage';
 import { APPLYING, type Backup, inFolder } from './folder';
 
 const PIECE_BYTES = 1024 * 1024;

@@ -1,12 +1,12 @@
 /** Handles clients that arrive, stay, leave, or stop reading. */
 
-import type { PeerKey } from '../transport/transport';
-import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import { type ClientFrame, isSpoken, SPOKEN_VERSIONS } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { FlowControl } from './flow-control';
+import { isChannel } from './gateway-connections';
 import { type BalancerLimits, FIRST_RETRY_MS, LAST_RETRY_MS, PROBES_PER_TICK, RETRIES_PER_TICK } from './limits';
-import { isChannel } from './links';
 import type { Placement } from './placement';
 import type { Startup } from './startup';
 

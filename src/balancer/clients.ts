@@ -1,11 +1,11 @@
 /** The clients that the balancer knows, and the server that each is attached to. */
 
 import { addTo, removeFrom } from '../lib/multimap';
-import type { PeerKey } from '../transport/transport';
-import type { Attachment, AttachReason } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import type { Attachment, AttachReason } from '../protocol/wire/frames';
 import type { Account } from './flow-control';
+import { isChannel } from './gateway-connections';
 import { FIRST_RETRY_MS } from './limits';
-import { isChannel } from './links';
 
 export interface Client {
   readonly peer: PeerKey;

@@ -4,20 +4,21 @@
  * servers and clients register again.
  *
  * This file receives all events and passes messages on. `client-lifecycle.ts` and `server-lifecycle.ts` handle who
- * comes and goes, `links.ts` the clients of gateways. `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
+ * comes and goes, `gateway-connections.ts` the clients of gateways. `placement.ts` chooses a server for each client, and `startup.ts` decides when to begin with that.
  */
 
 import { Throttle } from '../lib/rate';
-import type { PeerKey } from '../transport/transport';
-import type { Bundle, Parcel } from '../wire/bundles';
-import { bytesOf } from '../wire/bundles';
-import type { Addressee, Attachment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../wire/frames';
-import { decodeClient } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import type { Bundle, Parcel } from '../protocol/wire/bundles';
+import { bytesOf } from '../protocol/wire/bundles';
+import type { Addressee, Attachment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../protocol/wire/frames';
+import { decodeClient } from '../protocol/wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
 import type { BalancerEffect } from './effects';
 import { EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
+import { channelKey, Links } from './gateway-connections';
 import {
   type BalancerLimits,
   DROPPED_BYTES,
@@ -27,7 +28,6 @@ import {
   REST_MS,
   TICK_MS,
 } from './limits';
-import { channelKey, Links } from './links';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';

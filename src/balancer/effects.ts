@@ -1,13 +1,13 @@
 /** What the balancer's core wants done. `process.ts` carries it out, in order. */
 
 import { pushTo } from '../lib/multimap';
-import type { PeerKey } from '../transport/transport';
-import { type Bundle, bytesOf, type Parcel } from '../wire/bundles';
-import type { Addressee, Attachment, ToClientFrame, ToServerFrame } from '../wire/frames';
-import { encodeToClient } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
+import type { Addressee, Attachment, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
+import { encodeToClient } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { Account, FlowControl } from './flow-control';
-import { channelOf, connectionOf, isChannel, type Links } from './links';
+import { channelOf, connectionOf, isChannel, type Links } from './gateway-connections';
 
 export type BalancerEffect =
   | { readonly type: 'toClient'; readonly peer: PeerKey; readonly frame: ToClientFrame }

@@ -10,10 +10,10 @@
  */
 
 import { TokenBucket } from '../lib/rate';
-import type { PeerKey } from '../transport/transport';
-import { countedFrames, type Token } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import { countedFrames, type Token } from '../protocol/wire/frames';
+import { connectionOf } from './gateway-connections';
 import { type BalancerLimits, LINK_QUEUES, MAX_CHECKS, MESSAGE_BYTES } from './limits';
-import { connectionOf } from './links';
 
 export interface Account {
   readonly peer: PeerKey;

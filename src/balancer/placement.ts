@@ -2,7 +2,7 @@
  * Chooses a server for each client: its previous one if it should return there, otherwise the one with the fewest
  * clients. If no server can serve, the client waits and is told why. Servers are told when an attachment ends.
  */
-import type { AttachReason } from '../wire/frames';
+import type { AttachReason } from '../protocol/wire/frames';
 import type { Client, Clients } from './clients';
 import type { EffectQueue } from './effects';
 import type { ConnectedServer, Servers } from './servers';

@@ -5,9 +5,9 @@ import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
-import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../transport/transport';
-import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../wire/bundles';
-import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../wire/frames';
+import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
+import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../protocol/wire/bundles';
+import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../protocol/wire/frames';
 import { Balancer, type BalancerFigures } from './core';
 import type { BalancerEffect } from './effects';
 

@@ -1,7 +1,7 @@
 /** Handles servers that register, leave or die, and moves their clients. */
 import { Throttle } from '../lib/rate';
-import type { PeerKey } from '../transport/transport';
-import { REFUSAL_WORDS, type RefuseReason } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import { REFUSAL_WORDS, type RefuseReason } from '../protocol/wire/frames';
 import type { Client } from './clients';
 import type { EffectQueue } from './effects';
 import type { BalancerLimits } from './limits';

@@ -2,8 +2,8 @@
  * The servers that the balancer knows: which are connected, alive, and able to serve. Only configured servers are
  * accepted, and only one process for each id.
  */
-import type { PeerKey } from '../transport/transport';
-import { isSpoken, type RefuseReason, type ServerFrame } from '../wire/frames';
+import type { PeerKey } from '../protocol/transport/transport';
+import { isSpoken, type RefuseReason, type ServerFrame } from '../protocol/wire/frames';
 import { CLAIM_SETTLES_MS } from './limits';
 
 export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;

@@ -4,7 +4,7 @@
  * balancer does not wait for a dead server. One server that can serve shows that there is a majority: only the log knows which of the
  * configured servers vote.
  */
-import type { WaitReason } from '../wire/frames';
+import type { WaitReason } from '../protocol/wire/frames';
 import type { BalancerLimits } from './limits';
 import type { Servers } from './servers';
 

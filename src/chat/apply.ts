@@ -4,7 +4,6 @@ import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
 import { applyAccess, applyOpen, NOBODY } from './apply-open';
-import { isBorn } from './birth';
 import { isExempt, sessionsInPool } from './budgets';
 import { withChange, withVersion } from './cluster';
 import {
@@ -22,8 +21,8 @@ import {
 import type { CheckedLine, Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
-import { applyLines } from './features/lines';
 import { applyExpire } from './features/locks';
+import { applyLines } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyPiece } from './features/uploads';
@@ -31,6 +30,7 @@ import { endRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
+import { isBorn } from './log-id';
 import { isConversation } from './names';
 import { pushOutcome } from './outcomes';
 import { isBot } from './people';

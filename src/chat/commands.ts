@@ -21,20 +21,20 @@ import {
   union,
 } from '../lib/schema';
 import { AccessRules } from './access';
-import { BirthId, isBorn } from './birth';
 import { MAX_MEMBERS, MemberChange } from './cluster';
 import { seen } from './epochs';
 import { CheckedLine } from './events';
 import { describeAdvance, describeOnce } from './exactly-once';
 import { numbered } from './feature';
 import { FEATURES } from './features';
-import { type Lines, Say } from './features/lines';
 import { Expire } from './features/locks';
+import { type Lines, Say } from './features/messages';
 import { Rescue } from './features/people';
 import { Active } from './features/push';
 import { Piece } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
+import { BirthId, isBorn } from './log-id';
 import { Texts } from './text';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------

@@ -45,7 +45,7 @@ export function isReader(key: PersonKey): boolean {
   return key.endsWith('-read0');
 }
 
-/** The hash of a code that lets a device in (wire/proof.ts). */
+/** The hash of a code that lets a device in (protocol/wire/proof.ts). */
 export const CODE_HASH = /^[0-9a-f]{32}$/;
 
 /** The name of a room, nick or epoch. The chat's own limit is lower (`nameChars`). */

@@ -11,8 +11,8 @@
  * A changed table changes what existing logs mean.
  */
 
-import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../generated/name-data';
 import { counted } from '../lib/format';
+import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../lib/generated/name-data';
 import { rememberingLast } from '../lib/remembering';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import type { Refusal } from './refusals';

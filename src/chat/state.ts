@@ -1,6 +1,6 @@
 /**
  * The state that commands work on. This file has the rooms and conversations, on top of people and sessions (people-state.ts). Features
- * keep their own state in tables (table.ts), which the core does not know. The lines themselves are in src/history.
+ * keep their own state in tables (table.ts), which the core does not know. The lines themselves are in src/store/history.
  */
 
 import { invariant } from '../lib/assert';

@@ -12,16 +12,17 @@ import { systemClock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import { ownName } from '../lib/processes';
 import { Throttle } from '../lib/rate';
-import type { OnName } from '../transport/names';
-import type { SocketSecurity } from '../transport/security';
-import type { Transport } from '../transport/transport';
-import { createZeroMqTransport } from '../transport/zeromq';
+import { ROOT } from '../lib/version';
+import type { OnName } from '../protocol/transport/names';
+import type { SocketSecurity } from '../protocol/transport/security';
+import type { Transport } from '../protocol/transport/transport';
+import { createZeroMqTransport } from '../protocol/transport/zeromq';
 
 /**
  * The configuration that commands use if none is named: the cluster of three that `npm start` runs. Only a checkout has
  * it. In an installed package its data would be in node_modules, and the next update would delete them.
  */
-export const DEFAULT_CONFIG = path.resolve(__dirname, '../../config/cluster-3.json');
+export const DEFAULT_CONFIG = path.join(ROOT, 'config/cluster-3.json');
 
 export interface ConfigFlags {
   readonly config?: string;

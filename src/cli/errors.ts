@@ -1,10 +1,10 @@
 /** Turns the expected errors of all parts into an exit status and one line of text. */
 import { ConfigError } from '../config/problems';
-import { HistoryError } from '../history/bytes';
 import { EXIT, ExitError } from '../lib/exit';
 import { fileProblem, isOfDisk, systemTrouble } from '../lib/system-errors';
-import { StorageError, type StorageErrorCode } from '../storage/storage';
-import { TransportError } from '../transport/transport';
+import { TransportError } from '../protocol/transport/transport';
+import { HistoryError } from '../store/history/bytes';
+import { StorageError, type StorageErrorCode } from '../store/journal/storage';
 
 const STORAGE_STATUS: Readonly<Record<StorageErrorCode, number>> = {
   corrupt: EXIT.data,

@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { EXIT, ExitError } from '../lib/exit';
-import { ownerOf } from '../storage/folder';
-import { FolderDisk } from '../storage/folder-disk';
-import type { Storage, StorageIdentity } from '../storage/storage';
+import { ownerOf } from '../store/journal/folder';
+import { FolderDisk } from '../store/journal/folder-disk';
+import type { Storage, StorageIdentity } from '../store/journal/storage';
 
 export function identityOf({ cluster, founders }: ClusterConfig, { id }: Pick<ServerConfig, 'id'>): StorageIdentity {
   return { cluster, server: id, members: founders };
@@ -69,6 +69,6 @@ export async function openFolderOf(config: ClusterConfig, server: ServerConfig):
     );
   }
   // Only now, because `synod status` uses this file too.
-  const { openStorage } = await import('../storage/server-storage');
+  const { openStorage } = await import('../store/journal/server-storage');
   return openStorage(dataDir, identityOf(config, server));
 }

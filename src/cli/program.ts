@@ -92,7 +92,7 @@ export function commandLine(onEnd: OnEnd): Command {
 
 function chatCommands(program: Command, onEnd: OnEnd): void {
   chatOptions(program.command('demo').description('try it: start a private cluster of three and chat on it')).action(
-    async (flags) => onEnd(await (await import('./demo')).demo(flags)),
+    async (flags) => onEnd(await (await import('./chat/demo')).demo(flags)),
   );
   chatOptions(program.command('chat').description('chat in a window, or line by line'))
     .argument('[link]', 'an invitation, or a synod:// link to the message at which the window opens')
@@ -100,14 +100,14 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .addOption(insecure())
-    .action(async (link, flags) => onEnd(await (await import('./chat')).chat({ ...flags, link })));
+    .action(async (link, flags) => onEnd(await (await import('./chat/chat')).chat({ ...flags, link })));
   ownOptions(program.command('post').description('post a text, all that is piped in, or a file, as one message'))
     .argument('[text...]', 'the message; without it, standard input. Of an input that is too long, the end is posted')
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
     .option('-n, --nick <name>', NICK)
     .option('--file <path>', 'send this file with it; then standard input is not read')
     .option('--code', 'show it as code, with its tabs and spaces')
-    .action(async (words, flags) => onEnd(await (await import('./post')).post(words, flags)));
+    .action(async (words, flags) => onEnd(await (await import('./chat/post')).post(words, flags)));
   ownOptions(program.command('history').description('print the messages of a room, or search them'))
     .option('-r, --room <room>', 'the room (default: lobby; for a search, all that you may read)')
     .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))
@@ -116,7 +116,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
       '--search <text>',
       'words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
     )
-    .action(async (flags) => onEnd(await (await import('./history')).history(flags)));
+    .action(async (flags) => onEnd(await (await import('./chat/history')).history(flags)));
   sessionOptions(program.command('lock').description('run a command while you hold a lock that the room can see'))
     .usage('[options] <name> -- <command...>')
     .argument('<name>', 'of the lock, such as staging')
@@ -127,11 +127,11 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--lease <seconds>', 'how long the lock stays taken if this host dies (default: 30)', wholeNumber(1, 3600))
     .option('--no-wait', 'fail if somebody else holds it')
     .addHelpText('after', LOCK_NOTES)
-    .action(async (name, command, flags) => onEnd(await (await import('./lock')).lock(name, command, flags)));
+    .action(async (name, command, flags) => onEnd(await (await import('./chat/lock')).lock(name, command, flags)));
   program
     .command('lock-guard', { hidden: true })
     .argument('<mark>')
-    .action(async (mark) => onEnd(await (await import('./lock-guard')).guard(mark)));
+    .action(async (mark) => onEnd(await (await import('./chat/lock-guard')).guard(mark)));
   ownOptions(
     program.command('invite').description('print a link with which somebody joins, in a browser or at a terminal'),
   )
@@ -139,17 +139,17 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('--url <address>', URL)
     .option('-r, --room <room>', 'a room that they join at once')
     .option('--revoke', 'take the link back')
-    .action(async (nick, flags) => onEnd(await (await import('./invite')).invite(nick, flags)));
+    .action(async (nick, flags) => onEnd(await (await import('./chat/invite')).invite(nick, flags)));
   botCommands(program);
   program
     .command('identity')
     .description('print your public key, which identifies you in every cluster')
     .option('--identity <file>', IDENTITY)
-    .action(async (flags) => say((await import('./identity')).identity(flags)));
+    .action(async (flags) => say((await import('./chat/identity')).identity(flags)));
 }
 
 function botCommands(program: Command): void {
-  const load = () => import('./bots');
+  const load = () => import('./chat/bots');
   const groups = {
     hook: program.command('hook').description('make an address to which monitoring, CI or curl can post'),
     bot: program.command('bot').description('make a bot, and print its token'),
@@ -201,7 +201,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'the public key of its first operator (default without --url: yours, as synod identity prints it)',
     )
     .option('--identity <file>', IDENTITY)
-    .action(async (flags) => say(await (await import('./init')).init(flags)));
+    .action(async (flags) => say(await (await import('./run/init')).init(flags)));
   program
     .command('run')
     .description('run the servers, the balancer and the gateway that belong on this host')
@@ -210,8 +210,8 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
     .addHelpText('after', RUN_NOTES)
     .action(async ({ inOneProcess, ...flags }) => {
-      if (inOneProcess) onEnd(await (await import('./one-process')).runInOneProcess(flags, inOneProcess));
-      else onEnd(await (await import('./run')).run(flags));
+      if (inOneProcess) onEnd(await (await import('./run/one-process')).runInOneProcess(flags, inOneProcess));
+      else onEnd(await (await import('./run/run')).run(flags));
     });
   program
     .command('server')
@@ -221,7 +221,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .requiredOption('--id <n>', 'its id in the configuration', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
     .addOption(insecure())
-    .action(async (flags) => onEnd(await (await import('./server')).server(flags)));
+    .action(async (flags) => onEnd(await (await import('./run/server')).server(flags)));
   program
     .command('balancer')
     .description('run one balancer of the cluster')
@@ -229,7 +229,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--id <n>', 'its id in the configuration (default: the first one there)', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
     .addOption(insecure())
-    .action(async (flags) => onEnd(await (await import('./balancer')).balancer(flags)));
+    .action(async (flags) => onEnd(await (await import('./run/balancer')).balancer(flags)));
   program
     .command('gateway')
     .description('let browsers, IRC clients and programs take part in the chat')
@@ -255,17 +255,17 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       '--secret <file>',
       'what the gateways of a cluster share (default: irc.secret among the keys of the cluster)',
     )
-    .action(async (flags) => onEnd(await (await import('./gateway')).gateway(flags)));
+    .action(async (flags) => onEnd(await (await import('./run/gateway')).gateway(flags)));
   program
     .command('supervise')
     .description('run a synod command, and start it again if it crashes')
     .argument('<command...>', 'the command and its options')
     .passThroughOptions()
-    .action(async (command) => onEnd(await (await import('./supervise')).supervise(command)));
+    .action(async (command) => onEnd(await (await import('./run/supervise')).supervise(command)));
 }
 
 function peopleCommands(people: Command): void {
-  const load = () => import('./people');
+  const load = () => import('./maintain/people');
   const add = (usage: string, description: string) =>
     ownOptions(people.command(usage, { isDefault: usage === 'list' }).description(description));
   const bots = (conflicts: string[] = []) =>
@@ -311,14 +311,14 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .option('-w, --watch', 'update every second, with plots of posts, time to agree and lag')
     .option('--check', 'for monitoring: print one line, and exit with 0 only if everything is well')
     .addOption(insecure())
-    .action(async (flags) => onEnd(await (await import('./status')).status(flags)));
+    .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
   program
     .command('doctor')
     .description('check ports, keys, versions, clocks, disks, the page and its certificate, and say what to do')
     .addOption(config())
     .option('--json', 'print one JSON object per line')
     .addOption(insecure())
-    .action(async (flags) => onEnd(await (await import('./doctor')).doctor(flags)));
+    .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
   program
     .command('members')
     .description('show which servers vote, or change them while the cluster runs')
@@ -334,7 +334,7 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     )
     .addOption(insecure())
     .addHelpText('after', MEMBERS_EXAMPLES)
-    .action(async (action, servers, flags) => (await import('./members')).members(action, servers, flags));
+    .action(async (action, servers, flags) => (await import('./maintain/members')).members(action, servers, flags));
   program
     .command('keygen')
     .description('create the keys of a cluster, or replace one of them')
@@ -347,14 +347,14 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
         'remove',
       ]),
     )
-    .action(async (flags) => say(await (await import('./keygen')).keygen(flags)));
+    .action(async (flags) => say(await (await import('./maintain/keygen')).keygen(flags)));
   program
     .command('verify')
     .description('check the data folders of stopped servers: checksums, gaps, and whether they agree')
     .addOption(config())
     .option('--repair', 'with a single server: go on without what is damaged, and say what is lost')
     .option('--json', 'print one JSON object')
-    .action(async (flags) => onEnd(await (await import('./verify')).verify(flags)));
+    .action(async (flags) => onEnd(await (await import('./maintain/verify')).verify(flags)));
   program
     .command('log')
     .description('print the rounds in the log of a stopped server')
@@ -363,7 +363,7 @@ function lookAfterCommands(program: Command, onEnd: OnEnd): void {
     .option('--from <round>', 'the first round to print', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--to <round>', 'the last round to print', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--json', 'print one JSON object per line')
-    .action(async (flags) => onEnd(await (await import('./log')).log(flags)));
+    .action(async (flags) => onEnd(await (await import('./maintain/log')).log(flags)));
 }
 
 function moveDataCommands(program: Command, onEnd: OnEnd): void {
@@ -380,7 +380,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .addOption(insecure())
-    .action(async (folder, flags) => say(await (await import('./backup')).backup(folder, flags)));
+    .action(async (folder, flags) => say(await (await import('./data/backup')).backup(folder, flags)));
   program
     .command('restore')
     .description('begin a cluster from a backup: fill the empty data folders on this host')
@@ -388,12 +388,12 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .addOption(config())
     .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
     .option('--fence-above <n>', 'fencing numbers go on above this; the same on all hosts', wholeNumber(0, 1e15))
-    .action(async (folder, flags) => say(await (await import('./backup')).restore(folder, flags)));
+    .action(async (folder, flags) => say(await (await import('./data/backup')).restore(folder, flags)));
   program
     .command('export')
     .description('print the people, rooms and lines of a backup as JSON Lines')
     .argument('<folder>', 'what synod backup made')
-    .action(async (folder) => onEnd(await (await import('./transfer')).exportChat(folder)));
+    .action(async (folder) => onEnd(await (await import('./data/transfer')).exportChat(folder)));
   program
     .command('import')
     .description('make a backup for synod restore from JSON Lines or from a Slack export')
@@ -402,7 +402,7 @@ function moveDataCommands(program: Command, onEnd: OnEnd): void {
     .requiredOption('--out <folder>', 'an empty folder for the backup')
     .option('--me <nick>', 'who you are in the imported chat')
     .option('--identity <file>', IDENTITY)
-    .action(async (place, flags) => say(await (await import('./transfer')).importChat(place, flags)));
+    .action(async (place, flags) => say(await (await import('./data/transfer')).importChat(place, flags)));
 }
 
 /** For a command that has a session of its own. */

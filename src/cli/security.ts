@@ -1,15 +1,15 @@
 /** Which keys a command uses for its connections. */
 import { existsSync } from 'node:fs';
+import { CLIENT, keyFileOf, neededBy, serverHolder } from '../config/keys/holders';
+import { pairOf, readClientKey, readKeyFile } from '../config/keys/key-file';
+import { Keyring } from '../config/keys/keyring';
+import { keysAreChanging, type PublicKeys, readPublicKeys } from '../config/keys/public-keys';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig } from '../config/schema';
 import { endpointsOf, listeningAddresses } from '../config/schema';
-import { CLIENT, keyFileOf, neededBy, serverHolder } from '../keys/holders';
-import { pairOf, readClientKey, readKeyFile } from '../keys/key-file';
-import { Keyring } from '../keys/keyring';
-import { keysAreChanging, type PublicKeys, readPublicKeys } from '../keys/public-keys';
 import { EXIT, ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
-import { INSECURE, type KeyPair, type SocketSecurity } from '../transport/security';
+import { INSECURE, type KeyPair, type SocketSecurity } from '../protocol/transport/security';
 
 export interface SecurityFlags {
   readonly insecure?: boolean;

@@ -15,10 +15,10 @@ import {
 import type { ClientLimits } from '../client/session/limits';
 import { invariant } from '../lib/assert';
 import { DEFAULT_PAXOS_LIMITS, type PaxosLimits } from '../paxos/options';
+import type { TransportLimits } from '../protocol/transport/limits';
+import type { Intake } from '../protocol/transport/transport';
+import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../protocol/wire/limits';
 import type { ServerLimits } from '../server/limits';
-import type { TransportLimits } from '../transport/limits';
-import type { Intake } from '../transport/transport';
-import { MAX_FAN_OUT, MAX_REQUEST_BYTES } from '../wire/limits';
 
 /** A number that a configuration may set: its lowest, its highest and its default value. */
 export type Setting = readonly [least: number, most: number, fallback: number];

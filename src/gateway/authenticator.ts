@@ -2,7 +2,7 @@
 
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
-import { keyOfToken, parseToken } from '../keys/token';
+import { keyOfToken, parseToken } from '../config/keys/token';
 import type { Timers } from '../lib/machine';
 import { newKey } from '../lib/secret-keys';
 import { keyOfPassword } from './accounts';

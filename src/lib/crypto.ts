@@ -1,4 +1,4 @@
-/** `#crypto` in Node: the cryptography that clients need. `imports` in package.json gives a browser page/crypto.ts. */
+/** `#crypto` in Node: the cryptography that clients need. `imports` in package.json gives a browser web/crypto.ts. */
 import { createHash } from 'node:crypto';
 
 export { randomBytes } from 'node:crypto';

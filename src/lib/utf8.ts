@@ -1,4 +1,4 @@
-/** `#utf8` in Node. `imports` in package.json gives a browser page/utf8.ts. */
+/** `#utf8` in Node. `imports` in package.json gives a browser web/utf8.ts. */
 import { isAscii, isUtf8 } from 'node:buffer';
 
 export { isUtf8 };

@@ -1,15 +1,15 @@
 /** Examines this host for `synod doctor`. The command does that where it runs, and each server does it when it is asked. */
 import { createHash } from 'node:crypto';
+import { readPublicKeys } from '../config/keys/public-keys';
 import type { ClusterConfig } from '../config/schema';
-import { readPublicKeys } from '../keys/public-keys';
 import { balancerName } from '../lib/format';
 import { VERSION } from '../lib/version';
-import { answered, lookUp } from '../transport/lookup';
-import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../transport/names';
-import type { Domain, RefusalReason } from '../transport/security';
-import type { OnLink, Transport } from '../transport/transport';
-import { PROTOCOL_VERSION } from '../wire/frames';
-import type { Checkup, Reach } from '../wire/peer';
+import { answered, lookUp } from '../protocol/transport/lookup';
+import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../protocol/transport/names';
+import type { Domain, RefusalReason } from '../protocol/transport/security';
+import type { OnLink, Transport } from '../protocol/transport/transport';
+import { PROTOCOL_VERSION } from '../protocol/wire/frames';
+import type { Checkup, Reach } from '../protocol/wire/peer';
 import type { DiskProbe } from './disk';
 
 /** How long a connection may take, and then its handshake, milliseconds. */

@@ -1,6 +1,6 @@
 /** What `synod doctor` concludes from what the hosts found, and what it advises. */
 import { counted, formatDuration } from '../lib/format';
-import type { Checkup, DiskCheck, Reach } from '../wire/peer';
+import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
 import { runsOut, type Validity, validityInWords } from './validity';
 import type { Visit } from './visit';

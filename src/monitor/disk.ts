@@ -3,7 +3,7 @@ import { open, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCode } from '../lib/files';
 import { settledWithin } from '../lib/machine';
-import type { DiskCheck } from '../wire/peer';
+import type { DiskCheck } from '../protocol/wire/peer';
 import type { DiskSpace } from './metrics';
 
 const SPACE_MS = 1000;

@@ -2,8 +2,8 @@
 import type { BalancerFigures } from '../balancer/core';
 import { votes } from '../client/text/cluster';
 import type { Durations } from '../lib/durations';
-import type { ServerFigures } from '../server/reports/figures';
-import { SERVER_STATES } from '../wire/client';
+import { SERVER_STATES } from '../protocol/wire/client';
+import type { ServerFigures } from '../server/reports/metrics';
 
 export interface Sample {
   /** If it differs from the name of the metric. */

@@ -1,5 +1,5 @@
 /** The small plots of `synod status --watch`: posts a second, time to agree, and the lag of each server. */
-import type { Traffic } from '../wire/peer';
+import type { Traffic } from '../protocol/wire/peer';
 
 const BARS = '▁▂▃▄▅▆▇█';
 /** How many looks are kept. */

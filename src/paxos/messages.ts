@@ -227,7 +227,7 @@ export type RecoverReply = Of<typeof RecoverReply>;
 export type Answer = PreVoteReply | PromiseMessage | Values | Taken | NotLeader | RecoverReply;
 
 /**
- * All messages between replicas. They are sent with their index. A new one shifts those that wire/peer.ts adds behind it, so it
+ * All messages between replicas. They are sent with their index. A new one shifts those that protocol/wire/peer.ts adds behind it, so it
  * needs a new version of the protocol.
  */
 export const PaxosMessage = union(

@@ -5,14 +5,14 @@
  */
 
 import { sameRules } from '../chat/access';
-import { isBorn } from '../chat/birth';
 import { differingLimits } from '../chat/limits';
+import { isBorn } from '../chat/log-id';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
-import { encodeEntry } from '../wire/batch';
-import type { ServerMessage } from '../wire/client';
-import type { Attachment } from '../wire/frames';
-import { address } from './clients/attached';
+import { encodeEntry } from '../protocol/wire/batch';
+import type { ServerMessage } from '../protocol/wire/client';
+import type { Attachment } from '../protocol/wire/frames';
+import { address } from './clients/assigned';
 import type { ServerParts } from './parts';
 
 /** The most sessions that are put right at a time. */

@@ -3,7 +3,7 @@
  * Their holder counts from before it sent that renewal, so it gives up first, whatever happens to anybody's time of day.
  */
 import { type Claim, Locks } from '../chat/features/locks';
-import { encodeEntry } from '../wire/batch';
+import { encodeEntry } from '../protocol/wire/batch';
 import type { ServerParts } from './parts';
 
 const LOOK_MS = 100;

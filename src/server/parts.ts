@@ -3,8 +3,6 @@
 import type { AccessRules } from '../chat/access';
 import type { ChatLimits } from '../chat/limits';
 import type { ChatMachine } from '../chat/machine';
-import type { Snapshot } from '../data-folder/snapshot-file';
-import type { History } from '../history/history';
 import type { Clock } from '../lib/machine';
 import type { Random } from '../lib/prng';
 import type { Ballot, Round } from '../paxos/ballot';
@@ -12,19 +10,21 @@ import type { DurableWrite, Effect, QuestionId } from '../paxos/effects';
 import type { Answer, BroadcastMessage, Question } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
 import type { ReplicaView } from '../paxos/replica';
-import type { IndexTask } from '../search/tasks';
-import type { FileTask } from '../storage/work';
-import type { ServerMessage } from '../wire/client';
-import type { Addressee, ServerFrame } from '../wire/frames';
-import type { Declined, RestoreMessage, ServerStatus, StateDigest, Typing, Unborn } from '../wire/peer';
-import type { AttachedClients } from './clients/attached';
+import type { ServerMessage } from '../protocol/wire/client';
+import type { Addressee, ServerFrame } from '../protocol/wire/frames';
+import type { Declined, RestoreMessage, ServerStatus, StateDigest, Typing, Unborn } from '../protocol/wire/peer';
+import type { Snapshot } from '../store/data-folder/snapshot-file';
+import type { History } from '../store/history/history';
+import type { FileTask } from '../store/journal/work';
+import type { IndexTask } from '../store/search/tasks';
+import type { AttachedClients } from './clients/assigned';
 import type { Pending } from './clients/pending';
-import type { QuestionQueue } from './clients/question-queue';
+import type { QuestionQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
 import type { FileWork } from './disk/file-work';
 import type { ServerLimits } from './limits';
 import type { LogClock } from './log-clock';
-import type { Counters } from './reports/figures';
+import type { Counters } from './reports/metrics';
 
 export interface ServerCoreOptions {
   readonly id: number;

@@ -3,19 +3,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '../lib/log';
 import { pushTo } from '../lib/multimap';
-import type { IndexTask } from '../search/tasks';
-import { isDamagedFile, type Storage, StorageError } from '../storage/storage';
-import { carryOut, type FileTask } from '../storage/work';
-import type { Dealer, Publisher, Requester } from '../transport/transport';
-import { bundled, type Message } from '../wire/bundles';
-import type { ClientCodec } from '../wire/client';
-import { type Addressee, encodeServer, type ServerFrame } from '../wire/frames';
-import type { PeerCodec, PeerEnvelope } from '../wire/peer';
-import { balancerOf, onWire } from './clients/attached';
+import type { Dealer, Publisher, Requester } from '../protocol/transport/transport';
+import { bundled, type Message } from '../protocol/wire/bundles';
+import type { ClientCodec } from '../protocol/wire/client';
+import { type Addressee, encodeServer, type ServerFrame } from '../protocol/wire/frames';
+import type { PeerCodec, PeerEnvelope } from '../protocol/wire/peer';
+import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';
+import { carryOut, type FileTask } from '../store/journal/work';
+import type { IndexTask } from '../store/search/tasks';
+import { balancerOf, onWire } from './clients/assigned';
 import type { ServerCore } from './core';
 import type { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import type { PeerQuestions } from './peers/peer-questions';
+import type { PeerQuestions } from './peers/peer-requests';
 
 const NO_PAYLOAD = new Uint8Array(0);
 /** The highest number of a question. The next one is 1 again. */
@@ -170,7 +170,7 @@ export class Performer {
     this.options.onAnswer(to, answer, question);
   }
 
-  /** A repeated question keeps its number, because the peer may have the answer ready by now (peer-questions.ts). */
+  /** A repeated question keeps its number, because the peer may have the answer ready by now (peer-requests.ts). */
   private numberOf(to: number, message: PeerEnvelope['message']): number {
     const kind = kindOf(to, message);
     const latest = this.latest.get(kind);

@@ -1,8 +1,6 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
 
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
-import { loadStored, type StoredServer } from '../data-folder/stored';
-import { HistoryError } from '../history/bytes';
 import { invariant } from '../lib/assert';
 import type { Durations } from '../lib/durations';
 import { EXIT, ExitError } from '../lib/exit';
@@ -12,23 +10,25 @@ import { Alarm, type Cancel, type Clock, type Machine, settledWithin } from '../
 import { type Random, randomInt } from '../lib/prng';
 import { Throttle } from '../lib/rate';
 import { senderGeneration } from '../paxos/members';
-import type { SearchIndex } from '../search/tasks';
-import { type Storage, StorageError } from '../storage/storage';
-import type { RefusalReason } from '../transport/security';
-import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../transport/transport';
-import { unbundled } from '../wire/bundles';
-import { createClientCodec } from '../wire/client';
-import { decodeToServer } from '../wire/frames';
-import { type Checkup, createPeerCodec, type PeerEnvelope } from '../wire/peer';
-import { attachmentOf } from './clients/attached';
+import type { RefusalReason } from '../protocol/transport/security';
+import type { Closable, Dealer, Frames, LinkState, Requester, Transport } from '../protocol/transport/transport';
+import { unbundled } from '../protocol/wire/bundles';
+import { createClientCodec } from '../protocol/wire/client';
+import { decodeToServer } from '../protocol/wire/frames';
+import { type Checkup, createPeerCodec, type PeerEnvelope } from '../protocol/wire/peer';
+import { loadStored, type StoredServer } from '../store/data-folder/stored';
+import { HistoryError } from '../store/history/bytes';
+import { type Storage, StorageError } from '../store/journal/storage';
+import type { SearchIndex } from '../store/search/tasks';
+import { attachmentOf } from './clients/assigned';
 import { ServerCore } from './core';
 import { GroupCommit } from './disk/group-commit';
 import type { ServerEffect } from './parts';
-import { NO_ANSWER, PeerQuestions } from './peers/peer-questions';
+import { NO_ANSWER, PeerQuestions } from './peers/peer-requests';
 import { MAX_QUESTION, Performer } from './perform';
-import { isOfBackup } from './reports/backup-questions';
-import type { ServerFigures } from './reports/figures';
-import { isOfTools, ToolQuestions } from './reports/tool-questions';
+import { isOfBackup } from './reports/backup-requests';
+import type { ServerFigures } from './reports/metrics';
+import { isOfTools, ToolQuestions } from './reports/tool-requests';
 
 /** How often the free space on the disk is looked up, milliseconds. */
 const DISK_MS = 2000;

@@ -6,11 +6,11 @@ import { withBackup } from '../../src/backup/folder';
 import type { Client } from '../../src/client/session/client';
 import { EXIT } from '../../src/lib/exit';
 import { freshRandom, type Machine, systemClock, systemTimers, thisMachine } from '../../src/lib/machine';
-import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
+import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { say, World } from '../chat/world';
+import { createTestTransport } from '../protocol/transport/limits';
+import { PATIENCE_MS } from '../protocol/transport/until';
 import { LocalCluster } from '../server/local-cluster';
-import { createTestTransport } from '../transport/limits';
-import { PATIENCE_MS } from '../transport/until';
 import { backupOf, damage, linesIn, load, newFolder } from './folders';
 
 type Message = PeerEnvelope['message'];

@@ -2,10 +2,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { exportBackup } from '../../src/backup/export/export';
+import type { WrittenRecord } from '../../src/backup/export/records';
 import { withBackup } from '../../src/backup/folder';
-import { History } from '../../src/history/history';
-import { exportBackup } from '../../src/transfer/export';
-import type { WrittenRecord } from '../../src/transfer/records';
+import { History } from '../../src/store/history/history';
 import type { World } from '../chat/world';
 
 const root = mkdtempSync(path.join(tmpdir(), 'synod-backup-'));

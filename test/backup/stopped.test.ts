@@ -1,10 +1,10 @@
 /** Backups from the data folder of a stopped server. */
 import { withBackup } from '../../src/backup/folder';
 import { copyStopped } from '../../src/backup/stopped';
-import { snapshotChunks } from '../../src/data-folder/snapshot-file';
-import { History } from '../../src/history/history';
-import { type Events, writeVolume } from '../../src/history/volume';
-import { finish } from '../../src/storage/work';
+import { snapshotChunks } from '../../src/store/data-folder/snapshot-file';
+import { History } from '../../src/store/history/history';
+import { type Events, writeVolume } from '../../src/store/history/segment';
+import { finish } from '../../src/store/journal/work';
 import { BALLOT, played, roundsOf, STATE } from '../server/rounds';
 import { storageOn } from '../server/storage';
 import { linesIn, newFolder } from './folders';

@@ -1,8 +1,8 @@
 /** What always holds for the balancer, whatever servers and clients do, in any order. */
 import fc from 'fast-check';
 import type { BalancerEffect } from '../../src/balancer/effects';
-import type { PeerKey } from '../../src/transport/transport';
-import type { Attachment } from '../../src/wire/frames';
+import type { PeerKey } from '../../src/protocol/transport/transport';
+import type { Attachment } from '../../src/protocol/wire/frames';
 import { type FakeClient, type FakeServer, NOTHING, World } from './world';
 
 const SERVERS = 3;

@@ -1,5 +1,5 @@
 /** Which server a client gets, and what it is told while it waits. */
-import { SPOKEN_VERSIONS } from '../../src/wire/frames';
+import { SPOKEN_VERSIONS } from '../../src/protocol/wire/frames';
 import { type FakeClient, LIMITS, lastOf, World } from './world';
 
 /** A short form of what a client was told. */

@@ -6,9 +6,9 @@ import { defaultLimits } from '../../src/config/limits';
 import type { ClusterConfig } from '../../src/config/schema';
 import { createLogger } from '../../src/lib/log';
 import { thisMachine } from '../../src/lib/machine';
-import type { TransportLimits } from '../../src/transport/limits';
-import type { Dealer, Frames, Transport } from '../../src/transport/transport';
-import { unbundled } from '../../src/wire/bundles';
+import type { TransportLimits } from '../../src/protocol/transport/limits';
+import type { Dealer, Frames, Transport } from '../../src/protocol/transport/transport';
+import { unbundled } from '../../src/protocol/wire/bundles';
 import {
   type Addressee,
   type Attachment,
@@ -21,9 +21,9 @@ import {
   type ServerFrame,
   type ToClientFrame,
   type ToServerFrame,
-} from '../../src/wire/frames';
-import { createTestTransport } from '../transport/limits';
-import { bytes, freeAddress, text, until } from '../transport/until';
+} from '../../src/protocol/wire/frames';
+import { createTestTransport } from '../protocol/transport/limits';
+import { bytes, freeAddress, text, until } from '../protocol/transport/until';
 
 const NEVER_MS = 600_000;
 const BEAT_MS = 50;

@@ -1,5 +1,5 @@
 /** Which servers are accepted, which are refused, and when a server counts as dead. */
-import { REFUSAL_WORDS, type RefuseReason } from '../../src/wire/frames';
+import { REFUSAL_WORDS, type RefuseReason } from '../../src/protocol/wire/frames';
 import { type Beat, type FakeClient, type FakeServer, LIMITS, lastOf, World } from './world';
 
 const refusal = (server: FakeServer) => lastOf(server, 'refused')?.reason;

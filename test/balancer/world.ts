@@ -5,7 +5,7 @@
 import { Balancer } from '../../src/balancer/core';
 import type { BalancerEffect } from '../../src/balancer/effects';
 import type { BalancerLimits } from '../../src/balancer/limits';
-import type { PeerKey } from '../../src/transport/transport';
+import type { PeerKey } from '../../src/protocol/transport/transport';
 import {
   type Attachment,
   type ClientFrame,
@@ -14,7 +14,7 @@ import {
   type ToClientFrame,
   type Token,
   type ToServerFrame,
-} from '../../src/wire/frames';
+} from '../../src/protocol/wire/frames';
 
 export const LIMITS: BalancerLimits = {
   deadAfterMs: 1500,

@@ -21,10 +21,10 @@ import { Files } from '../../src/chat/features/uploads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
-import { ClientRequest, type ServerMessage } from '../../src/wire/client';
+import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { keyFor, personKey } from '../people';
-import { searchRequest } from '../search/in-memory';
 import { ServerHarness } from '../server/harness';
+import { searchRequest } from '../store/search/in-memory';
 import { subscribing, VAPID } from './subscribing';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { Digest } from '../../src/chat/digest';
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/wire/frames';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { ALICE, World } from './world';
 
 test('nothing that stays in the state depends on the text of a line, only on its length', () => {

@@ -6,9 +6,9 @@ import { FEATURES } from '../../src/chat/features';
 import { type Detailed, encodeDetails, KINDS, LINES } from '../../src/chat/kinds';
 import { parseJsonInput } from '../../src/client/commands/input';
 import { eventOf } from '../../src/client/session/rooms';
-import { BlockWriter, runsOf } from '../../src/history/block';
 import { fromRow, record, toRow } from '../../src/lib/schema';
-import { WireRuns } from '../../src/wire/events';
+import { WireRuns } from '../../src/protocol/wire/events';
+import { BlockWriter, runsOf } from '../../src/store/history/block';
 import { valuesOf } from '../lib/values';
 import { ALICE } from './world';
 

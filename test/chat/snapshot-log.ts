@@ -21,7 +21,7 @@ import { ReadMarkers } from '../../src/chat/features/read-markers';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { GUEST_MS } from '../../src/chat/people';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor, NOTHING_SEEN } from '../people';
 import {
   CODES,

@@ -4,7 +4,7 @@ import { eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
 import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
 import { missedRanges } from '../../src/chat/visibility';
-import { pack, unpack } from '../../src/wire/msgpack';
+import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { brokenPromises } from './promises';
 import { wasIn } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';

@@ -10,8 +10,8 @@ import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Retention, retentionText } from '../../src/chat/retention';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
-import { hashOfCode } from '../../src/wire/proof';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { hashOfCode } from '../../src/protocol/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';
 
 export const LIMITS: ChatLimits = {

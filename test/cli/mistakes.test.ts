@@ -2,16 +2,16 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { makeDemoFolder } from '../../src/cli/demo';
+import { makeDemoFolder } from '../../src/cli/chat/demo';
+import { signerFor } from '../../src/cli/chat/identity';
+import { targetOf } from '../../src/cli/chat/target';
 import { toExitError } from '../../src/cli/errors';
-import { secretOf } from '../../src/cli/gateway-cluster';
-import { signerFor } from '../../src/cli/identity';
-import { init } from '../../src/cli/init';
-import { keygen } from '../../src/cli/keygen';
-import { log } from '../../src/cli/log';
+import { keygen } from '../../src/cli/maintain/keygen';
+import { log } from '../../src/cli/maintain/log';
+import { verify } from '../../src/cli/maintain/verify';
+import { secretOf } from '../../src/cli/run/gateway-cluster';
+import { init } from '../../src/cli/run/init';
 import { statusKeys } from '../../src/cli/security';
-import { targetOf } from '../../src/cli/target';
-import { verify } from '../../src/cli/verify';
 import { loadConfig } from '../../src/config/load';
 
 const NOBODY = 65_534;

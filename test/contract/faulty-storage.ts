@@ -1,6 +1,6 @@
 /** A storage whose disk is slow, or fails: around another one, which keeps what is written. */
 import type { DurableWrite } from '../../src/paxos/effects';
-import { type FileKind, type KeptFile, type Storage, StorageError } from '../../src/storage/storage';
+import { type FileKind, type KeptFile, type Storage, StorageError } from '../../src/store/journal/storage';
 
 export class FaultyStorage implements Storage {
   /** Each write takes so much longer, milliseconds. */

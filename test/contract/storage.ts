@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import type { Ballot } from '../../src/paxos/ballot';
 import type { DurableWrite, HardState, StoredState } from '../../src/paxos/effects';
 import type { AcceptedValue } from '../../src/paxos/messages';
-import type { KeptFile, Storage } from '../../src/storage/storage';
-import { CHUNK_EXTRA_BYTES } from '../../src/storage/storage';
+import type { KeptFile, Storage } from '../../src/store/journal/storage';
+import { CHUNK_EXTRA_BYTES } from '../../src/store/journal/storage';
 
 export interface StorageHarness {
   /** A storage that nothing was ever written to. */

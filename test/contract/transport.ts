@@ -1,6 +1,6 @@
 /** What every transport does: the same suite runs on the one of sockets and on the one of tests. */
-import type { LinkState, PeerKey, Requester, Router, Transport } from '../../src/transport/transport';
-import { bytes, freeAddress, PATIENCE_MS, text, until } from '../transport/until';
+import type { LinkState, PeerKey, Requester, Router, Transport } from '../../src/protocol/transport/transport';
+import { bytes, freeAddress, PATIENCE_MS, text, until } from '../protocol/transport/until';
 
 export interface TransportFixture {
   /** A transport as another process would have it. */

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { connect } from '../../src/library';
+import { connect } from '../../src/client/library';
 import { Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';
 

@@ -8,7 +8,7 @@ import path from 'node:path';
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
 import { CHROMIUM, findProgram, launchBrowser } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster, type ClusterSettings, synod } from './cluster';
 import { closeAll, closedLater, testWith } from './programs';
 

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
 import { type Launch, RealCluster } from '../../bench/lib/real-cluster';
+import { look } from '../../src/cli/maintain/status';
 import { statusKeys } from '../../src/cli/security';
-import { look } from '../../src/cli/status';
 import { votes } from '../../src/client/text/cluster';
+import { Keyring } from '../../src/config/keys/keyring';
 import { loadConfig } from '../../src/config/load';
-import { Keyring } from '../../src/keys/keyring';
 import { freshRandom } from '../../src/lib/machine';
-import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
 

@@ -5,8 +5,8 @@ import type { ClientEvent } from '../../src/client/session/events';
 import { loadConfig } from '../../src/config/load';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
-import type { Transport } from '../../src/transport/transport';
-import { createZeroMqTransport } from '../../src/transport/zeromq';
+import type { Transport } from '../../src/protocol/transport/transport';
+import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { person } from '../people';
 
 export class Crowd {

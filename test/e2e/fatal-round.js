@@ -1,8 +1,8 @@
 /** Loaded before a command, it plants a bug: a round with the text `poison` throws, or with FATAL=kill ends the process. */
-const { ChatState } = require('../bundled').fileWith('ChatState');
+const { ChatMachine } = require('../bundled').fileWith('ChatMachine');
 
-const { apply } = ChatState.prototype;
-ChatState.prototype.apply = function (round, batch) {
+const { apply } = ChatMachine.prototype;
+ChatMachine.prototype.apply = function (round, batch) {
   const applied = apply.call(this, round, batch);
   if (!applied.runs.some(({ texts }) => Buffer.from(texts.bytes).includes('poison'))) return applied;
   if (process.env.FATAL === 'kill') process.kill(process.pid, 'SIGKILL');

@@ -6,16 +6,16 @@
 import { connect } from 'node:net';
 import * as zmq from 'zeromq';
 import { toGroupCommands } from '../../src/chat/commands';
+import { CLIENT, keyFileOf } from '../../src/config/keys/holders';
+import { readKeyFile } from '../../src/config/keys/key-file';
+import { readPublicKeys } from '../../src/config/keys/public-keys';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
-import { CLIENT, keyFileOf } from '../../src/keys/holders';
-import { readKeyFile } from '../../src/keys/key-file';
-import { readPublicKeys } from '../../src/keys/public-keys';
-import { readMonitor } from '../../src/transport/connection';
-import { MAX_FRAMES, receiveAll } from '../../src/transport/sockets';
-import { encodeEntry } from '../../src/wire/batch';
-import { unbundled } from '../../src/wire/bundles';
-import { createClientCodec } from '../../src/wire/client';
+import { readMonitor } from '../../src/protocol/transport/connection';
+import { MAX_FRAMES, receiveAll } from '../../src/protocol/transport/sockets';
+import { encodeEntry } from '../../src/protocol/wire/batch';
+import { unbundled } from '../../src/protocol/wire/bundles';
+import { createClientCodec } from '../../src/protocol/wire/client';
 import {
   decodeToClient,
   decodeToServer,
@@ -24,11 +24,11 @@ import {
   PROTOCOL_VERSION,
   type ToClientFrame,
   type ToServerFrame,
-} from '../../src/wire/frames';
-import { MAX_DEPTH } from '../../src/wire/limits';
-import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
-import { until } from '../transport/until';
-import { greeting } from '../transport/zmtp';
+} from '../../src/protocol/wire/frames';
+import { MAX_DEPTH } from '../../src/protocol/wire/limits';
+import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
+import { until } from '../protocol/transport/until';
+import { greeting } from '../protocol/transport/zmtp';
 import { Cluster, type StatusReport } from './cluster';
 import type { JsonClient } from './json-client';
 

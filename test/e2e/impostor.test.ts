@@ -1,10 +1,11 @@
 /** Somebody else at the address of a part that does not run: nobody takes a word from it, and nobody is stopped by it. */
+
+import { keyFileOf } from '../../src/config/keys/holders';
+import { pairOf, readKeyFile } from '../../src/config/keys/key-file';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
-import { keyFileOf } from '../../src/keys/holders';
-import { pairOf, readKeyFile } from '../../src/keys/key-file';
-import { type KeyPair, newKeyPair } from '../../src/transport/security';
-import { until } from '../transport/until';
+import { type KeyPair, newKeyPair } from '../../src/protocol/transport/security';
+import { until } from '../protocol/transport/until';
 import { Cluster } from './cluster';
 import { Impostor } from './impostor';
 import type { JsonClient } from './json-client';

@@ -1,11 +1,11 @@
 /** Somebody who has the address of a part of the cluster, but not its key, and lies to all who come. */
 import * as zmq from 'zeromq';
 import type { ClusterConfig } from '../../src/config/schema';
-import { readMonitor } from '../../src/transport/connection';
-import type { KeyPair } from '../../src/transport/security';
-import { receiveAll } from '../../src/transport/sockets';
-import { encodeToClient, encodeToServer } from '../../src/wire/frames';
-import { createPeerCodec } from '../../src/wire/peer';
+import { readMonitor } from '../../src/protocol/transport/connection';
+import type { KeyPair } from '../../src/protocol/transport/security';
+import { receiveAll } from '../../src/protocol/transport/sockets';
+import { encodeToClient, encodeToServer } from '../../src/protocol/wire/frames';
+import { createPeerCodec } from '../../src/protocol/wire/peer';
 
 const BETWEEN_LIES_MS = 10;
 const NOTHING = Buffer.alloc(0);

@@ -2,13 +2,13 @@
 import { createPrivateKey } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { openChat } from '../../src/client/library/open-chat';
+import { gatewaySecretFile, readGatewaySecret } from '../../src/config/keys/gateway-secret';
+import { CLIENT, keyFileOf } from '../../src/config/keys/holders';
+import { readOrMakeIdentity } from '../../src/config/keys/identity';
+import { targetOfKey } from '../../src/config/keys/key-file';
 import { loadConfig } from '../../src/config/load';
 import { keyOfPassword } from '../../src/gateway/accounts';
-import { gatewaySecretFile, readGatewaySecret } from '../../src/keys/gateway-secret';
-import { CLIENT, keyFileOf } from '../../src/keys/holders';
-import { readOrMakeIdentity } from '../../src/keys/identity';
-import { targetOfKey } from '../../src/keys/key-file';
-import { openChat } from '../../src/library/open-chat';
 import { PATIENCE_MS } from './constants';
 
 /**

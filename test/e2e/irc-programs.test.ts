@@ -1,5 +1,5 @@
 /** The IRC clients that people have, unchanged, at the gateway of a real cluster. */
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { synod } from './cluster';
 import { ircAccount } from './irc-account';
 import { Conversation, closedLater, ircFramework, irssi, testWithCluster, weechat } from './programs';

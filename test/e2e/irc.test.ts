@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { connect } from 'node:tls';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import { ircAccount } from './irc-account';
 import { IrcClient } from './irc-client';

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { type Chat, type ChatEvent, connect } from '../../src/client/library';
 import { allProcesses } from '../../src/lib/processes';
-import { type Chat, type ChatEvent, connect } from '../../src/library';
 import { killBot } from '../kills/kill-bot';
 import { addBot, until } from './bots';
 import { Cluster, synod } from './cluster';
@@ -95,13 +95,13 @@ describe('the installed package', () => {
   });
 
   test('has the page', () => {
-    expect(readdirSync(installed('dist/page'))).toEqual(expect.arrayContaining(['index.html', 'main.js.br']));
+    expect(readdirSync(installed('dist/web'))).toEqual(expect.arrayContaining(['index.html', 'main.js.br']));
   });
 
   test('has the program once, in less than 10 MB', () => {
     const files = readdirSync(installed(''), { recursive: true, encoding: 'utf8' });
     const unbundled = files.filter((name) => /^dist\/(?!program\/|page\/).*\.js$/.test(name));
-    expect(unbundled.sort()).toEqual(['dist/library/index.js', 'dist/paxos/index.js']);
+    expect(unbundled.sort()).toEqual(['dist/client/library/index.js', 'dist/paxos/index.js']);
     expect(files.reduce((bytes, name) => bytes + statSync(installed(name)).size, 0)).toBeLessThan(10_000_000);
   });
 

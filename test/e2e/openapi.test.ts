@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { z } from 'zod';
 import { findProgram } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster } from './cluster';
 import type { JsonClient } from './json-client';
 import { testWith } from './programs';

@@ -3,7 +3,7 @@
 import { cpSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import { filesWith } from './files';
 import { IrcClient } from './irc-client';

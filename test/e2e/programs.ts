@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } fr
 import path from 'node:path';
 import { spawn as spawnInTerminal } from '@lydell/node-pty';
 import { CHROMIUM, findProgram } from '../../bench/lib/browser';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster } from './cluster';
 
 const INSTALLED = {

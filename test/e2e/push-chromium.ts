@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import { chromium } from 'playwright-core';
 import { CHROMIUM } from '../../bench/lib/browser';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { closedLater } from './programs';
 
 const PROTOCOL = 41;

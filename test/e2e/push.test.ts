@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
 import { certificate, HOST, Phone, type Posted, pushService } from '../gateway/push/service';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import { IrcClient } from './irc-client';
 import { closeAll, closedLater, testWith } from './programs';

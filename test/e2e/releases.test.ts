@@ -5,13 +5,13 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT, VERSION } from '../../src/lib/version';
-import { LOCK } from '../../src/storage/folder';
-import { until } from '../transport/until';
+import { LOCK } from '../../src/store/journal/folder';
+import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
 
 const RELEASES = path.join(__dirname, '../releases');
-const PICTURE = path.join(ROOT, 'src/page/static/icon.png');
+const PICTURE = path.join(ROOT, 'src/web/static/icon.png');
 
 let cluster: Cluster;
 beforeEach(async () => {

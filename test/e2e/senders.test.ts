@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 import { findProgram } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { Cluster } from './cluster';
 import type { JsonClient } from './json-client';
 import { closeAll, closedLater, testWith } from './programs';

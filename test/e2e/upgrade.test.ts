@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { installNextVersion } from '../../bench/lib/next-version';
 import { EXIT } from '../../src/lib/exit';
-import { FORMAT } from '../../src/storage/folder';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { FORMAT } from '../../src/store/journal/folder';
 import { Cluster, synod } from './cluster';
 import { BIN } from './constants';
 import { checkTranscripts, Load } from './load';

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { devNull } from 'node:os';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import WebSocket from 'ws';
-import { gateway } from '../../src/cli/gateway';
+import { gateway } from '../../src/cli/run/gateway';
 import { addressOf } from '../../src/gateway/addresses';
 import type { ClientSocket } from '../../src/gateway/connections';
 import { listenForWeb } from '../../src/gateway/http/server';
@@ -12,7 +12,7 @@ import { listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener } from '../../src/gateway/listen';
 import { GatewayTls } from '../../src/gateway/tls';
 import { EXIT } from '../../src/lib/exit';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 
 const PLACE = { host: '127.0.0.1', port: 0 };
 const SILENT = { onLine: () => {}, onDeaf: () => {}, onClose: () => {} };

@@ -7,7 +7,7 @@ import { listenForIrc } from '../../src/gateway/irc/sockets';
 import type { Listener, OnClient } from '../../src/gateway/listen';
 import { readProxyHeader } from '../../src/gateway/proxy-header';
 import { Senders } from '../../src/gateway/senders';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 
 const V1 = Buffer.from('PROXY TCP4 198.51.100.7 192.0.2.1 50000 6697\r\n');
 const binary = (rest: string) => Buffer.from(`0d0a0d0a000d0a515549540a${rest.replaceAll(' ', '')}`, 'hex');

@@ -10,18 +10,18 @@ import { Client } from '../../src/client/session/client';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { Authenticator } from '../../src/gateway/authenticator';
 import { Connections } from '../../src/gateway/connections';
-import { pageService } from '../../src/gateway/http/page-link';
 import { HttpService } from '../../src/gateway/http/service';
+import { pageService } from '../../src/gateway/http/web-connection';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
-import { GatewayLink } from '../../src/gateway/link';
+import { GatewayLink } from '../../src/gateway/shared-connection';
 import { type Machine, thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { signerOfKey } from '../../src/lib/secret-keys';
-import type { ClientTransport, OnLink } from '../../src/transport/transport';
+import type { ClientTransport, OnLink } from '../../src/protocol/transport/transport';
 import { person, personKey } from '../people';
+import { createTestTransport } from '../protocol/transport/limits';
+import { until } from '../protocol/transport/until';
 import { LocalCluster } from '../server/local-cluster';
-import { createTestTransport } from '../transport/limits';
-import { until } from '../transport/until';
 
 /** Shorter timers only pace the work, and run in real time. */
 const MIN_TIMEOUT_MS = 1000;

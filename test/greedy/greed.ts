@@ -11,7 +11,7 @@ import type { Person } from '../../src/chat/people';
 import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
-import { hashOfCode } from '../../src/wire/proof';
+import { hashOfCode } from '../../src/protocol/wire/proof';
 
 export interface GreedOptions {
   readonly random: Random;

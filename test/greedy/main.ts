@@ -13,7 +13,7 @@ import { loadConfig } from '../../src/config/load';
 import { EXIT } from '../../src/lib/exit';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
-import { createZeroMqTransport } from '../../src/transport/zeromq';
+import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { Cluster, synod } from '../e2e/cluster';
 import { person } from '../people';
 import { CalmMember, GreedyMember, type Seat } from './members';

@@ -8,8 +8,8 @@ import type { ClusterConfig } from '../../src/config/schema';
 import type { Machine } from '../../src/lib/machine';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
-import type { Transport } from '../../src/transport/transport';
-import { hashOfCode } from '../../src/wire/proof';
+import type { Transport } from '../../src/protocol/transport/transport';
+import { hashOfCode } from '../../src/protocol/wire/proof';
 import { person } from '../people';
 import { Greed, type Holdings } from './greed';
 

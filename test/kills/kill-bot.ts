@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Chat, connect, type Message } from '../../src/client/library';
 import { seededRandom } from '../../src/lib/prng';
-import { type Chat, connect, type Message } from '../../src/library';
 import { addBot, until } from '../e2e/bots';
 import type { Cluster } from '../e2e/cluster';
 

@@ -29,7 +29,7 @@ async function run(): Promise<void> {
   try {
     const bot = path.join(cluster.folder, 'bot.mjs');
     const { code } = transformSync(readFileSync(path.join(ROOT, 'examples/bot.ts')), { loader: 'ts' });
-    writeFileSync(bot, code.replace('"synod"', `"${pathToFileURL(path.join(ROOT, 'dist/library/index.js'))}"`));
+    writeFileSync(bot, code.replace('"synod"', `"${pathToFileURL(path.join(ROOT, 'dist/client/library/index.js'))}"`));
     const beganMs = performance.now();
     const { busyKills, takeovers, answers, missing, doubled, disordered } = await killBot(cluster, bot, plan);
     console.log(`the bot was killed ${kills} times, ${busyKills} times while commands waited for it`);

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { shareIdentity } from '../../src/keys/identity';
+import { shareIdentity } from '../../src/config/keys/identity';
 import { makeFolder } from '../../src/lib/directories';
 
 const { linkSync, mkdirSync } = fs;

@@ -4,10 +4,10 @@ import path from 'node:path';
 import { diagnose, type Host } from '../../src/monitor/diagnosis';
 import { DiskProbe } from '../../src/monitor/disk';
 import type { Visit } from '../../src/monitor/visit';
-import { ToolQuestions } from '../../src/server/reports/tool-questions';
-import type { Checkup } from '../../src/wire/peer';
+import type { Checkup } from '../../src/protocol/wire/peer';
+import { ToolQuestions } from '../../src/server/reports/tool-requests';
+import { until } from '../protocol/transport/until';
 import { ServerHarness } from '../server/harness';
-import { until } from '../transport/until';
 
 const GIB = 1024 ** 3;
 const DISK = { syncUs: 900, error: '', freeBytes: 50 * GIB, sizeBytes: 100 * GIB, isMemory: false };

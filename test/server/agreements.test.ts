@@ -1,5 +1,5 @@
 /** How a server answers questions about how a line was agreed on, and about the state of all servers. */
-import type { Agreement } from '../../src/wire/client';
+import type { Agreement } from '../../src/protocol/wire/client';
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';
 

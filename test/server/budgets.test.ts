@@ -2,9 +2,9 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { encodeEntry } from '../../src/protocol/wire/batch';
 import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';
 import { type Payer, TREE_RATE_FACTOR, TreeRate } from '../../src/server/clients/tree-rate';
-import { encodeEntry } from '../../src/wire/batch';
 import { code } from '../chat/world';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';
 import { ServerHarness, say } from './harness';

@@ -4,10 +4,10 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
-import { KINDS } from '../../src/storage/files';
-import { carryOut } from '../../src/storage/work';
+import { KINDS } from '../../src/store/journal/files';
+import { carryOut } from '../../src/store/journal/work';
 import { personKey } from '../people';
-import { searchRequest } from '../search/in-memory';
+import { searchRequest } from '../store/search/in-memory';
 import { LIMITS, ServerHarness, say } from './harness';
 
 const [ANN, BOB] = [1, 2];

@@ -1,7 +1,7 @@
 /** Lost PUB/SUB messages cost time, but never a line. On real sockets. */
 import type { MessageEvent } from '../../src/client/session/events';
 import { seededRandom } from '../../src/lib/prng';
-import { until } from '../transport/until';
+import { until } from '../protocol/transport/until';
 import { LocalCluster } from './local-cluster';
 
 const POSTS = 300;

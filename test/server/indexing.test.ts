@@ -1,7 +1,7 @@
 /** What a server copies for its search index stays in proportion to the messages, however many rooms they are spread over. */
 import type { Command } from '../../src/chat/commands';
-import { blocksIn, runsOf } from '../../src/history/block';
-import { searchRequest } from '../search/in-memory';
+import { blocksIn, runsOf } from '../../src/store/history/block';
+import { searchRequest } from '../store/search/in-memory';
 import { ServerHarness, say } from './harness';
 
 const ROOMS = Array.from({ length: 128 }, (_, at) => `r${at}`);

@@ -2,7 +2,7 @@
 
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import { type ClusterReport, look } from '../../src/cli/status';
+import { type ClusterReport, look } from '../../src/cli/maintain/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type LimitSettings, type Limits, limitsOf } from '../../src/config/limits';
@@ -10,15 +10,15 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { createLogger } from '../../src/lib/log';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
+import type { Transport } from '../../src/protocol/transport/transport';
 import { type RunningServer, runServer } from '../../src/server/process';
-import { memoryStorage } from '../../src/storage/server-storage';
-import type { Storage } from '../../src/storage/storage';
-import type { Transport } from '../../src/transport/transport';
+import { memoryStorage } from '../../src/store/journal/server-storage';
+import type { Storage } from '../../src/store/journal/storage';
 import { person } from '../people';
-import { memoryIndex } from '../search/in-memory';
-import { createTestTransport } from '../transport/limits';
-import { type LossPolicy, type LossyTransport, lossyTransport } from '../transport/lossy';
-import { freeAddress, PATIENCE_MS } from '../transport/until';
+import { createTestTransport } from '../protocol/transport/limits';
+import { type LossPolicy, type LossyTransport, lossyTransport } from '../protocol/transport/lossy';
+import { freeAddress, PATIENCE_MS } from '../protocol/transport/until';
+import { memoryIndex } from '../store/search/in-memory';
 
 const NEVER_MS = 3_600_000;
 

@@ -3,10 +3,10 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
-import type { WireRun } from '../../src/wire/client';
-import { hashOfCode } from '../../src/wire/proof';
+import type { WireRun } from '../../src/protocol/wire/client';
+import { hashOfCode } from '../../src/protocol/wire/proof';
 import { personKey } from '../people';
-import { searchRequest } from '../search/in-memory';
+import { searchRequest } from '../store/search/in-memory';
 import { ServerHarness, say } from './harness';
 
 const REMOVE: Command = { type: 'remove-person', who: 'bob', text: '' };

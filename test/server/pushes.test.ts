@@ -3,8 +3,8 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { ACTIVE_MS } from '../../src/chat/features/push';
+import type { PushesAnswer } from '../../src/protocol/wire/pushes';
 import { PushRequests } from '../../src/server/push/push-requests';
-import type { PushesAnswer } from '../../src/wire/pushes';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
 import { personKey } from '../people';
 import { ServerHarness, say } from './harness';

@@ -2,7 +2,7 @@
 import { toGroupCommands } from '../../src/chat/commands';
 import type { EventRun } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
-import { decodeBatch, encodeBatch, encodeEntry } from '../../src/wire/batch';
+import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';
 import { say } from './harness';
 

@@ -3,9 +3,9 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
-import { NO_PROGRESS } from '../../src/search/tasks';
-import { placesOf, termsOf } from '../../src/search/words';
-import { searchRequest } from '../search/in-memory';
+import { placesOf, termsOf } from '../../src/chat/search-words';
+import { NO_PROGRESS } from '../../src/store/search/tasks';
+import { searchRequest } from '../store/search/in-memory';
 import { ServerHarness, say } from './harness';
 import { VirtualCluster } from './virtual';
 

@@ -11,7 +11,7 @@ import { idOfSecret } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
 import { QUERIES } from '../../src/chat/queries';
 import type { Schema } from '../../src/lib/schema';
-import { ClientRequest, type ServerMessage } from '../../src/wire/client';
+import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { code } from '../chat/world';
 import { personKey } from '../people';

@@ -15,14 +15,14 @@ import { checkReplica } from '../../src/paxos/invariants';
 import { type Change, senderGeneration } from '../../src/paxos/members';
 import type { Accept, PaxosMessage, PromiseMessage, RecoverReply } from '../../src/paxos/messages';
 import type { Replica } from '../../src/paxos/replica';
+import { decodeBatch } from '../../src/protocol/wire/batch';
+import { OLDEST_VERSION } from '../../src/protocol/wire/frames';
+import type { PeerEnvelope } from '../../src/protocol/wire/peer';
 import type { Applier } from '../../src/server/applier';
 import type { ServerCore } from '../../src/server/core';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
 import type { ServerEffect, ServerParts } from '../../src/server/parts';
 import type { RunningServer } from '../../src/server/process';
-import { decodeBatch } from '../../src/wire/batch';
-import { OLDEST_VERSION } from '../../src/wire/frames';
-import type { PeerEnvelope } from '../../src/wire/peer';
 import { checkBounds } from './bounds';
 import type { VirtualDisk } from './disk';
 import { GREEDY_KEY } from './greedy';
@@ -251,7 +251,7 @@ export class Checks {
       this.made += 1;
       this.mayVote(server);
       this.tellsAll(server, message);
-      // The answer may be from earlier, if the disk was slow (peer-questions.ts). It says what was promised then.
+      // The answer may be from earlier, if the disk was slow (peer-requests.ts). It says what was promised then.
       if (compareBallots(message.ballot, message.promised) < 0) {
         const [low, high] = [showBallot(message.ballot), showBallot(message.promised)];
         throw new Violation('promises', `server ${server.id} promises ${low}, it has promised ${high}`);

@@ -4,24 +4,24 @@
  */
 
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
-import { isDamage, mayRepair } from '../../src/cli/server';
+import { isDamage, mayRepair } from '../../src/cli/run/server';
 import type { BalancerConfig, ClusterConfig } from '../../src/config/schema';
 import { InvariantError } from '../../src/lib/assert';
 import { EXIT, ExitError } from '../../src/lib/exit';
 import type { Logger } from '../../src/lib/log';
 import { type Random, randomInt, seededRandom } from '../../src/lib/prng';
-import type { IndexDatabase } from '../../src/search/database';
-import type { SearchIndex } from '../../src/search/tasks';
+import type { Frames, Transport } from '../../src/protocol/transport/transport';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { createPeerCodec } from '../../src/protocol/wire/peer';
 import { runServer } from '../../src/server/process';
-import type { Disk } from '../../src/storage/disk';
-import { KINDS } from '../../src/storage/files';
-import { memoryStorage, openDisk } from '../../src/storage/server-storage';
-import { type Storage, StorageError, type StorageIdentity } from '../../src/storage/storage';
-import type { Frames, Transport } from '../../src/transport/transport';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
-import { createPeerCodec } from '../../src/wire/peer';
+import type { Disk } from '../../src/store/journal/disk';
+import { KINDS } from '../../src/store/journal/files';
+import { memoryStorage, openDisk } from '../../src/store/journal/server-storage';
+import { type Storage, StorageError, type StorageIdentity } from '../../src/store/journal/storage';
+import type { IndexDatabase } from '../../src/store/search/database';
+import type { SearchIndex } from '../../src/store/search/tasks';
 import { person } from '../people';
-import { memoryDatabase } from '../search/in-memory';
+import { memoryDatabase } from '../store/search/in-memory';
 import { Agenda } from './agenda';
 import { Checks, type OpenedShell, type Watched } from './checks';
 import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
@@ -408,7 +408,7 @@ export class VirtualCluster {
     if (this.plan.storage === 'memory') slot.isForgetful = true;
   }
 
-  /** Like `repair` in src/cli/server.ts. */
+  /** Like `repair` in src/cli/run/server.ts. */
   private async repair(slot: ServerSlot, damage: unknown): Promise<void> {
     const voting = this.running.filter((one) => one.id !== slot.id && this.checks.isVoter(one)).length;
     if (!mayRepair(voting, this.checks.members.length)) return;

@@ -3,7 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type Limits, limitsOf } from '../../src/config/limits';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../src/config/schema';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { personKey } from '../people';
 import type { Plan } from './plan';
 

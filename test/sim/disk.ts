@@ -3,9 +3,9 @@
  * What is on it is in files.ts. Damage is done while no process has it open.
  */
 import { type Random, randomInt } from '../../src/lib/prng';
-import type { Disk } from '../../src/storage/disk';
-import { setAside } from '../../src/storage/set-aside';
-import { WITNESS } from '../../src/storage/witness';
+import type { Disk } from '../../src/store/journal/disk';
+import { WITNESS } from '../../src/store/journal/last-write-marker';
+import { setAside } from '../../src/store/journal/set-aside';
 import type { Agenda } from './agenda';
 import { Durable } from './durable';
 import { type DiskCall, diskOf, EMPTY_FOLDER, type FolderCopy, VirtualFile, VirtualFiles } from './files';
@@ -121,7 +121,7 @@ export class VirtualDisk {
     for (const path of damaged) this.damaged.set(path, this.files.has(path) ? this.files.get(path) : new VirtualFile());
   }
 
-  /** As src/storage/set-aside.ts does it, where nobody needs the damaged journal any more. */
+  /** As src/store/journal/set-aside.ts does it, where nobody needs the damaged journal any more. */
   async setAside(place: string, history: boolean): Promise<void> {
     this.files.putBack(EMPTY_FOLDER, await setAside(diskOf(this.files), place, history));
     this.durable = new Durable();

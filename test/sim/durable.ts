@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Round } from '../../src/paxos/ballot';
 import type { DurableWrite, HardState, StoredState } from '../../src/paxos/effects';
 import type { AcceptedValue } from '../../src/paxos/messages';
-import type { Storage } from '../../src/storage/storage';
+import type { Storage } from '../../src/store/journal/storage';
 
 export class Durable {
   /** undefined: nothing was written yet. */

@@ -1,6 +1,6 @@
 /** A power loss on a virtual disk: what was synced stays, and anything else may be gone. */
 import { seededRandom } from '../../src/lib/prng';
-import type { Disk } from '../../src/storage/disk';
+import type { Disk } from '../../src/store/journal/disk';
 import { diskOf, VirtualFile, VirtualFiles } from './files';
 
 const SEEDS = Array.from({ length: 200 }, (_, seed) => seed);

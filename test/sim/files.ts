@@ -1,9 +1,9 @@
 /**
  * What is on a virtual disk, as data: files and their names, and of both what was not synced yet. When the power is lost,
- * each part of that may be there or not. `diskOf` lets the real storage (src/storage) work on it.
+ * each part of that may be there or not. `diskOf` lets the real storage (src/store/journal) work on it.
  */
 import { type Random, randomInt } from '../../src/lib/prng';
-import type { Disk, DiskFile } from '../../src/storage/disk';
+import type { Disk, DiskFile } from '../../src/store/journal/disk';
 
 /** A disk writes at least so much at once, and the system mostly so much. Bytes. */
 const SECTOR_BYTES = 512;

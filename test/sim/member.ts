@@ -7,7 +7,7 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { unreachable } from '../../src/lib/assert';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Signer } from '../../src/lib/signer';
-import type { Transport } from '../../src/transport/transport';
+import type { Transport } from '../../src/protocol/transport/transport';
 import { OPERATORS, SHORT_LIVED, VAULT, WARDEN } from './config';
 import type { Page, Posted, Shown, Transcript } from './history';
 import { secretsIn } from './history';

@@ -196,12 +196,12 @@ export const mutants: readonly Mutant[] = [
     to: '',
   }),
   mutant('writes-without-a-sync', {
-    path: 'src/storage/journal.ts',
+    path: 'src/store/journal/journal.ts',
     from: 'await (this.file as DiskFile).writeDurably(part.end, pieces);',
     to: 'await (this.file as DiskFile).write(part.end, pieces);',
   }),
   mutant('hash-of-a-received-file-not-compared', {
-    path: 'src/storage/files.ts',
+    path: 'src/store/journal/files.ts',
     from: '!name.endsWith(hash)',
     to: "hash === ''",
   }),
@@ -241,17 +241,17 @@ export const mutants: readonly Mutant[] = [
     to: 'isPostedLine(run) && session.length > 0',
   }),
   mutant('lost-writes-not-noticed', {
-    path: 'src/storage/journal.ts',
+    path: 'src/store/journal/journal.ts',
     from: 'if (lost > 0) throw',
     to: 'if (lost > 1e9) throw',
   }),
   mutant('checksum-of-a-write-not-compared', {
-    path: 'src/storage/journal.ts',
+    path: 'src/store/journal/journal.ts',
     from: 'if (bytes.readUInt32BE(at + 4) !== crc32(bytes.subarray(at + CHECKED_FROM, end), sum)) return undefined;',
     to: '',
   }),
   mutant('damaged-volumes-served', {
-    path: 'src/storage/files.ts',
+    path: 'src/store/journal/files.ts',
     from: 'bytes.readUInt32BE(start) !== crc32(content, sum)',
     to: 'sum < 0',
   }),
@@ -321,7 +321,7 @@ export const mutants: readonly Mutant[] = [
     to: 'this.membership = Object.assign(new Membership(this.me, servers), { majority: this.membership.majority });',
   }),
   mutant('last-frame-not-synced-at-the-start', {
-    path: 'src/storage/journal.ts',
+    path: 'src/store/journal/journal.ts',
     from: 'await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);',
     to: '',
   }),
@@ -371,12 +371,12 @@ export const mutants: readonly Mutant[] = [
     to: 'void client;',
   }),
   mutant('an-erasure-leaves-the-journal-alone', {
-    path: 'src/storage/server-storage.ts',
+    path: 'src/store/journal/server-storage.ts',
     from: 'await this.inTurn(() => journal.rewrite());',
     to: '',
   }),
   mutant('an-erasure-misses-later-edits', {
-    path: 'src/history/erasing.ts',
+    path: 'src/store/history/erasing.ts',
     from: 'keys.add(hashOf(indexKey(room, index)));',
     to: 'void [room, index];',
   }),

@@ -1,6 +1,6 @@
 /** Who is bound where on the virtual network, and how what is sent gets there. */
 import { InvariantError } from '../../src/lib/assert';
-import type { Closable, Frames } from '../../src/transport/transport';
+import type { Closable, Frames } from '../../src/protocol/transport/transport';
 import type { Agenda } from './agenda';
 import type { Bound, Connection } from './connection';
 import type { VirtualProcess } from './process';

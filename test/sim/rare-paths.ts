@@ -9,9 +9,9 @@ import type { AcceptedValue, CrashVector, PaxosMessage, RecoverReply } from '../
 import type { Ignored } from '../../src/paxos/parts';
 import type { Quorum } from '../../src/paxos/quorum';
 import type { Replica } from '../../src/paxos/replica';
+import type { PeerEnvelope } from '../../src/protocol/wire/peer';
 import type { ServerCore } from '../../src/server/core';
-import type { KeptFile } from '../../src/storage/storage';
-import type { PeerEnvelope } from '../../src/wire/peer';
+import type { KeptFile } from '../../src/store/journal/storage';
 import type { Opened } from './checks';
 import { Violation } from './trace';
 

@@ -1,6 +1,6 @@
 /** Messages between servers that are lost, or late, for what they say, while all else on the same way arrives. */
-import type { Frames } from '../../src/transport/transport';
-import { createPeerCodec, type PeerEnvelope } from '../../src/wire/peer';
+import type { Frames } from '../../src/protocol/transport/transport';
+import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { NEXT_VERSION } from './config';
 
 export type PeerMessage = PeerEnvelope['message'];

@@ -1,10 +1,10 @@
 /** What is sent, in words: a line that a person can read. */
 
-import type { Frames } from '../../src/transport/transport';
-import { unbundled } from '../../src/wire/bundles';
-import { createClientCodec } from '../../src/wire/client';
-import { decodeClient, decodeServer, decodeToClient, decodeToServer } from '../../src/wire/frames';
-import { createPeerCodec } from '../../src/wire/peer';
+import type { Frames } from '../../src/protocol/transport/transport';
+import { unbundled } from '../../src/protocol/wire/bundles';
+import { createClientCodec } from '../../src/protocol/wire/client';
+import { decodeClient, decodeServer, decodeToClient, decodeToServer } from '../../src/protocol/wire/frames';
+import { createPeerCodec } from '../../src/protocol/wire/peer';
 import { NEXT_VERSION } from './config';
 import type { Channel } from './weather';
 

@@ -3,7 +3,7 @@
  * is this one with a higher number.
  */
 import type { Random } from '../../src/lib/prng';
-import { PROTOCOL_VERSION } from '../../src/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import type { ServerSlot, VirtualCluster } from './cluster';
 import { NEXT_VERSION } from './config';
 import { type Plan, streamOf } from './plan';

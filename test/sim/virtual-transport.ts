@@ -11,7 +11,7 @@ import type {
   Router,
   RouterHandlers,
   Transport,
-} from '../../src/transport/transport';
+} from '../../src/protocol/transport/transport';
 import { type Bound, Connection, type ConnectionOptions, copyOf, type Link } from './connection';
 import type { Network } from './network';
 import type { VirtualProcess } from './process';

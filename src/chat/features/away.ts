@@ -1,4 +1,4 @@
-/** Who is here, and who is away. That is no event of a room: servers tell it as news (server/clients/presence-news.ts). */
+/** Who is here, and who is away. That is no event of a room: servers tell it as news (server/clients/presence-updates.ts). */
 
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';

@@ -10,7 +10,7 @@ import type { Refusal } from '../refusals';
 import type { EditableRoom } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt, refuseNote, withReason } from '../text';
-import { BY, findIn } from './room-rules';
+import { BY, findIn } from './room-options';
 
 /** What was done, in words for the audit room; or why it was refused. */
 export type Done = string | Refusal;

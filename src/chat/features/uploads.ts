@@ -34,7 +34,7 @@ import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
-import { conversationFor, refuseTarget } from './lines';
+import { conversationFor, refuseTarget } from './messages';
 
 /** A file without a line is dropped this long after its last piece. */
 export const UPLOAD_MS = 3_600_000;

@@ -1,10 +1,10 @@
 /** What a line of input asks for, and the helpers with which commands make that. */
 
 import type { Command } from '../../chat/commands';
-import type { LineKind } from '../../chat/features/lines';
+import type { LineKind } from '../../chat/features/messages';
 import { isConversation } from '../../chat/names';
 import type { Invitation } from '../session/invitations';
-import type { Question } from '../session/questions';
+import type { Question } from '../session/queries';
 
 /** What a line of input asks for. */
 export type Action =

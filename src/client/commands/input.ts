@@ -4,9 +4,9 @@ import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, ask, needs, post, problem, say } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
-import { HISTORY_JSON } from './look-ups';
 import { PEOPLE_FOR_OPERATORS, PEOPLE_JSON } from './people';
 import { PROGRAMS_JSON } from './programs';
+import { HISTORY_JSON } from './queries';
 import { COMMANDS, findCommand, helpOf, meaningOf, OPERATORS, unknown } from './table';
 
 /** Arguments that may be many words. */

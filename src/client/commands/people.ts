@@ -1,7 +1,7 @@
 /** `/people`: who is here, and all that `synod invite` and `synod people` do. */
 
 import { optional, text } from '../../lib/schema';
-import type { Question } from '../session/questions';
+import type { Question } from '../session/queries';
 import { type Action, ask, bareNick, invite, needs, post } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 

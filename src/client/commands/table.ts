@@ -1,13 +1,13 @@
 /** All commands, in the order of `/help`, and their other names. `input.ts` reads lines by this table. */
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
+import { FOR_OPERATORS } from './admin';
 import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
-import { LOOK_UPS } from './look-ups';
-import { FOR_OPERATORS } from './operators';
 import { PROGRAMS } from './programs';
-import { ROOM_RULES } from './room-rules';
+import { LOOK_UPS } from './queries';
+import { ROOM_RULES } from './room-options';
 import { OWN_POSTS, TALK } from './talk';
 
 export const COMMANDS: readonly CommandEntry[] = [

@@ -7,7 +7,7 @@ import { LEVELS } from '../../chat/levels';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
-import { RULES } from '../commands/room-rules';
+import { RULES } from '../commands/room-options';
 import { COMMANDS, meaningOf } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';

@@ -5,7 +5,7 @@ import type { DiscontinuityEvent, StatusEvent } from '../session/events';
 import { missingText } from '../text/events';
 import { ASK_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
-import { fetchLastLines } from './fetch-lines';
+import { fetchLastLines } from './fetch-messages';
 import { askAbout } from './joining';
 import type { ChatModel } from './model';
 import { askMarkers } from './read-markers';

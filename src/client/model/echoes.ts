@@ -5,8 +5,8 @@
 import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
-import { appendNotice, type FailedLine, type Line, type Said, scrollToEnd } from './lines';
 import { List } from './list';
+import { appendNotice, type FailedLine, type Line, type Said, scrollToEnd } from './messages';
 import type { RoomModel } from './room';
 
 /** `queued`: not sent yet. `sent`: on its way. `committed`: in the log. */

@@ -5,7 +5,7 @@ import type { Command } from '../../chat/commands';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
-import type { Question } from '../session/questions';
+import type { Question } from '../session/queries';
 import type { ChatModel } from './model';
 
 export type Effect = SessionEffect | ViewEffect;

@@ -8,7 +8,7 @@ import { JOIN_FIRST } from '../commands/actions';
 import { linkedRoom, type Place, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
 import { ask, joinRoom, noEffects, type Updated } from './effects';
-import { findAfter, findMessage, lastLogLine, scrollToEnd } from './lines';
+import { findAfter, findMessage, lastLogLine, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import {

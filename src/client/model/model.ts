@@ -11,7 +11,7 @@ import type { Connection } from './connection';
 import type { ClosedDrafts } from './drafts';
 import type { Destination } from './goto';
 import type { Joining } from './joining';
-import type { NoticeLine } from './lines';
+import type { NoticeLine } from './messages';
 import type { ReadMarkers } from './read-markers';
 import type { RoomModel } from './room';
 import type { Posting } from './run-command';

@@ -21,12 +21,12 @@ import { onAlarm, onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostNews, failEcho, roomOfPost } from './echoes';
 import { ask, joinId, noEffects, type Updated } from './effects';
-import { onFetchError, onHistory } from './fetch-lines';
+import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';
-import { appendNotice } from './lines';
+import { appendNotice } from './messages';
 import type { ChatModel } from './model';
-import { onMessage, onRoomEvent } from './on-line';
+import { onMessage, onRoomEvent } from './on-message';
 import { onMarkers, onMarkersError } from './read-markers';
 import { afterAnswer, forgetLog } from './room';
 import {

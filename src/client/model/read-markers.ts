@@ -5,7 +5,7 @@
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
 import { ask, type Effect, noEffects, type Updated } from './effects';
-import { logLineBefore } from './lines';
+import { logLineBefore } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel, Scrolled } from './room';
 import { changeCurrent, changeRooms, isLooking, roomsOf, viewerOf } from './rooms';

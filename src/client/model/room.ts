@@ -6,6 +6,7 @@ import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';
 import type { Viewer } from '../text/relevance';
 import { type Echo, hasMessage, withoutEchoOf } from './echoes';
+import { List } from './list';
 import {
   addEarlierLine,
   addNewLine,
@@ -19,8 +20,7 @@ import {
   lastLogLine,
   linesBefore,
   MAX_LINES_SCROLLED,
-} from './lines';
-import { List } from './list';
+} from './messages';
 import { afterNewMessage, recountUnread } from './unread';
 
 export interface RoomModel {

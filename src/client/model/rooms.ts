@@ -1,7 +1,7 @@
 /** The open rooms: how one is found, changed, opened, closed and shown. Pure. */
 import { fold } from '../../chat/names';
-import { inertWithTabs } from '../text/inert';
-import { appendNotice, type NoticeLine } from './lines';
+import { inertWithTabs } from '../text/sanitize';
+import { appendNotice, type NoticeLine } from './messages';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
 

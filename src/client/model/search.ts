@@ -1,6 +1,7 @@
 /** The last search, and what it has found. Pure. */
-import { searchFor } from '../commands/look-ups';
+
 import { linkTo } from '../commands/place';
+import { searchFor } from '../commands/queries';
 import type { FoundEvent, FoundLine } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
 import { ask, noEffects, type Updated } from './effects';

@@ -5,7 +5,7 @@
  */
 import type { MessageEvent } from '../session/events';
 import { concerns, isOfOthers, type Viewer } from '../text/relevance';
-import { findAfter, lastLogLine } from './lines';
+import { findAfter, lastLogLine } from './messages';
 import type { RoomModel } from './room';
 
 type Counts = Pick<RoomModel, 'unread' | 'mentions'>;

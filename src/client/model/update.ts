@@ -14,7 +14,7 @@ import { NO_COMPLETION } from './completion';
 import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
-import { fetchFirstLines } from './fetch-lines';
+import { fetchFirstLines } from './fetch-messages';
 import { countAfterArrival, goToPlace } from './goto';
 import type { ChatModel } from './model';
 import {

@@ -5,9 +5,9 @@
  */
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
-import type { RefusalReason } from '../../transport/security';
-import type { ClientTransport, Dealer, Frames, LinkState, OnLink } from '../../transport/transport';
-import { type BalancerInfo, decodeToClient, encodeClient } from '../../wire/frames';
+import type { RefusalReason } from '../../protocol/transport/security';
+import type { ClientTransport, Dealer, Frames, LinkState, OnLink } from '../../protocol/transport/transport';
+import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 
 /** Silence is counted in ticks, so that a pause of this process does not count. There are none while nothing is awaited. */
 const TICK_MS = 250;

@@ -14,7 +14,7 @@ import type {
   WelcomeEvent,
 } from './events';
 import type { Invitation } from './invitations';
-import type { Question } from './questions';
+import type { Question } from './queries';
 import { type AnswerTo, Requests } from './requests';
 import type { FileToSend } from './transfers';
 

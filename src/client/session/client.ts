@@ -4,15 +4,15 @@ import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { rememberingLast } from '../../lib/remembering';
-import type { ClientTransport, Dealer, Frames } from '../../transport/transport';
-import { type ClientCodec, type ClientRequest, createClientCodec } from '../../wire/client';
-import { type ClientFrame, decodeToClient, encodeClient } from '../../wire/frames';
-import { hashOfCode, SALT_BYTES } from '../../wire/proof';
+import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/transport';
+import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
+import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
 import { balancerKeyOf, connectBalancers, type SharedLink } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
-import type { Question, Questions } from './questions';
+import type { Question, Questions } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
 import { Transfers } from './transfers';
@@ -32,7 +32,7 @@ export interface ConnectOptions
   /** A connection that this client shares with others. */
   readonly sharedLink?: SharedLink;
   readonly onEvent: (event: ClientEvent) => void;
-  /** What all links to the cluster have (keys/link.ts). Without it, an invitation is only a code, and a file has no `url`. */
+  /** What all links to the cluster have (config/keys/invitation-link.ts). Without it, an invitation is only a code, and a file has no `url`. */
   readonly wayIn?: () => string;
   /** Saves the session for the next process. Without it, posts that have no outcome are lost when this process ends. */
   readonly outbox?: Outbox;

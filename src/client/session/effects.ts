@@ -1,6 +1,6 @@
 /** What a session wants done: frames to send, events to report, the state to save. */
-import type { ClientRequest } from '../../wire/client';
-import type { ClientFrame } from '../../wire/frames';
+import type { ClientRequest } from '../../protocol/wire/client';
+import type { ClientFrame } from '../../protocol/wire/frames';
 import { type ClientEvent, idOf, type LinkState, NO_ORIGIN } from './events';
 import type { SavedSession } from './saved-session';
 

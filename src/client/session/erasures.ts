@@ -1,5 +1,5 @@
 /** After this client has deleted something, asks until the servers have erased it from their files, and says how many have. */
-import type { ServerGlance } from '../../wire/client';
+import type { ServerGlance } from '../../protocol/wire/client';
 import type { ErasedEvent } from './events';
 
 const ASK_MS = 1000;

@@ -7,8 +7,8 @@ import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, LineMarks } from '../../chat/kinds';
 import type { Answer, QueryKind } from '../../chat/queries';
-import type { Range } from '../../search/words';
-import type { ServerGlance } from '../../wire/client';
+import type { Range } from '../../chat/search-words';
+import type { ServerGlance } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
@@ -387,7 +387,7 @@ export interface InvitedEvent {
   readonly code: string;
   /** The code, and the way to the cluster. For `add-hook`, the address of the hook. */
   readonly link?: string;
-  /** For `add-bot` and `add-token`: all that a program needs (keys/token.ts). */
+  /** For `add-bot` and `add-token`: all that a program needs (config/keys/token.ts). */
   readonly token?: string;
   /** The id of the command. */
   readonly id?: string;

@@ -4,10 +4,10 @@
  */
 import { isPostedLine } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
-import type { WireEvent } from '../../wire/client';
+import type { WireEvent } from '../../protocol/wire/client';
 import type { DiscontinuityEvent } from './events';
 import { MAX_PAGE_LINES } from './limits';
-import type { AskHistory } from './questions';
+import type { AskHistory } from './queries';
 
 /** A gap between two lines that were delivered one after the other. */
 type Gap = Pick<DiscontinuityEvent, 'room' | 'after' | 'before'>;

@@ -2,8 +2,8 @@
 import type { Visit } from '../../chat/commands';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { keyText, type Signer } from '../../lib/signer';
-import type { ClientRequest, ServerMessage } from '../../wire/client';
-import { proofOf, sessionOf } from '../../wire/proof';
+import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import { proofOf, sessionOf } from '../../protocol/wire/proof';
 import type { SavedSession } from './saved-session';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;

@@ -28,7 +28,7 @@ export function isMadePassword(password: string): boolean {
   return PASSWORD.test(password);
 }
 
-/** The form in which a new code is handed on. @param wayIn what all links to the cluster have (keys/link.ts); '' if it is not known */
+/** The form in which a new code is handed on. @param wayIn what all links to the cluster have (config/keys/invitation-link.ts); '' if it is not known */
 export function formOf(
   what: Invitation['type'],
   wayIn: string,
@@ -43,7 +43,7 @@ export function formOf(
   return what === 'add-password' || wayIn === '' ? {} : { link: linkOf(wayIn, invited) };
 }
 
-/** @param wayIn what all links to the cluster have (keys/link.ts) */
+/** @param wayIn what all links to the cluster have (config/keys/invitation-link.ts) */
 export function linkOf(
   wayIn: string,
   { join, nick, room }: { join: string; nick: string; room?: string | undefined },

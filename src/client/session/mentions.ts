@@ -3,10 +3,10 @@
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { hasWord, withoutCode } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
-import { ANYTHING } from '../../search/query';
+import { ANYTHING } from '../../chat/search-query';
 import { type FoundLine, type InboxEvent, idOf, type MessageEvent, type Origin } from './events';
 import { MAX_NAME_UNITS, MAX_QUESTIONS } from './limits';
-import type { Questions } from './questions';
+import type { Questions } from './queries';
 import { findLines } from './searches';
 
 /** Not the middle of an address for mail, or of a link. */

@@ -2,7 +2,7 @@
  * Sums up each outage, the time that a session was without a server: why, how long, and what happened to the lines that were on
  * their way. The summary comes once all of these lines have an outcome.
  */
-import type { AttachReason } from '../../wire/frames';
+import type { AttachReason } from '../../protocol/wire/frames';
 import type { OutageEvent, OutageReason } from './events';
 import type { GapDetector } from './gaps';
 

@@ -6,7 +6,7 @@
 import { eventsOf } from '../../chat/events';
 import type { Random } from '../../lib/prng';
 import { rememberingLast } from '../../lib/remembering';
-import type { ServerMessage, WireEvent, WireRun } from '../../wire/client';
+import type { ServerMessage, WireEvent, WireRun } from '../../protocol/wire/client';
 import type { ClientLimits } from './limits';
 import { Retry } from './retry';
 

@@ -4,7 +4,7 @@ import type { Command } from '../../chat/commands';
 import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';
-import type { Question } from './questions';
+import type { Question } from './queries';
 
 type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ? 'answer' : Type;
 export type AnswerTo<Asked extends Question> = Extract<ClientEvent, { readonly type: AnswerType<Asked['type']> }>;

@@ -4,13 +4,13 @@
  */
 
 import type { Command } from '../../chat/commands';
-import type { LineKind } from '../../chat/features/lines';
+import type { LineKind } from '../../chat/features/messages';
 import { amended, decodeDetails, type EventKind, isPostedLine, LINES } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
-import type { RoomState, WireEvent } from '../../wire/client';
+import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { MessageEvent, RoomEvent } from './events';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_LINES } from './limits';
-import type { AskHistory } from './questions';
+import type { AskHistory } from './queries';
 
 /** The client enters a room in which the person is already. No event of the log says so. */
 interface Entry {

@@ -2,13 +2,14 @@
  * What the next process needs to resume the session of this one. For the log it is the same session, so its sequence numbers
  * keep commands from being posted twice.
  */
-import { BirthId } from '../../chat/birth';
+
 import { Command } from '../../chat/commands';
 import { Name, PersonKey, SessionId } from '../../chat/ids';
 import { MAX_STRING_BYTES } from '../../chat/limits';
+import { BirthId } from '../../chat/log-id';
 import { hexOf } from '../../lib/format';
 import { checked, converted, count, listOf, type Of, record, textLike } from '../../lib/schema';
-import { SALT_BYTES } from '../../wire/proof';
+import { SALT_BYTES } from '../../protocol/wire/proof';
 import type { EffectQueue } from './effects';
 import type { Identity } from './identity';
 import { MAX_LISTED_COMMANDS, SAVE_MS } from './limits';

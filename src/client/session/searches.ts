@@ -1,11 +1,11 @@
 /** A search. A server may stop early, so that others get their turn: then it is asked again for the lines before. */
 
 import { eventsOf } from '../../chat/events';
-import { ANYTHING, parseQuery, type Query } from '../../search/query';
-import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../search/words';
+import { ANYTHING, parseQuery, type Query } from '../../chat/search-query';
+import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundEvent, type FoundLine, idOf } from './events';
-import type { Answer, Asking, Questions } from './questions';
+import type { Answer, Asking, Questions } from './queries';
 import { eventOf } from './rooms';
 
 /** `text`: as it is typed, with its filters. `room`: '' for all. `before`: a position; 0 for the end. */

@@ -8,7 +8,7 @@ import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { hexOf } from '../../lib/format';
 import type { AckEvent, ClientEvent, ErrorEvent, UploadEvent } from './events';
-import type { Answer, QuietQuestion } from './questions';
+import type { Answer, QuietQuestion } from './queries';
 
 export interface FileToSend {
   /** A room, or people: `@bob`. '': the file gets no line yet, and waits an hour for the command `share`. */

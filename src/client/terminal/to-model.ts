@@ -1,8 +1,8 @@
 /** How the window changes the chat's model, and answers its questions about rows. Pure. */
 
 import { andThen, noEffects, type Updated } from '../model/effects';
-import { scrollTo } from '../model/fetch-lines';
-import { findMessage, isHidden, type Line } from '../model/lines';
+import { scrollTo } from '../model/fetch-messages';
+import { findMessage, isHidden, type Line } from '../model/messages';
 import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
 import type { Scrolled } from '../model/room';

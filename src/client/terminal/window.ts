@@ -15,7 +15,7 @@ import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
 import type { Transfers } from '../session/transfers';
-import { inertLine } from '../text/inert';
+import { inertLine } from '../text/sanitize';
 import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';

@@ -1,7 +1,7 @@
 /** What the servers report, in words: how a line was agreed on, how the servers are, how many may still fail. */
 import { isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
-import type { GlanceState } from '../../wire/client';
+import type { GlanceState } from '../../protocol/wire/client';
 import { linkTo } from '../commands/place';
 import type { ClusterEvent, WhyEvent } from '../session/events';
 import { clockOf } from './dates';

@@ -23,8 +23,8 @@ import type {
 import { hasCodeBlock } from './code';
 import { clockOf, dateOf } from './dates';
 import { folded } from './folding';
-import { inertLine, inertWithTabs } from './inert';
 import { badgesFor, isIgnored, withoutIgnored } from './relevance';
+import { inertLine, inertWithTabs } from './sanitize';
 
 /** The longest quotation, in UTF-16 units. */
 const QUOTED_UNITS = 60;

@@ -1,5 +1,5 @@
 /** Finds links in a text. Pure. */
-import { inert } from './inert';
+import { inert } from './sanitize';
 
 /** Stand around a link in what `markLinks` returns. Text of others cannot contain them. */
 export const [LINK_START, LINK_END] = ['\u0001', '\u0002'];

@@ -3,8 +3,8 @@ import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/place';
 import type { MessageEvent } from '../session/events';
-import { inertLine } from './inert';
 import { plainOf } from './markdown';
+import { inertLine } from './sanitize';
 
 /** Even with three bytes for each, and the longest names, a push has less than 4,096 bytes. */
 const BODY_UNITS = 300;

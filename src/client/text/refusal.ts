@@ -1,5 +1,5 @@
 /** Why a connection was refused, in words. */
-import type { Refusal, RefusalReason } from '../../transport/security';
+import type { Refusal, RefusalReason } from '../../protocol/transport/security';
 
 const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
   key: 'its key is not on the list',

@@ -7,7 +7,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import type { Logger } from '../../lib/log';
 import { type Cancel, settledWithin, type Timers } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
-import { HttpError, type Problem, problem, respond, statusOf } from './api/answers';
+import { HttpError, type Problem, problem, respond, statusOf } from './api/responses';
 import type { Bindings } from './server';
 
 /** How long a request waits for a majority. Proxies and senders give up at 30 s. */

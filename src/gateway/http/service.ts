@@ -2,13 +2,13 @@
 import { Hono } from 'hono';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
-import type { ClusterLink } from '../cluster-link';
+import type { ClusterLink } from '../cluster-connection';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/service';
 import { type FileOptions, fileRoutes } from './files';
-import { pageFiles } from './page-files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
+import { pageFiles } from './web-files';
 
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
 const CLOSE_SESSIONS_MS = 1000;

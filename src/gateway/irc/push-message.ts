@@ -3,9 +3,9 @@
 import { shorten } from '../../chat/text';
 import type { MessageEvent } from '../../client/session/events';
 import { shownText } from '../../client/text/events';
-import type { DuePush, EndedCall } from '../../wire/pushes';
-import { lineOf } from '../push/page-message';
+import type { DuePush, EndedCall } from '../../protocol/wire/pushes';
 import type { PushMessage } from '../push/sender';
+import { lineOf } from '../push/web-message';
 import { GatewayCache } from './cache';
 import { idOfLine } from './ids';
 import { bytesLeft, formatMessage } from './message';

@@ -6,7 +6,7 @@ import { freshRandom, type Machine } from '../../lib/machine';
 import type { Random } from '../../lib/prng';
 import { Guesses } from '../accounts';
 import type { Authenticator } from '../authenticator';
-import type { Connect } from '../cluster-link';
+import type { Connect } from '../cluster-connection';
 import type { Output } from '../output';
 import type { PushSender } from '../push/sender';
 import { Turnstile } from '../turnstile';

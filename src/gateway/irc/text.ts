@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: IRC marks styles and CTCP with control characters
 /** Texts of the chat as IRC has them: one line each, with other marks for bold letters and for `/me`. */
-import type { LineKind } from '../../chat/features/lines';
+import type { LineKind } from '../../chat/features/messages';
 import { shorten } from '../../chat/text';
 
 const ACTION = /^\u0001ACTION(?![^ \u0001]) ?(.*)$/s;

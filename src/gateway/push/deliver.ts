@@ -2,7 +2,7 @@
 
 import { createHmac } from 'node:crypto';
 import { systemClock } from '../../lib/machine';
-import type { DuePush } from '../../wire/pushes';
+import type { DuePush } from '../../protocol/wire/pushes';
 import { remember } from '../remember';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 import type { Delivery } from './sender';

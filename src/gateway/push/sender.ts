@@ -9,11 +9,11 @@ import type { CommandOf } from '../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
-import type { Answer } from '../../client/session/questions';
+import type { Answer } from '../../client/session/queries';
 import type { Logger } from '../../lib/log';
 import { Alarm, type Cancel, type Machine, settledWithin } from '../../lib/machine';
 import { Throttle } from '../../lib/rate';
-import { type DuePush, type PushesAnswer, packBusy } from '../../wire/pushes';
+import { type DuePush, type PushesAnswer, packBusy } from '../../protocol/wire/pushes';
 
 /** What a device gets. */
 export interface PushMessage {

@@ -3,10 +3,10 @@
  * A balancer is named by its place in the configuration's list, from 0.
  */
 import { EXIT } from '../../lib/exit';
-import { type Attachment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../../wire/frames';
+import { type Attachment, OLDEST_VERSION, REFUSAL_WORDS, type RefuseReason } from '../../protocol/wire/frames';
 import type { Housekeeping } from '../housekeeping';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address, balancerOf } from './attached';
+import { type AttachedClient, address, balancerOf } from './assigned';
 
 /** A balancer answers each beat. After this many without an answer, this server probably does not get its clients' messages either. */
 const UNANSWERED_BEATS = 8;

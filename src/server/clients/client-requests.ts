@@ -13,10 +13,23 @@ import { fold } from '../../chat/names';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
 import { withoutErased } from '../../chat/scrub';
+import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
-import type { History } from '../../history/history';
-import { firstLine, positionOf, type RoomSpan } from '../../history/places';
+import { unreachable } from '../../lib/assert';
+import { NO_BALLOT } from '../../paxos/ballot';
+import { decodeGroup } from '../../protocol/wire/batch';
+import {
+  type Agreement,
+  type ClientRequest,
+  NO_TIMELINE,
+  type ServerMessage,
+  TOO_MANY_QUESTIONS,
+  type WireRun,
+} from '../../protocol/wire/client';
+import type { Attachment } from '../../protocol/wire/frames';
+import type { History } from '../../store/history/history';
+import { firstLine, positionOf, type RoomSpan } from '../../store/history/places';
 import {
   eventOfRoom,
   isLine,
@@ -25,34 +38,21 @@ import {
   readMissed,
   readPageWithLater,
   thinned,
-} from '../../history/reading';
-import { unreachable } from '../../lib/assert';
-import { NO_BALLOT } from '../../paxos/ballot';
-import { refuseQuery } from '../../search/query';
-import { type Find, type IndexResult, NO_PROGRESS } from '../../search/tasks';
-import type { Work } from '../../storage/work';
-import { decodeGroup } from '../../wire/batch';
-import {
-  type Agreement,
-  type ClientRequest,
-  NO_TIMELINE,
-  type ServerMessage,
-  TOO_MANY_QUESTIONS,
-  type WireRun,
-} from '../../wire/client';
-import type { Attachment } from '../../wire/frames';
+} from '../../store/history/reading';
+import type { Work } from '../../store/journal/work';
+import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tasks';
 import type { ServerParts } from '../parts';
 import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
-import { readFound, searchedRooms } from '../search/finding';
 import type { Indexer } from '../search/indexer';
-import { type AttachedClient, address } from './attached';
+import { readFound, searchedRooms } from '../search/results';
+import { type AttachedClient, address } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
-import { LineChecks } from './line-checks';
+import { LineChecks } from './message-checks';
 import { Openings } from './openings';
 import { payerFor } from './tree-rate';
-import type { TypingNews } from './typing-news';
+import type { TypingNews } from './typing-updates';
 import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;

@@ -10,8 +10,8 @@ import { isConversation } from '../../chat/names';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
-import type { AckRun, ServerMessage, WireRun } from '../../wire/client';
-import type { AttachedClient, AttachedClients } from './attached';
+import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
+import type { AttachedClient, AttachedClients } from './assigned';
 
 /** One more message costs about as much as so many more addressees of a message. */
 const MESSAGE_COST = 4;

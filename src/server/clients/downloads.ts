@@ -1,10 +1,10 @@
 /** Reads a part of a file for a client. */
 import { typeOf } from '../../chat/attachments';
 import { contentPieces, type StoredFile } from '../../chat/features/uploads';
-import type { History } from '../../history/history';
-import { readPiece } from '../../history/pieces';
-import type { Work } from '../../storage/work';
-import type { ClientRequest, ServerMessage } from '../../wire/client';
+import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import { readPiece } from '../../store/history/chunks';
+import type { History } from '../../store/history/history';
+import type { Work } from '../../store/journal/work';
 
 type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 

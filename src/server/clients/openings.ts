@@ -7,12 +7,12 @@
  */
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
-import { encodeEntry } from '../../wire/batch';
-import type { ClientRequest, ServerMessage } from '../../wire/client';
-import type { Attachment } from '../../wire/frames';
-import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../wire/proof';
+import { encodeEntry } from '../../protocol/wire/batch';
+import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import type { Attachment } from '../../protocol/wire/frames';
+import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './attached';
+import { type AttachedClient, address } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 

@@ -6,10 +6,10 @@
 import { isExempt } from '../../chat/budgets';
 import { lengthOfPiece, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
 import { formatBytes } from '../../lib/format';
-import { encodeEntry } from '../../wire/batch';
-import type { ClientRequest, ServerMessage } from '../../wire/client';
+import { encodeEntry } from '../../protocol/wire/batch';
+import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerParts } from '../parts';
-import { type AttachedClient, address } from './attached';
+import { type AttachedClient, address } from './assigned';
 import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './tree-rate';
 
 type PieceRequest = Extract<ClientRequest, { readonly type: 'piece' }>;

@@ -1,8 +1,8 @@
 /**
  * At certain rounds, moves what happened since the last such round into files, and cuts off the log before them:
  *
- *   1. a volume of the history: all events since then (history/volume.ts)
- *   2. after an entry `erase`, volumes are written again without what was deleted (history/erasing.ts)
+ *   1. a volume of the history: all events since then (store/history/segment.ts)
+ *   2. after an entry `erase`, volumes are written again without what was deleted (store/history/erasing.ts)
  *   3. a snapshot: the chat, and the list of all volumes (snapshot-file.ts). It counts only after it was read back
  *
  * The log alone decides when this is due and what the files contain, so all servers have the same ones. It is due each
@@ -17,12 +17,12 @@
  */
 import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { SnapshotWalk } from '../../chat/snapshot';
-import { checkSnapshot, type Snapshot, snapshotChunks } from '../../data-folder/snapshot-file';
-import { rewrite } from '../../history/erasing';
-import type { History } from '../../history/history';
-import { type Events, type VolumeInfo, writeVolume } from '../../history/volume';
-import { type KeptFile, numberOf } from '../../storage/storage';
-import { call, type Work } from '../../storage/work';
+import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
+import { rewrite } from '../../store/history/erasing';
+import type { History } from '../../store/history/history';
+import { type Events, type VolumeInfo, writeVolume } from '../../store/history/segment';
+import { type KeptFile, numberOf } from '../../store/journal/storage';
+import { call, type Work } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
 const KEPT = 2;

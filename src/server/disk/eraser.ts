@@ -9,9 +9,9 @@
  */
 
 import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
-import type { StoredServer } from '../../data-folder/stored';
-import { call } from '../../storage/work';
-import { encodeEntry } from '../../wire/batch';
+import { encodeEntry } from '../../protocol/wire/batch';
+import type { StoredServer } from '../../store/data-folder/stored';
+import { call } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 import type { Indexer } from '../search/indexer';
 import type { Checkpoints } from './checkpoints';

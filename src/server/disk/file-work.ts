@@ -1,11 +1,11 @@
 /**
- * Runs work on the files of the store (storage/work.ts): the shell does each task and passes the result to `onResult`.
+ * Runs work on the files of the store (store/journal/work.ts): the shell does each task and passes the result to `onResult`.
  *
  * Work that needs a damaged file waits until a peer has sent the file again, and then starts from the beginning. If no peer
  * has it, the work gets the error.
  */
-import { isDamagedFile, type StorageError } from '../../storage/storage';
-import type { FileTask, Work } from '../../storage/work';
+import { isDamagedFile, type StorageError } from '../../store/journal/storage';
+import type { FileTask, Work } from '../../store/journal/work';
 import type { ServerLimits } from '../limits';
 import type { ServerEffect } from '../parts';
 

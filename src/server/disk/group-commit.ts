@@ -3,7 +3,7 @@
  * Writes become durable in the order in which they were added. What waits for them follows in the same order.
  */
 import type { DurableWrite, Effect } from '../../paxos/effects';
-import { type Storage, StorageError, valueBytesOf } from '../../storage/storage';
+import { type Storage, StorageError, valueBytesOf } from '../../store/journal/storage';
 import type { ServerLimits } from '../limits';
 
 interface Waiting {

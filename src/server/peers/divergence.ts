@@ -15,10 +15,11 @@
  *
  * Nothing is compared during an upgrade from 0.2.0, which words refusals differently. The first digest after it covers the whole state.
  */
-import { isBorn } from '../../chat/birth';
+
 import { Digest } from '../../chat/digest';
+import { isBorn } from '../../chat/log-id';
 import type { Round, ServerId } from '../../paxos/ballot';
-import type { StateDigest } from '../../wire/peer';
+import type { StateDigest } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
 /** How often each server sends its digest, milliseconds. */

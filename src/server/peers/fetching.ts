@@ -2,8 +2,9 @@
  * Fetches files from peers. Each file comes from one peer, piece by piece, so that it is clear whose copy was wrong if
  * the hash is. Several files come at the same time from different peers.
  */
-import { call } from '../../storage/work';
-import type { FileInfo, FilePiece } from '../../wire/peer';
+
+import type { FileInfo, FilePiece } from '../../protocol/wire/peer';
+import { call } from '../../store/journal/work';
 import type { ServerParts } from '../parts';
 
 /** A peer that did not answer is asked again after this many question timeouts. */

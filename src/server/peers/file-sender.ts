@@ -5,8 +5,8 @@
  * and there are pauses between them.
  */
 import type { QuestionId } from '../../paxos/effects';
-import { call } from '../../storage/work';
-import type { FetchPiece } from '../../wire/peer';
+import type { FetchPiece } from '../../protocol/wire/peer';
+import { call } from '../../store/journal/work';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
 import type { Restoring } from './restoring';

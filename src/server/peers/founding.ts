@@ -10,10 +10,11 @@
  * Always holds: a folder joins one log, and votes only after that is durable. So at most one log gets a majority, even if two are
  * founded at once. The names are random, so no log of an earlier restore names a folder of this one.
  */
-import { isBorn, isRestored } from '../../chat/birth';
+
 import { Digest } from '../../chat/digest';
+import { isBorn, isRestored } from '../../chat/log-id';
 import type { Values } from '../../paxos/messages';
-import { decodeBatch, encodeBatch, encodeEntry } from '../../wire/batch';
+import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
 import type { ServerParts } from '../parts';
 import type { PeerLogs } from './peer-logs';
 

@@ -4,9 +4,9 @@
  *
  *   the newcomers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
  */
-import { areOtherLogs } from '../../chat/birth';
+import { areOtherLogs } from '../../chat/log-id';
 import type { Change } from '../../paxos/members';
-import type { MemberReport } from '../../wire/peer';
+import type { MemberReport } from '../../protocol/wire/peer';
 
 /** A single server could not tell an older copy of its disk from the present one. */
 const SIZES = [3, 5, 7];

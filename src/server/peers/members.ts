@@ -2,11 +2,11 @@
  * A server's part in upgrades and in changes of members. The leader switches a version on once all members speak it. Each server
  * tells `synod members` how ready it is, and proposes the change that this command brings (member-change.ts).
  */
-import { isBorn } from '../../chat/birth';
+import { isBorn } from '../../chat/log-id';
 import type { Change, Ticket } from '../../paxos/members';
-import { encodeEntry } from '../../wire/batch';
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../wire/frames';
-import type { MemberReport } from '../../wire/peer';
+import { encodeEntry } from '../../protocol/wire/batch';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';
+import type { MemberReport } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
 /** A server that has not found the present members and gets no rounds for this long says so, milliseconds. */

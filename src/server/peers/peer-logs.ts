@@ -14,11 +14,12 @@
  *
  * Always holds: a server gives up its log only if a majority of the members has another one.
  */
-import { areOtherLogs, continues, isBorn, isRestored } from '../../chat/birth';
+
 import type { Tip } from '../../chat/epochs';
+import { areOtherLogs, continues, isBorn, isRestored } from '../../chat/log-id';
 import { sameBallot } from '../../paxos/ballot';
 import type { Heartbeat } from '../../paxos/messages';
-import type { MessageOfServer } from '../../wire/peer';
+import type { MessageOfServer } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
 /** What a peer has said of its log since its connection opened. */

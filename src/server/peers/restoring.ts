@@ -11,9 +11,9 @@
  *
  * Files that are here already are not fetched again: their names prove that they are right.
  */
-import { areOfOneLog } from '../../chat/birth';
-import { openSnapshot, type Snapshot } from '../../data-folder/snapshot-file';
-import type { FileInfo, FilePiece, LatestSnapshot } from '../../wire/peer';
+import { areOfOneLog } from '../../chat/log-id';
+import type { FileInfo, FilePiece, LatestSnapshot } from '../../protocol/wire/peer';
+import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { ServerParts } from '../parts';
 import { Fetching, Sources } from './fetching';

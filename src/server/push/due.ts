@@ -8,8 +8,8 @@ import type { Person } from '../../chat/people';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
-import type { EndedCall } from '../../wire/pushes';
-import { levelOf, mayBePushed } from './calls';
+import type { EndedCall } from '../../protocol/wire/pushes';
+import { levelOf, mayBePushed } from './recipients';
 
 /** Whoever is still at a screen so long after a line that was not pushed knows of it. */
 const KNOWN_MS = 10 * 60_000;

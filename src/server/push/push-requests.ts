@@ -16,10 +16,8 @@ import type { PersonKey } from '../../chat/ids';
 import { isPostedLine } from '../../chat/kinds';
 import type { Person } from '../../chat/people';
 import { clipped, Texts } from '../../chat/text';
-import { editedLine, type Missed, readMissed } from '../../history/reading';
 import { TokenBucket } from '../../lib/rate';
-import { unlessDamaged, type Work } from '../../storage/work';
-import { encodeEntry } from '../../wire/batch';
+import { encodeEntry } from '../../protocol/wire/batch';
 import {
   type Busy,
   type DuePush,
@@ -27,12 +25,14 @@ import {
   type PushesAnswer,
   type PushesRequest,
   unpackBusy,
-} from '../../wire/pushes';
-import { type AttachedClient, address } from '../clients/attached';
+} from '../../protocol/wire/pushes';
+import { editedLine, type Missed, readMissed } from '../../store/history/reading';
+import { unlessDamaged, type Work } from '../../store/journal/work';
+import { type AttachedClient, address } from '../clients/assigned';
 import { presentViewOf } from '../clients/delivery';
 import type { ServerParts } from '../parts';
-import { calledRanges, findCalls } from './calls';
 import { type Due, dueOf, endedCall, isLost } from './due';
+import { calledRanges, findCalls } from './recipients';
 
 /** The most pushes in one answer. */
 const MOST_PUSHES = 32;

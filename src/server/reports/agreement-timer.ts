@@ -1,7 +1,7 @@
 /** Measures how long each round takes from the leader's `Accept` until this server commits it, for the metrics. */
 import { type Ballot, compareBallots, type Round, sameBallot } from '../../paxos/ballot';
 import type { PaxosMessage } from '../../paxos/messages';
-import type { RestoreMessage } from '../../wire/peer';
+import type { RestoreMessage } from '../../protocol/wire/peer';
 
 /** How many rounds can be timed at once. A leader never has more in flight. */
 export const TIMED_ROUNDS = 1024;

@@ -1,7 +1,7 @@
 /** The state of all servers as this one knows it from their messages. Clients show it as an overview of the cluster. */
 import type { PeerView, ReplicaView } from '../../paxos/view';
-import type { GlanceState, ServerGlance } from '../../wire/client';
-import type { ServerStatus } from '../../wire/peer';
+import type { GlanceState, ServerGlance } from '../../protocol/wire/client';
+import type { ServerStatus } from '../../protocol/wire/peer';
 import type { ServerParts } from '../parts';
 
 /** Without a leader servers rarely send anything. So one counts as silent only after this many election timeouts. */

@@ -8,16 +8,16 @@
  * a quiet chat can end. A search has them added at once.
  */
 import { isOfFile } from '../../chat/attachments';
-import { isBorn } from '../../chat/birth';
 import type { StoredErasure } from '../../chat/erasure';
 import type { Applied } from '../../chat/events';
 import { SEARCHED } from '../../chat/kinds';
-import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../history/block';
-import { readBlocks } from '../../history/damage';
-import { isIndex } from '../../history/targets';
-import { Events, type VolumeInfo } from '../../history/volume';
-import type { Find, IndexResult, IndexTask, Progress } from '../../search/tasks';
-import type { Work } from '../../storage/work';
+import { isBorn } from '../../chat/log-id';
+import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
+import { readBlocks } from '../../store/history/damage';
+import { Events, type VolumeInfo } from '../../store/history/segment';
+import { isIndex } from '../../store/history/targets';
+import type { Work } from '../../store/journal/work';
+import type { Find, IndexResult, IndexTask, Progress } from '../../store/search/tasks';
 import type { ServerParts } from '../parts';
 
 /** Events in one task, unless `endOfStep` needs more. A search waits for the task before it. */

@@ -2,11 +2,11 @@ import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import fc from 'fast-check';
 import { PUBLIC_COMMANDS } from '../../../src/chat/commands';
-import type { LineKind } from '../../../src/chat/features/lines';
+import type { LineKind } from '../../../src/chat/features/messages';
 import type { Mode } from '../../../src/client/commands/entry';
 import { helpLines, MAX_ID_UNITS, parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { COMMANDS } from '../../../src/client/commands/table';
-import { MAX_LINE_BYTES, readLines } from '../../../src/client/lines/streams';
+import { MAX_LINE_BYTES, readLines } from '../../../src/client/headless/streams';
 
 function command(fields: object) {
   return { type: 'command', command: fields };

@@ -1,7 +1,7 @@
 /** The model alone, as any view drives it: what one line costs, and how a message is replaced. */
 import { fold } from '../../../src/chat/names';
 import { andThen, type Updated } from '../../../src/client/model/effects';
-import { findMessage, replaceMessage } from '../../../src/client/model/lines';
+import { findMessage, replaceMessage } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
 import { changeCurrent, notice } from '../../../src/client/model/rooms';
@@ -9,7 +9,7 @@ import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story, TIME } from '../window/window-model';
+import { message, OWN, presence, Story, TIME } from '../terminal/window-model';
 
 jest.mock('../../../src/chat/names', () => {
   const names = jest.requireActual('../../../src/chat/names');

@@ -1,15 +1,15 @@
 /** When a client goes to another balancer, and when it stays. */
 import { connectBalancers } from '../../../src/client/session/balancers';
 import { thisMachine } from '../../../src/lib/machine';
-import type { OnFrames } from '../../../src/transport/sockets';
-import type { Frames, OnLink } from '../../../src/transport/transport';
+import type { OnFrames } from '../../../src/protocol/transport/sockets';
+import type { Frames, OnLink } from '../../../src/protocol/transport/transport';
 import {
   type BalancerInfo,
   decodeClient,
   encodeClient,
   encodeToClient,
   type ToClientFrame,
-} from '../../../src/wire/frames';
+} from '../../../src/protocol/wire/frames';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());

@@ -1,8 +1,8 @@
 /** A transport that leads to a model of a cluster: a client's shell runs on it, without a socket or a process. */
 import { seededRandom } from '../../../src/lib/prng';
-import type { Dealer, Frames, Transport } from '../../../src/transport/transport';
-import { createClientCodec } from '../../../src/wire/client';
-import { decodeClient, encodeToClient, type ToClientFrame } from '../../../src/wire/frames';
+import type { Dealer, Frames, Transport } from '../../../src/protocol/transport/transport';
+import { createClientCodec } from '../../../src/protocol/wire/client';
+import { decodeClient, encodeToClient, type ToClientFrame } from '../../../src/protocol/wire/frames';
 import { ModelCluster } from './model';
 
 /** As the model calls itself. */

@@ -12,14 +12,14 @@ import { ChatMachine } from '../../../src/chat/machine';
 import type { Refusal } from '../../../src/chat/refusals';
 import type { Session } from '../../../src/chat/sessions';
 import type { Chunk } from '../../../src/chat/snapshot';
-import { lastLines } from '../../../src/history/reading';
 import { type Random, randomInt } from '../../../src/lib/prng';
 import { keyText } from '../../../src/lib/signer';
+import { decodeGroup } from '../../../src/protocol/wire/batch';
+import type { ClientRequest, ServerMessage } from '../../../src/protocol/wire/client';
+import type { ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
+import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/protocol/wire/proof';
 import { viewOf } from '../../../src/server/clients/delivery';
-import { decodeGroup } from '../../../src/wire/batch';
-import type { ClientRequest, ServerMessage } from '../../../src/wire/client';
-import type { ClientFrame, ToClientFrame } from '../../../src/wire/frames';
-import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/wire/proof';
+import { lastLines } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
 
 export interface Upward {

@@ -2,8 +2,8 @@
 import { runOf } from '../../../src/chat/events';
 import { MAX_PAGE_LINES, MAX_QUESTIONS } from '../../../src/client/session/limits';
 import { missingText, outageText } from '../../../src/client/text/events';
-import type { WireEvent } from '../../../src/wire/client';
-import type { AttachReason } from '../../../src/wire/frames';
+import type { WireEvent } from '../../../src/protocol/wire/client';
+import type { AttachReason } from '../../../src/protocol/wire/frames';
 import { eventsIn, LIMITS, line, NEXT_SESSION, ownJoin, requestsIn, Script, SESSION } from './script';
 
 /** In the lobby, up to line 3. */

@@ -6,7 +6,7 @@ import { MAX_REMEMBERED_POSTS } from '../../../src/client/session/limits';
 import { Posts } from '../../../src/client/session/posts';
 import { defaultLimits } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
-import { createClientCodec } from '../../../src/wire/client';
+import { createClientCodec } from '../../../src/protocol/wire/client';
 import { eventsIn, groupsIn, LIMITS, line, requestsIn, Script, SESSION, settledIn } from './script';
 
 describe('posting', () => {

@@ -2,7 +2,7 @@
 
 import type { SessionEffect } from '../../../src/client/session/effects';
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../../src/client/session/limits';
-import { decodeGroup } from '../../../src/wire/batch';
+import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { eventsIn, line, requestsIn, Script } from './script';
 
 /** What was said of it, in order. */

@@ -1,7 +1,7 @@
 /** Rooms in which the person is already, because another of their clients has joined them. */
 import { runOf } from '../../../src/chat/events';
 import type { SessionEffect } from '../../../src/client/session/effects';
-import type { WireEvent } from '../../../src/wire/client';
+import type { WireEvent } from '../../../src/protocol/wire/client';
 import { sessionId } from '../../people';
 import { line, ownJoin, requestsIn, Script } from './script';
 

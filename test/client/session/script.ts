@@ -2,19 +2,19 @@
 
 import type { Command } from '../../../src/chat/commands';
 import { runOf } from '../../../src/chat/events';
-import type { IgnoreList } from '../../../src/client/lines/formats';
+import type { IgnoreList } from '../../../src/client/headless/formats';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { ClientLimits } from '../../../src/client/session/limits';
-import type { Question } from '../../../src/client/session/questions';
+import type { Question } from '../../../src/client/session/queries';
 import type { SavedSession } from '../../../src/client/session/saved-session';
 import { ClientSession } from '../../../src/client/session/session';
 import { seededRandom } from '../../../src/lib/prng';
 import type { Signer } from '../../../src/lib/signer';
-import { decodeGroup } from '../../../src/wire/batch';
-import type { ClientRequest, ServerMessage, WireEvent } from '../../../src/wire/client';
-import type { AttachReason, ClientFrame, ToClientFrame } from '../../../src/wire/frames';
-import { NONCE_BYTES } from '../../../src/wire/proof';
+import { decodeGroup } from '../../../src/protocol/wire/batch';
+import type { ClientRequest, ServerMessage, WireEvent } from '../../../src/protocol/wire/client';
+import type { AttachReason, ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
+import { NONCE_BYTES } from '../../../src/protocol/wire/proof';
 import { person, salt, sessionId } from '../../people';
 
 export const LIMITS: ClientLimits = {

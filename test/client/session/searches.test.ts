@@ -1,5 +1,5 @@
 import { runOf } from '../../../src/chat/events';
-import { ANYTHING } from '../../../src/search/query';
+import { ANYTHING } from '../../../src/chat/search-query';
 import { eventsIn, line, requestsIn, Script } from './script';
 
 const ASKED = { type: 'search', ...ANYTHING, room: 'lobby', text: 'tea', limit: 3 } as const;

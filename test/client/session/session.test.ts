@@ -1,5 +1,5 @@
 import { runOf } from '../../../src/chat/events';
-import { decodeGroup } from '../../../src/wire/batch';
+import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { person, salt, sessionId } from '../../people';
 import {
   BIRTH,

@@ -8,7 +8,7 @@ import { editorOf, type Size } from '../../../src/client/terminal/state';
 import { openWindow } from '../../../src/client/terminal/update';
 import { DRAFTS_FILE, encodeFile, openWindowFile } from '../../../src/client/terminal/window-files';
 import { GONE, leftBehind } from '../session/left-behind';
-import { OWN, presence, Story } from '../window/window-model';
+import { OWN, presence, Story } from './window-model';
 
 const DRAFTS: Drafts = [
   { name: 'lobby', text: 'half a\nthought 👍' },

@@ -1,8 +1,8 @@
 /** Text of others changes no cell but its own, and nothing else of the terminal, wherever the window shows it. */
 import type { Size } from '../../../src/client/terminal/state';
-import { message, presence, Story, TIME } from '../window/window-model';
 import { HOSTILE, LONG } from './hostile-text';
 import { disposeShown, Shown } from './shown';
+import { message, presence, Story, TIME } from './window-model';
 
 afterEach(disposeShown);
 

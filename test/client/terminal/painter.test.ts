@@ -4,8 +4,8 @@ import { notificationSequence, Painter, takesLinks } from '../../../src/client/t
 import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, presence, Story } from '../window/window-model';
 import { disposeShown, Shown } from './shown';
+import { message, OWN, presence, Story } from './window-model';
 
 afterEach(disposeShown);
 

@@ -4,9 +4,9 @@
  */
 import fc from 'fast-check';
 import type { Size } from '../../../src/client/terminal/state';
-import { message, Story } from '../window/window-model';
 import { disposeShown, Shown } from './shown';
 import { STORIES, seam } from './stories';
+import { message, Story } from './window-model';
 
 afterEach(disposeShown);
 

@@ -4,8 +4,8 @@ import { Painter } from '../../../src/client/terminal/painter';
 import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import type { Story } from '../window/window-model';
 import { Screen } from './terminal';
+import type { Story } from './window-model';
 
 const painters: Painter[] = [];
 

@@ -2,9 +2,10 @@
  * What stands out on the screen, and how: below each row, a mark for every cell that does not look as text does. The
  * screens of screens.test.ts are text without colours.
  */
-import { Story } from '../window/window-model';
+
 import { disposeShown, Shown } from './shown';
 import { STORIES } from './stories';
+import { Story } from './window-model';
 
 afterEach(disposeShown);
 

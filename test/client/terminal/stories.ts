@@ -1,6 +1,6 @@
 /** What may be on the screen: one story for each pane and state. */
 import type { ClusterEvent, OutageEvent, StatusEvent, WhyEvent } from '../../../src/client/session/events';
-import { message, OWN, presence, Story, TIME } from '../window/window-model';
+import { message, OWN, presence, Story, TIME } from './window-model';
 
 const LONG_WORD = 'Donaudampfschifffahrtselektrizitätenhauptbetriebswerkbauunterbeamtengesellschaft';
 

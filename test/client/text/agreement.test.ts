@@ -1,12 +1,12 @@
 /** What a client asks about the agreement and its servers, and how it says the answers. */
 
 import { parseInput, parseJsonInput } from '../../../src/client/commands/input';
-import { plainFormat } from '../../../src/client/lines/formats';
+import { plainFormat } from '../../../src/client/headless/formats';
 import type { ClusterEvent, WhyEvent } from '../../../src/client/session/events';
 import { clusterHealth, clusterLines, whyLines } from '../../../src/client/text/cluster';
-import { type GlanceState, NO_TIMELINE, type ServerGlance } from '../../../src/wire/client';
+import { type GlanceState, NO_TIMELINE, type ServerGlance } from '../../../src/protocol/wire/client';
 import { eventsIn, NOBODY, requestsIn, Script } from '../session/script';
-import { Story, TIME } from '../window/window-model';
+import { Story, TIME } from '../terminal/window-model';
 
 const WHY: WhyEvent = {
   type: 'why',

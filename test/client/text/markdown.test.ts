@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { messageOf } from '../../../src/cli/post';
+import { messageOf } from '../../../src/cli/chat/post';
 import { asCodeBlock, isInCodeBlock } from '../../../src/client/text/code';
 import { withEmoji } from '../../../src/client/text/emoji';
 import { type Block, blocksOf, copiedOf, plainOf, type Span } from '../../../src/client/text/markdown';

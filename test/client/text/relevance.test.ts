@@ -1,6 +1,6 @@
 /** Whom a line names. */
 import { concerns } from '../../../src/client/text/relevance';
-import { message } from '../window/window-model';
+import { message } from '../terminal/window-model';
 
 test.each([
   ['bob: hi', 'bob', true],

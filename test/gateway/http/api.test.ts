@@ -12,7 +12,7 @@ import { OPERATIONS } from '../../../src/gateway/http/api/operations';
 import { FILES_MS } from '../../../src/gateway/http/api/webhooks';
 import { GRACE_MS, HOLD_MS } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
-import { until } from '../../transport/until';
+import { until } from '../../protocol/transport/until';
 import { runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it

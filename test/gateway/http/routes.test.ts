@@ -6,15 +6,15 @@ import { connect } from 'node:net';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import type { ClusterLink } from '../../../src/gateway/cluster-link';
+import type { ClusterLink } from '../../../src/gateway/cluster-connection';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { HttpService } from '../../../src/gateway/http/service';
 import type { Listener } from '../../../src/gateway/listen';
 import type { Logger } from '../../../src/lib/log';
 import { thisMachine } from '../../../src/lib/machine';
-import { until } from '../../transport/until';
+import { until } from '../../protocol/transport/until';
 
-const built = (name: string) => readFileSync(path.join(__dirname, '../../../dist/page', name));
+const built = (name: string) => readFileSync(path.join(__dirname, '../../../dist/web', name));
 const unexpected = () => {
   throw new Error('not expected');
 };

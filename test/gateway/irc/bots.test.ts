@@ -1,7 +1,7 @@
 /** What bots, senders and bouncers need of a gateway. */
 
-import { hashOfCode } from '../../../src/wire/proof';
-import { until } from '../../transport/until';
+import { hashOfCode } from '../../../src/protocol/wire/proof';
+import { until } from '../../protocol/transport/until';
 import { register, runs, type TestGateway, withGateway, withOperator } from '../test-gateway';
 
 const caps = (names: string) => [`CAP REQ :${names}`, 'CAP END'];

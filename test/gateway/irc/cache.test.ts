@@ -1,6 +1,6 @@
 /** What a gateway remembers about people. */
 import { GatewayCache, hostOf } from '../../../src/gateway/irc/cache';
-import { presence } from '../../client/window/window-model';
+import { presence } from '../../client/terminal/window-model';
 
 test('somebody from elsewhere has an account only while they are known not to be a guest', () => {
   const cache = new GatewayCache();

@@ -1,6 +1,6 @@
 /** An IRC connection from its first line to its last, on a real cluster. */
 import type { Connection } from '../../../src/gateway/irc/connection';
-import { until } from '../../transport/until';
+import { until } from '../../protocol/transport/until';
 import { register, runs, withGateway } from '../test-gateway';
 
 test('labeled posts, batches and other commands get their replies in order', () =>

@@ -2,14 +2,14 @@
 import { createPublicKey, verify } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { runOf } from '../../../src/chat/events';
+import { vapidKeysOf } from '../../../src/config/keys/gateway-secret';
 import { ircMessage } from '../../../src/gateway/irc/push-message';
 import { deliver } from '../../../src/gateway/push/deliver';
-import { pageMessage } from '../../../src/gateway/push/page-message';
 import { INTERNET, type Network } from '../../../src/gateway/push/public-https';
-import { vapidKeysOf } from '../../../src/keys/gateway-secret';
-import type { DuePush, EndedCall } from '../../../src/wire/pushes';
+import { pageMessage } from '../../../src/gateway/push/web-message';
+import type { DuePush, EndedCall } from '../../../src/protocol/wire/pushes';
 import { ALICE } from '../../chat/world';
-import { until } from '../../transport/until';
+import { until } from '../../protocol/transport/until';
 import { certificate, HOST, Phone, type Posted, pushService } from './service';
 
 // It is an ES module, which Jest cannot load.

@@ -1,5 +1,5 @@
 /** A server with two balancers. */
-import { attachmentOf } from '../../../src/server/clients/attached';
+import { attachmentOf } from '../../../src/server/clients/assigned';
 import { ServerHarness } from '../harness';
 
 /** Each balancer has attached a client, under the same number. */

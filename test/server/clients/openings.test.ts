@@ -2,7 +2,7 @@
  * To open a session, a client has to prove on this attachment that it owns the key. Checking many proofs is spread over
  * time.
  */
-import type { ServerMessage } from '../../../src/wire/client';
+import type { ServerMessage } from '../../../src/protocol/wire/client';
 import { openRequest, salt, sessionId } from '../../people';
 import { LIMITS, ServerHarness } from '../harness';
 

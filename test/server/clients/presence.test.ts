@@ -1,5 +1,5 @@
 /** Who is told that somebody comes or goes, and what a cluster does while nobody does. */
-import { encodeEntry } from '../../../src/wire/batch';
+import { encodeEntry } from '../../../src/protocol/wire/batch';
 import { sessionId } from '../../people';
 import { LIMITS, ServerHarness } from '../harness';
 import { VirtualCluster } from '../virtual';

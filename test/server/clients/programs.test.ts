@@ -1,9 +1,9 @@
 /** What a server tells bots and hooks, and how it confirms the answers of a consumer. */
 import type { AnswerCommand, Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/events';
-import type { ClientRequest } from '../../../src/wire/client';
-import { hashOfCode } from '../../../src/wire/proof';
-import { searchRequest } from '../../search/in-memory';
+import type { ClientRequest } from '../../../src/protocol/wire/client';
+import { hashOfCode } from '../../../src/protocol/wire/proof';
+import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, say } from '../harness';
 
 const [ANN, PROGRAM] = [1, 2];

@@ -2,8 +2,8 @@
 
 import type { Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/events';
-import type { ClientRequest } from '../../../src/wire/client';
-import { searchRequest } from '../../search/in-memory';
+import type { ClientRequest } from '../../../src/protocol/wire/client';
+import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, say } from '../harness';
 
 const [ALICE, BOB] = [1, 2];

@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { SnapshotReader } from '../../../src/chat/snapshot';
 import { SchemaError } from '../../../src/lib/schema';
+import { encodeEntry } from '../../../src/protocol/wire/batch';
 import type { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerLimits } from '../../../src/server/limits';
 import type { Restoring } from '../../../src/server/peers/restoring';
-import { StorageError } from '../../../src/storage/storage';
-import { encodeEntry } from '../../../src/wire/batch';
+import { StorageError } from '../../../src/store/journal/storage';
 import { personKey } from '../../people';
 import { ServerHarness, say } from '../harness';
 

@@ -1,6 +1,6 @@
 import type { DurableWrite, Effect } from '../../../src/paxos/effects';
 import { GroupCommit } from '../../../src/server/disk/group-commit';
-import type { StorageError } from '../../../src/storage/storage';
+import type { StorageError } from '../../../src/store/journal/storage';
 
 const MIB = 1024 * 1024;
 

@@ -1,5 +1,5 @@
 /** A disk that is stuck does not delay the other servers, whether it belongs to a follower or to the leader. */
-import { memoryStorage } from '../../../src/storage/server-storage';
+import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { LocalCluster } from '../local-cluster';
 
 const POSTS = 60;

@@ -1,10 +1,10 @@
 /** Files that come from peers: each from one peer, whatever the others say, and however slow or wrong they are. */
 import { createHash } from 'node:crypto';
+import type { FetchPiece, FileInfo, FilePiece } from '../../../src/protocol/wire/peer';
 import { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Fetching, Sources } from '../../../src/server/peers/fetching';
-import { carryOut } from '../../../src/storage/work';
-import type { FetchPiece, FileInfo, FilePiece } from '../../../src/wire/peer';
+import { carryOut } from '../../../src/store/journal/work';
 import { LIMITS } from '../harness';
 import { storageOn } from '../storage';
 

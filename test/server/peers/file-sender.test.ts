@@ -1,7 +1,8 @@
 /** What peers that lack files get from a server, and when. */
+
+import type { FilePiece } from '../../../src/protocol/wire/peer';
 import type { ServerEffect } from '../../../src/server/parts';
-import { carryOut } from '../../../src/storage/work';
-import type { FilePiece } from '../../../src/wire/peer';
+import { carryOut } from '../../../src/store/journal/work';
 import { LIMITS, ServerHarness, say } from '../harness';
 
 const PIECE_BYTES = 3000;

@@ -1,5 +1,5 @@
+import type { MemberReport } from '../../../src/protocol/wire/peer';
 import { ChangeOfMembers } from '../../../src/server/peers/member-change';
-import type { MemberReport } from '../../../src/wire/peer';
 
 const ticketOf = (id: number) => ({ id, disk: `disk ${id}`, process: `process ${id}` });
 

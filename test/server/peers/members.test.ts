@@ -1,8 +1,8 @@
 import { EXIT } from '../../../src/lib/exit';
+import { encodeEntry } from '../../../src/protocol/wire/batch';
+import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import type { ServerParts } from '../../../src/server/parts';
 import { Members } from '../../../src/server/peers/members';
-import { encodeEntry } from '../../../src/wire/batch';
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../../src/wire/frames';
 import { ServerHarness } from '../harness';
 
 const NEXT_VERSION = OLDEST_VERSION + 1;

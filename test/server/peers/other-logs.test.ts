@@ -1,12 +1,12 @@
 /** Restores, and servers that are left over from an earlier log. */
 import { keepSnapshot } from '../../../src/backup/folder';
 import { restoreInto } from '../../../src/backup/restore';
-import { areOfOneLog, isBorn } from '../../../src/chat/birth';
+import { areOfOneLog, isBorn } from '../../../src/chat/log-id';
 import { ChatMachine } from '../../../src/chat/machine';
-import { History } from '../../../src/history/history';
-import { type Events, writeVolume } from '../../../src/history/volume';
-import { memoryStorage } from '../../../src/storage/server-storage';
-import { finish } from '../../../src/storage/work';
+import { History } from '../../../src/store/history/history';
+import { type Events, writeVolume } from '../../../src/store/history/segment';
+import { memoryStorage } from '../../../src/store/journal/server-storage';
+import { finish } from '../../../src/store/journal/work';
 import { played, roundsOf } from '../rounds';
 import { VirtualCluster } from '../virtual';
 

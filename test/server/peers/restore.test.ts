@@ -2,9 +2,9 @@
 
 import { eventsOf } from '../../../src/chat/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
-import { loadStored } from '../../../src/data-folder/stored';
 import { seededRandom } from '../../../src/lib/prng';
-import type { MemoryDisk } from '../../../src/storage/memory-disk';
+import { loadStored } from '../../../src/store/data-folder/stored';
+import type { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { VirtualCluster, type VirtualOptions } from '../virtual';
 
 const { server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);

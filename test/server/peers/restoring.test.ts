@@ -1,13 +1,14 @@
 /** A server that continues from a peer's snapshot. restore.test.ts has whole clusters. */
-import { snapshotChunks } from '../../../src/data-folder/snapshot-file';
-import { History } from '../../../src/history/history';
+
 import type { Checkpoints } from '../../../src/server/disk/checkpoints';
 import { FileWork } from '../../../src/server/disk/file-work';
 import type { ServerEffect, ServerParts } from '../../../src/server/parts';
 import { Restoring } from '../../../src/server/peers/restoring';
-import { memoryStorage } from '../../../src/storage/server-storage';
-import type { KeptFile, Storage } from '../../../src/storage/storage';
-import { carryOut } from '../../../src/storage/work';
+import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
+import { History } from '../../../src/store/history/history';
+import { memoryStorage } from '../../../src/store/journal/server-storage';
+import type { KeptFile, Storage } from '../../../src/store/journal/storage';
+import { carryOut } from '../../../src/store/journal/work';
 import { LIMITS } from '../harness';
 import { played, roundsOf } from '../rounds';
 

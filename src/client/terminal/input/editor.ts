@@ -2,7 +2,7 @@
  * The input line of a room: the draft, its undo steps, the lines entered before, and what keys do to them. Pure: takes a key
  * and returns a new state. The keys are those of Emacs, as in shells.
  */
-import { inertWithTabs } from '../../text/inert';
+import { inertWithTabs } from '../../text/sanitize';
 import {
   changeWord,
   cutTo,

@@ -3,8 +3,8 @@
  * text.
  */
 import stringWidth from 'string-width';
-import { inert, inertLine } from '../../text/inert';
 import { LINK_END, LINK_START } from '../../text/links';
+import { inert, inertLine } from '../../text/sanitize';
 
 /** The most marks on one letter that are kept. More would run over the lines above and below. */
 const MAX_MARKS = 4;

@@ -2,7 +2,7 @@
 
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
-import type { Said } from '../../model/lines';
+import type { Said } from '../../model/messages';
 import { shownText } from '../../text/events';
 import { folded } from '../../text/folding';
 import { markLinks } from '../../text/links';

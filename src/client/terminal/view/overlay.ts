@@ -7,7 +7,7 @@ import { counted, formatDuration } from '../../../lib/format';
 import { type HelpRow, helpOn } from '../../commands/input';
 import { inboxItems, openItem } from '../../model/attention';
 import { ask, noEffects } from '../../model/effects';
-import { shownNick } from '../../model/lines';
+import { shownNick } from '../../model/messages';
 import { foundItems, openFound, searchOn } from '../../model/search';
 import type { ClusterEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';

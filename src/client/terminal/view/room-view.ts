@@ -18,16 +18,16 @@ import {
   logLineBefore,
   type Said,
   shownNick,
-} from '../../model/lines';
+} from '../../model/messages';
 import { earlierLines, type RoomModel, type Scrolled } from '../../model/room';
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { OutageEvent } from '../../session/events';
 import { clockOf, dayInWords, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
-import { inert, inertLine, inertWithTabs } from '../../text/inert';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
+import { inert, inertLine, inertWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
 import { withLinks } from './links';

@@ -5,8 +5,8 @@
 
 import { counted, formatDuration } from '../../../lib/format';
 import { typingWords } from '../../model/attention';
-import { isLogLine, type Line, linesBefore } from '../../model/lines';
 import type { List } from '../../model/list';
+import { isLogLine, type Line, linesBefore } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';

@@ -9,17 +9,17 @@ import { ChatSession, type SessionHooks } from '../../../client/session/chat-ses
 import { Client } from '../../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { refusalOf } from '../../../client/session/posts';
-import { keyOfToken, parseToken } from '../../../keys/token';
+import { keyOfToken, parseToken } from '../../../config/keys/token';
 import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
-import type { ClusterLink } from '../../cluster-link';
+import type { ClusterLink } from '../../cluster-connection';
 import { LoginThrottle } from '../../login-throttle';
 import { remember } from '../../remember';
 import { FairBudget } from '../fairness';
 import type { PendingRequest } from '../requests';
-import { HttpError, type Problem, tooMany } from './answers';
+import { HttpError, type Problem, tooMany } from './responses';
 
 /** What a request counts for besides its body. */
 export const REQUEST_BYTES = 16 * 1024;

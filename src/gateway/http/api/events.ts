@@ -9,10 +9,10 @@ import { TokenBucket } from '../../../lib/rate';
 import { SchemaError } from '../../../lib/schema';
 import { closeSoon } from '../../listen';
 import type { PendingRequest } from '../requests';
-import { HttpError, tooMany } from './answers';
 import type { Caller } from './callers';
 import { fromQuery, queryOf } from './input';
 import { EVENTS_FIELDS } from './operations';
+import { HttpError, tooMany } from './responses';
 
 /** How many streams one token may have, and open in a second. Opening one writes to the log. */
 const MAX_STREAMS = 32;

@@ -4,10 +4,10 @@ import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Busboy } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
 import type { PendingRequest } from '../requests';
-import { HttpError, type Problem } from './answers';
 import { type Caller, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
 import { valuesOf } from './operations';
+import { HttpError, type Problem } from './responses';
 
 /** The limits of a body and of a multipart form, both as they are sent and after decompression. Discord also takes 10 MiB. */
 const MAX_BODY_BYTES = 1024 * 1024;

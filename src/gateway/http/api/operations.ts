@@ -26,9 +26,9 @@ import {
   withDefault,
 } from '../../../lib/schema';
 import { remember } from '../../remember';
-import { detailsOf, type Problem } from './answers';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
+import { detailsOf, type Problem } from './responses';
 import { PROBLEM, RESULTS } from './results';
 
 type Values = Readonly<Record<string, unknown>>;

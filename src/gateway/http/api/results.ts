@@ -6,7 +6,7 @@ import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/kinds';
 import type * as events from '../../../client/session/events';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
-import { ServerGlance } from '../../../wire/client';
+import { ServerGlance } from '../../../protocol/wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A description of each field of an event, except the omitted ones. */

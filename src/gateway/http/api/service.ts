@@ -2,16 +2,16 @@
 import { Hono } from 'hono';
 import { pushTo } from '../../../lib/multimap';
 import { SchemaError } from '../../../lib/schema';
-import type { ClusterLink } from '../../cluster-link';
+import type { ClusterLink } from '../../cluster-connection';
 import { decodeText } from '../../webhooks/charset';
 import type { PendingRequest, Requests } from '../requests';
 import type { Bindings } from '../server';
-import { HttpError, json, type Problem, problem, respond, tooMany } from './answers';
 import type { Caller, Callers } from './callers';
 import { Streams } from './events';
 import { fromQuery, queryOf, readBody } from './input';
 import { openApiDocument } from './openapi';
 import { type Call, keyOf, OPERATIONS, type Operation, valuesOf } from './operations';
+import { HttpError, json, type Problem, problem, respond, tooMany } from './responses';
 import { upload } from './upload';
 import { postWebhook, webhookProblem } from './webhooks';
 

@@ -4,10 +4,10 @@ import { safeName, urlOfFile } from '../../../chat/attachments';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
 import { type FileContent, inMemory, storeFile, streamedBody } from '../files';
 import { type PendingRequest, STALL_MS, STALLED } from '../requests';
-import { HttpError, json } from './answers';
 import type { Caller } from './callers';
 import { encodingOf, fromQuery, isMultipart, parseForm, queryOf, readBody } from './input';
 import { keyOf, UPLOAD_FIELDS } from './operations';
+import { HttpError, json } from './responses';
 
 /** The id of no file, and the hash of no request. */
 const NONE = '0'.repeat(32);

@@ -7,14 +7,14 @@ import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
-import type { ClusterLink } from '../../cluster-link';
-import { fitted, readForm, readWebhook } from '../../webhooks/read';
+import type { ClusterLink } from '../../cluster-connection';
+import { fitted, readForm, readWebhook } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
-import { HttpError, json, type Problem, problem, respond, statusOf } from './answers';
 import type { Caller } from './callers';
 import { type Form, isMultipart, parseForm, queryOf, readBody } from './input';
 import { keyOf } from './operations';
+import { HttpError, json, type Problem, problem, respond, statusOf } from './responses';
 
 /** The servers take any name of a room for the webhook's own. */
 const OWN_ROOM = 'own';

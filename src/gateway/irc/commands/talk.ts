@@ -2,7 +2,7 @@
 
 import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
-import { type LineKind, refuseTags } from '../../../chat/features/lines';
+import { type LineKind, refuseTags } from '../../../chat/features/messages';
 import { fold, isConversation, isService } from '../../../chat/names';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';

@@ -1,0 +1,144 @@
+/** `npm run bench:web`: how large the page is, how fast it starts on a slow phone, and what a flood and a long history cost it. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Browser, Page } from 'playwright-core';
+import { synod } from '../../src/cli/run/supervise';
+import { readOrMakeIdentity } from '../../src/config/keys/identity';
+import { keyText } from '../../src/lib/signer';
+import { launchBrowser } from '../lib/browser';
+import { BenchCluster } from '../lib/cluster';
+import { endWith } from '../lib/command';
+import { quantile } from '../lib/figures';
+import { freePorts } from '../lib/ports';
+import { firstLoadBytes, PAGE } from './first-load';
+
+const SLOWER = 6;
+const STARTS = 5;
+const HISTORY_LINES = 20_000;
+const LINES_A_MINUTE = 5000;
+/** Clicks on "Join" at once. Notes when the input and the lines are first there, and how long keys wait. */
+const WATCH = `window.seen = { waits: [] };
+  new MutationObserver(() => {
+    document.querySelector('.ending button')?.click();
+    if (!seen.input && document.querySelector('textarea')) seen.input = performance.now();
+    if (!seen.lines && document.querySelector('.message')) seen.lines = performance.now();
+  }).observe(document, { childList: true, subtree: true });
+  addEventListener('keydown', ({ timeStamp }) => seen.waits.push(performance.now() - timeStamp));`;
+
+/** Milliseconds since the page was asked for. */
+type Start = Readonly<Record<'input' | 'lines', number>>;
+
+const print = (text: string) => process.stdout.write(`${text}\n`);
+const rounded = (all: readonly number[], share: number) =>
+  quantile(
+    all.toSorted((a, b) => a - b),
+    share,
+  ).toFixed(0);
+
+endWith(run());
+
+async function run(): Promise<void> {
+  const all = readdirSync(PAGE).filter((name) => name.endsWith('.br'));
+  print(`first load: ${firstLoadBytes('br')} bytes with Brotli, ${firstLoadBytes('gzip')} with gzip`);
+  print(
+    `with all that is loaded later: ${all.reduce((sum, name) => sum + statSync(path.join(PAGE, name)).size, 0)} with Brotli`,
+  );
+  const browser = await launchBrowser();
+  const cluster = await BenchCluster.create({ servers: 3, storage: 'disk' });
+  const { file } = cluster.config;
+  cluster.configure(({ people }) => {
+    people.firstOperator = keyText(readOrMakeIdentity(`${file}.pem`).key);
+  });
+  await cluster.serve();
+  const port = await freePorts(1);
+  const flags = ['--config', file, '--identity', `${file}.pem`];
+  cluster.start('gateway', ['gateway', '--port', '0', '--web-port', String(port)]);
+  try {
+    const writer = cluster.client('writer', () => {});
+    let lines = 0;
+    const post = () =>
+      writer.post({ type: 'say', room: 'lobby', kind: 'message', text: `line ${++lines}.`.padEnd(100, ' and so on') });
+    writer.post({ type: 'join', room: 'lobby' });
+    while (lines < HISTORY_LINES) post();
+    while (writer.unconfirmed > 0) await sleep(1000);
+    let readers = 0;
+    const link = () => {
+      const [program, ...args] = synod(['invite', `reader${++readers}`, '--url', `http://127.0.0.1:${port}`, ...flags]);
+      return execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
+    };
+    for (const slower of [1, SLOWER]) await measureStart(browser, link, slower);
+    await measureHistory(browser, link);
+    await measureFlood(browser, link, post);
+  } finally {
+    await cluster.signal('gateway', 'SIGTERM');
+    await browser.close();
+    await cluster.stop();
+  }
+}
+
+/** A browser that has never seen the page. */
+async function open(browser: Browser, link: () => string, slower: number, viewport = { width: 390, height: 844 }) {
+  const address = link();
+  const page = await browser.newPage({ viewport });
+  const devTools = await page.context().newCDPSession(page);
+  await page.addInitScript(WATCH);
+  // Until the browser's own processes have started.
+  await sleep(2000);
+  await devTools.send('Emulation.setCPUThrottlingRate', { rate: slower });
+  await page.goto(address, { waitUntil: 'commit' });
+  await untilLines(page);
+  return { page, devTools };
+}
+
+/** It seldom looks, as that takes the page's time. */
+async function untilLines(page: Page): Promise<void> {
+  do await sleep(2000);
+  while (!(await page.evaluate('seen.lines')));
+}
+
+async function measureStart(browser: Browser, link: () => string, slower: number): Promise<void> {
+  const visits = { first: [] as Start[], next: [] as Start[] };
+  while (visits.first.length < STARTS) {
+    const { page } = await open(browser, link, slower);
+    visits.first.push(await page.evaluate('seen'));
+    await page.reload({ waitUntil: 'commit' });
+    await untilLines(page);
+    visits.next.push(await page.evaluate('seen'));
+    await page.close();
+  }
+  for (const [visit, starts] of Object.entries(visits)) {
+    const after = (what: keyof Start) =>
+      `after ${rounded(
+        starts.map((start) => start[what]),
+        0.5,
+      )} ms`;
+    print(`${visit} visit, CPU slowed ${slower} times: one can write ${after('input')}, and read ${after('lines')}`);
+  }
+}
+
+async function measureHistory(browser: Browser, link: () => string): Promise<void> {
+  const { page, devTools } = await open(browser, link, 1, { width: 1440, height: 900 });
+  const scrollUp = `{ const pane = document.querySelector('.lines'); pane.scrollTop = 0; pane.textContent.includes('line 1.') }`;
+  while (!(await page.evaluate(scrollUp))) await sleep(20);
+  await devTools.send('HeapProfiler.collectGarbage');
+  const { usedSize, embedderHeapUsedSize } = await devTools.send('Runtime.getHeapUsage');
+  print(
+    `scrolled back ${HISTORY_LINES} lines: ${((usedSize + embedderHeapUsedSize) / 1e6).toFixed(0)} MB for scripts and the document`,
+  );
+  await page.close();
+}
+
+async function measureFlood(browser: Browser, link: () => string, post: () => void): Promise<void> {
+  const { page } = await open(browser, link, SLOWER);
+  const flood = setInterval(post, 60_000 / LINES_A_MINUTE);
+  const typed = 'the quick brown fox '.repeat(10);
+  await page.keyboard.type(typed, { delay: 80 });
+  clearInterval(flood);
+  const result = (await page.inputValue('textarea')) === typed ? 'none was dropped' : 'SOME WERE DROPPED';
+  const waits = await page.evaluate<number[]>('seen.waits');
+  print(
+    `${LINES_A_MINUTE} lines a minute, CPU slowed ${SLOWER} times: of ${typed.length} keys ${result}; they wait p50 ${rounded(waits, 0.5)} ms, p99 ${rounded(waits, 0.99)} ms`,
+  );
+}

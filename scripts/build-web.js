@@ -1,0 +1,131 @@
+/** Bundles the page (src/web) into a folder, each file also compressed. `node scripts/build-web.js FOLDER` */
+'use strict';
+const { createHash } = require('node:crypto');
+const { readdirSync, readFileSync, writeFileSync } = require('node:fs');
+const path = require('node:path');
+const { promisify } = require('node:util');
+const { brotliCompress, gzipSync } = require('node:zlib');
+const esbuild = require('esbuild');
+const ts = require('typescript');
+
+const page = path.join(__dirname, '../src/web');
+const filesIn = (folder) => readdirSync(folder).map((name) => path.join(folder, name));
+
+/** A shared module may import Node for functions that the page does not call. Such an import is left out. */
+const withoutNode = {
+  name: 'without Node',
+  setup: (build) => build.onResolve({ filter: /^node:/ }, () => ({ external: true, sideEffects: false })),
+};
+
+/** What the Markdown parser would bring, and messages do not use: all HTML entities, its own ways to find and write links, and punycode. */
+const UNUSED = {
+  entities: 'export const decodeHTMLStrict = (text) => text;',
+  'linkify-it': 'export class LinkifyIt {}',
+  mdurl: 'export const [parse, format, encode, decode] = [];',
+  'punycode.js': 'export default {};',
+};
+/** Nor do they use these of its rules. In its lists, each name comes before its function. */
+const UNUSED_RULES =
+  /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|strikethrough|image|autolink|html_inline|entity)",\s*)[\w$.]+/g;
+const withoutUnused = {
+  name: 'without what is unused',
+  setup: (build) => {
+    const filter = new RegExp(`^(${Object.keys(UNUSED).join('|')})$`);
+    build.onResolve({ filter }, ({ path: name }) => ({ path: name, namespace: 'unused' }));
+    build.onLoad({ filter, namespace: 'unused' }, ({ path: name }) => ({ contents: UNUSED[name] }));
+    build.onLoad({ filter: /markdown-it\.mjs$/ }, ({ path: file }) => ({
+      contents: readFileSync(file, 'utf8').replace(UNUSED_RULES, '$1undefined'),
+    }));
+  },
+};
+
+/** The page needs the fields and words of the features. Only servers carry out commands and answer queries, so that code is left out. */
+const withoutRules = {
+  name: 'without the rules of the chat',
+  setup: (build) =>
+    build.onLoad({ filter: /src\/chat\/features\/[\w-]+\.ts$/ }, ({ path: file }) => {
+      let contents = readFileSync(file, 'utf8');
+      const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
+      for (const { pos, end } of rules.reverse()) contents = `${contents.slice(0, pos)}undefined${contents.slice(end)}`;
+      return { contents, loader: 'ts' };
+    }),
+};
+
+/** The `apply` of each command and the `answer` of each query, in the order of the text. */
+function rulesIn(node) {
+  const called = ts.isCallExpression(node) && node.expression.text;
+  if (called === 'command' || called === 'operatorCommand') return [node.arguments[2]];
+  if (called === 'query') return [node.arguments[2].properties.find(({ name }) => name.text === 'answer').initializer];
+  const found = [];
+  node.forEachChild((child) => void found.push(...rulesIn(child)));
+  return found;
+}
+
+const COMMON = { bundle: true, metafile: true, minify: true, charset: 'utf8', target: 'es2022' };
+
+/** What `import()` loads becomes a part of its own, and so does what parts share. */
+async function buildPage(outdir) {
+  const { metafile } = await esbuild.build({
+    ...COMMON,
+    entryPoints: [path.join(page, 'main.tsx'), ...filesIn(path.join(page, 'static'))],
+    entryNames: '[name]',
+    chunkNames: 'part-[hash]',
+    format: 'esm',
+    splitting: true,
+    loader: { '.html': 'copy', '.svg': 'copy', '.png': 'copy', '.json': 'copy' },
+    plugins: [withoutNode, withoutUnused, withoutRules],
+    // With this hint, Chromium compiles everything on another thread while it loads.
+    banner: { js: '//# allFunctionsCalledOnLoad' },
+    outdir,
+  });
+  const outputs = Object.entries(metafile.outputs);
+  const missing = outputs.flatMap(([, { imports }]) => imports.filter((one) => one.external).map((one) => one.path));
+  if (missing.length > 0) throw new Error(`the page uses ${missing.join(', ')}, which it does not have`);
+  const [, main] = outputs.find(([file]) => path.basename(file) === 'main.js');
+  preload(outdir, main.imports);
+  await buildWorker(outdir);
+  await Promise.all(
+    filesIn(outdir)
+      .filter((file) => !file.endsWith('.png'))
+      .map(compress),
+  );
+  writeFileSync(path.join(outdir, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));
+}
+
+/** Of the packages that these files belong to. */
+function licencesOf(files) {
+  const folders = new Set(files.flatMap((file) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
+  const licences = [...folders].flatMap((folder) => filesIn(folder).filter((file) => /\/licen[cs]e[^/]*$/i.test(file)));
+  return licences.map((file) => `${file.replace(/.*node_modules\//, '')}\n\n${readFileSync(file, 'utf8')}`).join('\n');
+}
+
+/** So the browser asks for all that the first load needs at once. */
+function preload(outdir, imports) {
+  const index = path.join(outdir, 'index.html');
+  const links = imports
+    .filter(({ kind }) => kind === 'import-statement')
+    .map((part) => `  <link rel="modulepreload" href="${path.basename(part.path)}">\n  `);
+  writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', `${links.join('')}</head>`));
+}
+
+/** A browser installs the worker anew when its text changes, so that has a hash of the page. */
+function buildWorker(outdir) {
+  const hash = createHash('sha256');
+  for (const file of filesIn(outdir)) hash.update(readFileSync(file));
+  const files = readdirSync(outdir).map((name) => name.replace('index.html', ''));
+  return esbuild.build({
+    ...COMMON,
+    entryPoints: [path.join(page, 'worker/main.ts')],
+    define: { PAGE: JSON.stringify({ version: hash.digest('base64url'), files }) },
+    plugins: [withoutNode],
+    outfile: path.join(outdir, 'service-worker.js'),
+  });
+}
+
+async function compress(file) {
+  const content = readFileSync(file);
+  writeFileSync(`${file}.br`, await promisify(brotliCompress)(content));
+  writeFileSync(`${file}.gzip`, gzipSync(content, { level: 9 }));
+}
+
+void buildPage(process.argv[2]);

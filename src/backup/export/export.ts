@@ -1,0 +1,144 @@
+/** Turns a backup into records. Only the chat's state and one volume are in memory at a time. */
+
+import { type Attachment, isOfFile } from '../../chat/attachments';
+import { OwnBudgets } from '../../chat/budgets';
+import { eventsOf } from '../../chat/events';
+import { Files, type StoredFile } from '../../chat/features/uploads';
+import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
+import { decodeDetails } from '../../chat/kinds';
+import type { ChatMachine } from '../../chat/machine';
+import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { conversationOf } from '../../chat/rooms';
+import { runsOf } from '../../store/history/block';
+import { readPiece } from '../../store/history/chunks';
+import { History } from '../../store/history/history';
+import { readVolume } from '../../store/history/segment';
+import { isIndex } from '../../store/history/targets';
+import { finish } from '../../store/journal/work';
+import type { Backup } from '../folder';
+import { isExported, LINE_KINDS, VERSION, type WrittenRecord } from './records';
+
+/** @throws ExitError before the first record if the backup is damaged */
+export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
+  const { chat, volumes } = await backup.load();
+  yield { type: 'synod', version: VERSION, fenceAbove: chat.lastNumber };
+  yield* peopleOf(chat);
+  yield* roomsOf(chat);
+  const history = new History(volumes, chat.position);
+  for (const info of volumes) {
+    const runs = (await finish(readVolume(info), backup.files))
+      .filter(({ room }) => !isIndex(room) && !isOfFile(room))
+      .flatMap(runsOf);
+    for (const run of runs.sort((a, b) => a.position - b.position)) {
+      const kind = LINE_KINDS.find((one) => one === run.kind);
+      if (!kind && !isExported(run.kind)) continue;
+      const happened = { room: roomOf(chat, run.room), time: iso(run.time), nick: chat.nickNow(run) ?? run.nick };
+      const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
+      for (const event of eventsOf([run])) {
+        const { index, text, target = 0 } = event;
+        // Conversations that have ended stay in their volumes.
+        if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
+        const details = { ...decodeDetails(run.kind, run.details) };
+        const attached = 'file' in details ? (details.file as Attachment) : undefined;
+        const file = attached && chat.table(Files).ofLine(run.room, index);
+        if (file) yield* piecesOf(file, happened, history, backup);
+        if (kind)
+          yield {
+            type: 'line',
+            ...happened,
+            id: index - deleted,
+            ...(target > deleted && { target: target - deleted }),
+            kind,
+            text,
+            ...('bot' in details && details.bot === true && { bot: true }),
+            ...(file && { file: { id: file.id, name: attached.name, width: attached.width, height: attached.height } }),
+          };
+        else
+          yield {
+            type: 'event',
+            ...happened,
+            target: target - deleted,
+            kind: run.kind,
+            ...(text !== '' && { text }),
+            details,
+          };
+      }
+    }
+  }
+  yield { type: 'end' };
+}
+
+/** They come right before their line. Those after a piece that was lost are left out. */
+async function* piecesOf(
+  { id: file, number, pieces, bytes, previewBytes, pieceBytes }: StoredFile,
+  happened: { readonly room: string | string[]; readonly time: string; readonly nick: string },
+  history: History,
+  backup: Backup,
+): AsyncIterable<WrittenRecord> {
+  for (let index = 1; index <= pieces; index += 1) {
+    const piece = await finish(readPiece(history, number, index), backup.files);
+    if (!piece) return;
+    const data = Buffer.from(piece).toString('base64');
+    yield { type: 'piece', ...happened, file, bytes, previewBytes, pieceBytes, data };
+  }
+}
+
+function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
+  for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
+    if (!isMember(chat, key)) continue;
+    yield {
+      type: 'person',
+      nick,
+      otherNicks: [...formerNicks],
+      key,
+      ...(role !== 'member' && role !== 'guest' && { role }),
+      ...(state === 'removed' && { removed: true }),
+      ...(muted !== '' && { muted }),
+      devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
+      removedDevices: [...revoked],
+      ...(inviter !== '' && { inviter }),
+      ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
+    };
+  }
+}
+
+function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
+  const named = (keys: readonly PersonKey[]) =>
+    keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
+  for (const { key, name, topic, retention, ...room } of chat.roomsByKey.values()) {
+    if (isConversation(key) || key === AUDIT_ROOM || room.isDeleted) continue;
+    yield {
+      type: 'room',
+      name,
+      topic,
+      rules: [...room.rules],
+      members: named(room.members).sort(),
+      operators: named(room.operators),
+      invited: named(room.invited),
+      speakers: named(room.speakers),
+      muted: named(room.quiet),
+      retention,
+    };
+  }
+}
+
+function roomOf(chat: ChatMachine, key: string): string | string[] {
+  if (!isConversation(key)) return chat.nameOf(key);
+  return conversationOf(key)
+    .map((person) => personOf(chat, person))
+    .sort();
+}
+
+/** Guests and unused invitations are left out. */
+function isMember({ people }: ChatMachine, key: PersonKey): boolean {
+  return key !== HOST_ADMIN && people.get(key)?.until === 0;
+}
+
+/** Whoever is no member has only their key. */
+function personOf(chat: ChatMachine, key: PersonKey): string {
+  return isMember(chat, key) ? chat.nickOf(key) : key;
+}
+
+function iso(ms: number): string {
+  return new Date(ms).toISOString();
+}

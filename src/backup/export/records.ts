@@ -1,0 +1,175 @@
+/** What an export has, one record on each line (docs/EXPORT.md). A Slack export is turned into the same records. */
+
+import * as z from 'zod';
+import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/kinds';
+import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
+import { MAX_DEVICES } from '../../chat/people';
+import { ROOM_RULES } from '../../chat/rooms';
+import { excerpt } from '../../chat/text';
+import { showPath } from '../../config/problems';
+import { plain } from '../../gateway/irc/text';
+import { EXIT, ExitError } from '../../lib/exit';
+import { PERSON_KEY } from '../../lib/signer';
+
+export const VERSION = 1;
+export const LINE_KINDS = ['message', 'action', 'notice', 'invitation', 'audit'] as const;
+
+/** Of the events that are no lines: those that add something to one. A deleted line is left out, so nothing has to delete it. */
+export function isExported(kind: string): boolean {
+  return changesTarget(kind) && !outlivesTarget(kind);
+}
+
+const name = z.string().min(1).max(MAX_NAME_UNITS);
+const key = z.string().regex(PERSON_KEY, 'expected a key as synod identity prints it');
+const count = z.int().min(0);
+/** Written as in RFC 3339, read as milliseconds since the epoch. */
+const time = z.iso
+  .datetime({ offset: true, error: 'expected a time like 2024-05-17T09:30:00Z' })
+  .transform((text) => Date.parse(text))
+  .refine((ms) => ms >= 0, 'expected a time since 1970');
+const fileId = z.string().regex(/^[0-9a-f]{32}$/, 'expected 32 hexadecimal digits');
+const pixels = count.min(1).max(65_535).optional();
+/** With `@bob` a conversation would become a room that everybody can read. */
+const roomName = name.refine((text) => !text.startsWith('@'), 'expected a list of people for a conversation');
+/** Each by a nick or a key. */
+const people = z.array(name).optional();
+
+const happened = {
+  room: z.union(
+    [roomName, z.array(name).min(2).max(MAX_IN_CONVERSATION)],
+    `expected a name, or a list of 2 to ${MAX_IN_CONVERSATION} people`,
+  ),
+  time,
+  nick: name,
+};
+
+// Unknown fields are refused: with a misspelt `rules`, a private room would be open to all.
+// Only exports of format 14 have `access`, `closed` and rulings.
+export const ChatRecord = z.discriminatedUnion('type', [
+  z.strictObject({
+    type: z.literal('synod'),
+    version: z.literal(VERSION),
+    // Later numbers need room below 2^53.
+    fenceAbove: count.max(2 ** 52).optional(),
+    access: z.enum(['open', 'listed']).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('person'),
+    nick: name,
+    otherNicks: z.array(name).optional(),
+    key: key.optional(),
+    role: z.enum(['operator', 'member', 'bot', 'hook']).optional(),
+    removed: z.boolean().optional(),
+    muted: z.string().optional(),
+    devices: z
+      .array(z.strictObject({ key, name: z.string().max(MAX_NAME_UNITS), since: time, lastUse: time.optional() }))
+      .max(MAX_DEVICES)
+      .optional(),
+    removedDevices: z.array(key).optional(),
+    inviter: key.optional(),
+    ownBudget: z.boolean().optional(),
+  }),
+  z.strictObject({
+    type: z.literal('room'),
+    name,
+    topic: z.string().optional(),
+    rules: z.array(z.enum(ROOM_RULES)).optional(),
+    members: people,
+    operators: people,
+    invited: people,
+    speakers: people,
+    muted: people,
+    closed: z.boolean().optional(),
+    // Exports of 0.2.0 have the pause of slow mode. It is ignored.
+    pauseMs: count.optional(),
+    retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('ruling'),
+    kind: z.enum(['ban', 'mute', 'admit', 'expel']),
+    key,
+    nicks: z.array(name),
+    text: z.string(),
+    by: name,
+    time,
+  }),
+  z.strictObject({
+    type: z.literal('line'),
+    ...happened,
+    id: count.optional(),
+    target: count.optional(),
+    kind: z.enum(LINE_KINDS).default('message'),
+    text: z.string(),
+    bot: z.boolean().optional(),
+    file: z.strictObject({ id: fileId, name, width: pixels, height: pixels }).optional(),
+  }),
+  z.strictObject({
+    type: z.literal('piece'),
+    ...happened,
+    file: fileId,
+    bytes: count.min(1),
+    previewBytes: count.max(MAX_STRING_BYTES).default(0),
+    pieceBytes: count.min(1).max(MAX_STRING_BYTES),
+    data: z.base64(),
+  }),
+  z
+    .strictObject({
+      type: z.literal('event'),
+      ...happened,
+      target: count,
+      kind: z.enum([...KINDS.keys()].filter(isExported)),
+      text: z.string().optional(),
+      details: z.record(z.string(), z.unknown()).optional(),
+    })
+    .refine(({ kind, details = {} }) => decodeDetails(kind, JSON.stringify(details)), {
+      path: ['details'],
+      error: 'expected those of its kind; see docs/EXPORT.md',
+    }),
+  z.strictObject({ type: z.literal('end') }),
+]);
+export type ChatRecord = z.output<typeof ChatRecord>;
+export type WrittenRecord = z.input<typeof ChatRecord>;
+export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
+
+/** Without what no text of the chat may have. */
+export function clean(text: string): string {
+  return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
+}
+
+/** A name from a file, for a line that the user reads. */
+export function shown(name: string): string {
+  return JSON.stringify(clean(excerpt(name)));
+}
+
+/** Something cannot be imported. */
+export function badInput(where: string, what: string): ExitError {
+  return new ExitError(EXIT.data, `${where}: ${what}`);
+}
+
+/** @throws ExitError */
+export function parse<Value>(schema: z.ZodType<Value>, json: string, where: string): Value {
+  let value: unknown;
+  try {
+    value = JSON.parse(json);
+  } catch {
+    throw badInput(where, 'not valid JSON; correct it, or export it again');
+  }
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const { path, message } = result.error.issues[0] as z.core.$ZodIssue;
+  throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message);
+}
+
+/** Reads JSON Lines. @throws ExitError */
+export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {
+  let [number, lacksEnd] = [0, false];
+  for (const line of lines) {
+    number += 1;
+    if (line.trim() === '') continue;
+    const record = parse(ChatRecord, line, `${file}:${number}`);
+    if (record.type === 'synod' && lacksEnd) break;
+    if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
+    yield record;
+  }
+  if (lacksEnd) throw badInput(file, 'the export is cut off, as {"type":"end"} is missing; export it again');
+}

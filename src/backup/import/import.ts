@@ -1,0 +1,109 @@
+/**
+ * Makes a backup from a file of JSON Lines or from a Slack export. It keeps only people, rooms and the targets of events in memory.
+ * Messages are sorted on disk, because the log needs those of all rooms in order of time.
+ */
+
+import { rmSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { EVENT_BYTES } from '../../chat/retention';
+import { counted } from '../../lib/format';
+import type { Snapshot } from '../../store/data-folder/snapshot-file';
+import { History } from '../../store/history/history';
+import { badInput, type ChatRecord, type RecordOf, readRecords } from '../export/records';
+import { type Backup, SCRATCH } from '../folder';
+import { Catalogue, JSON_LINES, type Origin } from './catalogue';
+import { linesOf, reading, Sorter } from './files';
+import { IMPORT_ROUND, NewChat, type NewChatOptions } from './new-chat';
+import { Omissions } from './omissions';
+import { isSlackExport, SlackExport } from './slack';
+
+const SORTED_AT_ONCE = 8 * 1024 * 1024;
+
+export interface ImportOptions extends NewChatOptions {
+  /** About how large each volume gets. */
+  readonly volumeBytes: number;
+}
+
+/** @param place a file, a pipe, or the folder of a Slack export @throws ExitError, StorageError */
+export async function importFiles(place: string, backup: Backup, options: ImportOptions): Promise<Snapshot> {
+  if (backup.label()) throw badInput(backup.folder, 'holds a backup already; name an empty folder');
+  const scratch = path.join(backup.folder, SCRATCH);
+  try {
+    const omissions = new Omissions();
+    const { origin, records } = sourceAt(place, omissions);
+    const catalogue = new Catalogue(options.limits, origin);
+    const lines = new Sorter<Line>(scratch, SORTED_AT_ONCE);
+    const targets: Targets = new Map();
+    collect(place, records, catalogue, lines, targets);
+    for (const line of omissions.lines()) options.tell(line);
+    if (catalogue.isEmpty) throw badInput(place, 'found nothing to import; see docs/EXPORT.md');
+    const chat = new NewChat(catalogue, options);
+    const history = new History([], 0);
+    let [bytes, strays] = [0, 0];
+    const add = (line: RecordOf<'line' | 'event'>, key: number) => {
+      const name = nameOfLine(line, line.type === 'line' ? line.id : undefined);
+      const target = line.target === undefined ? undefined : targets.get(nameOfLine(line, line.target));
+      const runs = line.type === 'line' ? chat.addLine(line, key, target) : chat.addEvent(line, key, target);
+      if (line.type === 'line' && targets.has(name)) targets.set(name, runs[0]?.index);
+      else if (line.type === 'event' && runs.length === 0) strays += 1;
+      return runs;
+    };
+    for (const { key, item: line } of lines.sorted()) {
+      const runs = line.type === 'piece' ? chat.addPiece(line, key) : add(line, key);
+      history.append(runs);
+      for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
+      if (bytes < options.volumeBytes) continue;
+      await backup.flush(history);
+      bytes = 0;
+    }
+    if (strays > 0) options.tell(`left out ${counted(strays, 'event')}, as the target is no earlier line of its room`);
+    return await backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+/** A line, an event or a piece of a file. */
+type Line = RecordOf<'line' | 'event' | 'piece'>;
+/** The new indexes of the lines that are the target of an event or a reply, by `nameOfLine`; undefined until the line is in its room. */
+type Targets = Map<string, number | undefined>;
+
+/** Names a line of the room of a record. */
+function nameOfLine(record: RecordOf<'line' | 'event'>, id: number | undefined): string {
+  return `${id} ${roomOf(record)}`;
+}
+
+function roomOf({ room }: Line): string {
+  return [room].flat().sort().join();
+}
+
+/** Reads all records: people and rooms go into the catalogue, and the rest into the sorter. */
+function collect(
+  place: string,
+  records: Iterable<ChatRecord>,
+  catalogue: Catalogue,
+  lines: Sorter<Line>,
+  targets: Targets,
+): void {
+  // The lines of a room keep their order, also where the clock was put back.
+  const latest = new Map<string, number>();
+  for (const record of records) {
+    catalogue.add(record, place);
+    if (record.type !== 'line' && record.type !== 'event' && record.type !== 'piece') continue;
+    if (record.type !== 'piece' && record.target !== undefined)
+      targets.set(nameOfLine(record, record.target), undefined);
+    const room = roomOf(record);
+    const time = Math.max(record.time, latest.get(room) ?? 0);
+    latest.set(room, time);
+    lines.add(time, record);
+  }
+}
+
+function sourceAt(place: string, omissions: Omissions): { origin: Origin; records: Iterable<ChatRecord> } {
+  if (!reading(place, () => statSync(place)).isDirectory())
+    return { origin: JSON_LINES, records: readRecords(place, linesOf(place)) };
+  if (!isSlackExport(place))
+    throw badInput(place, 'is not a Slack export; name the folder that has users.json, or a file of JSON Lines');
+  const slack = new SlackExport(place, (what, where, count) => omissions.add(what, where, count));
+  return { origin: slack.origin, records: slack.records() };
+}

@@ -1,0 +1,67 @@
+/** Gives each person, author and room of an import a valid name that nobody else has, as close as can be to the written one. Pure. */
+import { type ChatLimits, MAX_NAME_UNITS } from '../../chat/limits';
+import { NAME_CHARACTERS, nickName, roomName } from '../../chat/names';
+import { shown } from '../export/records';
+import type { Origin } from './catalogue';
+
+type What = 'nick' | 'room';
+
+interface Named {
+  readonly id: string;
+  readonly name: string;
+}
+
+export class Naming {
+  /** The last number that a name was given with. */
+  private readonly numbers = new Map<string, number>();
+
+  constructor(
+    private readonly limits: ChatLimits,
+    private readonly origin: Origin,
+    private readonly tell: (text: string) => void,
+  ) {}
+
+  /** Who has the better claim comes first. A name that has to change must not take one that needs no change. */
+  inOrder<One extends Named>(what: What, all: readonly One[]): readonly One[] {
+    const mustChange = ({ name }: One) => this.judge(what, name) !== name;
+    return [...all.filter((one) => !mustChange(one)), ...all.filter(mustChange)];
+  }
+
+  /** The first of `name`, `name-2`, … that is valid and free. */
+  give(what: What, { id, name: written }: Named, isFree: (name: string) => boolean): string {
+    const stem = this.stemOf(what, written);
+    for (let number = 1; ; number = Math.max(number, this.numbers.get(what + stem) ?? 1) + 1) {
+      const name = this.judge(what, this.numbered(stem, number));
+      if (name === undefined || !isFree(name)) continue;
+      if (number > 1) this.numbers.set(what + stem, number);
+      // In Slack, only the ID tells namesakes apart.
+      const from = number > 1 && this.origin.kind === 'slack' ? ` with the id ${shown(id)}` : '';
+      if (name !== written) this.tell(`the ${what} ${shown(written)}${from} becomes ${name}`);
+      return name;
+    }
+  }
+
+  /** It is tried with a number, as that makes a reserved nick valid. */
+  private stemOf(what: What, written: string): string {
+    const madeOf = (allowed: RegExp) =>
+      [...written.slice(0, MAX_NAME_UNITS).normalize('NFKC')]
+        .map((one) => (allowed.test(one) ? one : ' '))
+        .join('')
+        .replace(/^[ ._-]+/, '')
+        .trimEnd()
+        .replace(/ +/g, '-');
+    const isUsable = (stem: string) => [1, 2].some((number) => this.judge(what, this.numbered(stem, number)));
+    return this.judge(what, written) ?? [madeOf(NAME_CHARACTERS), madeOf(/[\w.-]/)].find(isUsable) ?? 'unnamed';
+  }
+
+  private numbered(stem: string, number: number): string {
+    const suffix = number === 1 ? '' : `-${number}`;
+    // A nick has digits of one kind.
+    const letters = [...(number === 1 ? stem : stem.replace(/(?!\d)\p{Nd}\p{M}*/gu, '0'))];
+    return letters.slice(0, this.limits.nameChars - suffix.length).join('') + suffix;
+  }
+
+  private judge(what: What, name: string): string | undefined {
+    return (what === 'nick' ? nickName : roomName)(name, this.limits);
+  }
+}

@@ -1,0 +1,307 @@
+/**
+ * Builds the state of a new chat from records, with the chat's own rules for names, events and digests.
+ *
+ * People without a device count as invited. So nobody can take their nicks, and an operator's `synod invite` hands each of
+ * them over, with their rooms and conversations (chat/features/invitations.ts).
+ */
+
+import type { AccessRules } from '../../chat/access';
+import { roomOfKey } from '../../chat/application';
+import { OwnBudgets } from '../../chat/budgets';
+import type { EventRun } from '../../chat/events';
+import { ReadMarkers } from '../../chat/features/read-markers';
+import { applyPiece, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { NO_SESSION, type PersonKey } from '../../chat/ids';
+import type { ChatLimits } from '../../chat/limits';
+import { ChatMachine } from '../../chat/machine';
+import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
+import { Nicks } from '../../chat/nick-index';
+import { findPerson } from '../../chat/nicks';
+import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
+import { KEEP_ALL } from '../../chat/retention';
+import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_RULES, type RoomRule } from '../../chat/rooms';
+import { isLongerThan, shorten, withReason } from '../../chat/text';
+import { splitLine } from '../../gateway/irc/text';
+import { hexOf } from '../../lib/format';
+import type { Machine } from '../../lib/machine';
+import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
+import { badInput, clean, type RecordOf, shown } from '../export/records';
+import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
+import { Naming } from './naming';
+
+/** The round of all imported lines. */
+export const IMPORT_ROUND = 0;
+
+export interface NewChatOptions {
+  readonly limits: ChatLimits;
+  readonly access: AccessRules;
+  /** Whoever imports: the key of their device, and who they are among the imported people, if anybody. */
+  readonly me: { readonly key: PersonKey; readonly nick: string | undefined };
+  readonly machine: Pick<Machine, 'clock' | 'randomBytes'>;
+  /** Gets what had to be changed or left out. */
+  readonly tell: (text: string) => void;
+}
+
+export class NewChat {
+  private readonly state = new ChatMachine();
+  private readonly naming: Naming;
+  private readonly people = new Map<PersonEntry, PersonKey>();
+  /** The nicks of authors who are no people. */
+  private readonly authors = new Map<PersonEntry, string>();
+  /** All nicks that were given. Those of an export, which have stood side by side before, count as one owner's. */
+  private readonly given = new Nicks();
+  /** The keys of the rooms. */
+  private readonly rooms = new Map<RoomEntry, string>();
+
+  /** @throws ExitError */
+  constructor(
+    private readonly catalogue: Catalogue,
+    private readonly options: NewChatOptions,
+  ) {
+    const { state } = this;
+    const { limits, access, machine } = options;
+    state.birth = hexOf(machine.randomBytes(8));
+    state.time = state.steady = machine.clock.wallMs();
+    state.lastNumber = catalogue.fenceAbove;
+    state.limits = limits;
+    this.naming = new Naming(limits, catalogue.origin, options.tell);
+    const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
+    const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
+    const byClaim = (a: PersonEntry, b: PersonEntry) =>
+      Number(b === importer) - Number(a === importer) || Number(!a.isPerson) - Number(!b.isPerson);
+    for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
+      if (entry.isPerson) this.addPerson(entry);
+      else
+        this.authors.set(
+          entry,
+          this.giveNick(entry, () => true),
+        );
+    }
+    for (const ruling of catalogue.rulings) this.applyRuling(ruling);
+    this.addImporter(importer);
+    const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
+    for (const entry of this.naming.inOrder('room', rooms)) {
+      // Lines for a room without a record may be meant for the private room whose name differs only in spelling.
+      this.addRoom(entry, privateNames.has(fold(entry.name)));
+    }
+    state.setAccess(access);
+  }
+
+  /**
+   * A text that is too long becomes several lines, an empty one none.
+   * @param steady the time from which its age counts; never below that of the line before
+   * @param target the index that the line has got which it answers
+   */
+  addLine(
+    { room, time, nick, kind, text, bot, file: named }: RecordOf<'line'>,
+    steady: number,
+    target?: number,
+  ): readonly EventRun[] {
+    const { state } = this;
+    const { textBytes } = state.limits;
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
+    const whole = clean(text);
+    const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
+    let file = found?.room === '' && isWhole(found) ? found : undefined;
+    if (named && !file)
+      this.options.tell(`left out the file ${shown(named.name)}, as its pieces do not all come before its line`);
+    for (const part of isLongerThan(whole, textBytes) ? splitLine(whole, textBytes) : [whole]) {
+      if (part.trim() === '') continue;
+      const place = this.roomOf(room);
+      application.addEvent(place, author, {
+        kind,
+        text: part,
+        target,
+        ...{ bot: bot || undefined, file: file && named && attachmentOf(file, named) },
+      });
+      if (file) state.table(Files).set({ ...file, room: place.key, line: place.lines });
+      file = undefined;
+    }
+    const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
+    if (person !== undefined) state.editPerson(person).lines += application.runs.length;
+    return application.runs;
+  }
+
+  /** The first piece begins its file, whatever the quotas are. */
+  addPiece({ file: id, time, nick, data, ...size }: RecordOf<'piece'>, steady: number): readonly EventRun[] {
+    const { state } = this;
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const sender = state.people.get(this.people.get(this.catalogue.people.get(nick) as PersonEntry) ?? '');
+    const { bytes, previewBytes, pieceBytes } = size;
+    if (!state.table(Files).get(id)) beginFile(application, { id, bytes, previewBytes, pieceBytes }, sender);
+    const { number, pieces } = state.table(Files).get(id) as StoredFile;
+    applyPiece(application, { file: id, number, index: pieces + 1, bytes: Buffer.from(data, 'base64') });
+    return application.runs;
+  }
+
+  /** @param target the index that its line has got; undefined: there is none, and the event is left out */
+  addEvent(record: RecordOf<'event'>, steady: number, target: number | undefined): readonly EventRun[] {
+    if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
+    const { state } = this;
+    const { room, time, nick, kind, text = '', details } = record;
+    const application = state.newApplication(IMPORT_ROUND, time, Math.min(steady, state.steady));
+    const author = { session: NO_SESSION, seq: 0, ...this.authorOf(nick) };
+    const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
+    const happening = { ...JSON.parse(cleaned), kind, target, text: shorten(clean(text), state.limits.textBytes) };
+    application.addEvent(this.roomOf(room), author, happening);
+    return application.runs;
+  }
+
+  /** Puts people into their rooms, after all lines and with nothing unread. */
+  finish(): ChatMachine {
+    const { state } = this;
+    for (const [{ record }, key] of this.rooms) {
+      const room = state.editRoom(key);
+      room.members = this.keysOf(record?.members).filter((one) => this.join(one, room));
+    }
+    for (const person of state.people.keys()) {
+      for (const { room } of state.memberships(person)) {
+        state.table(ReadMarkers).advance(person, { room, index: state.editRoom(room).lines });
+      }
+    }
+    return state;
+  }
+
+  private join(key: PersonKey, room: EditableRoom): boolean {
+    const { state } = this;
+    if ((state.people.get(key)?.state ?? 'removed') === 'removed') return false;
+    const { rooms, nick } = state.editPerson(key);
+    if (rooms.size < state.limits.roomsPerPerson) rooms.set(room.key, state.position + 1);
+    else this.options.tell(`${nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
+    return rooms.has(room.key);
+  }
+
+  private addPerson(entry: PersonEntry): void {
+    const { state } = this;
+    const record: Partial<RecordOf<'person'>> = entry.record ?? {};
+    const { removedDevices: revoked = [], inviter = '', role = 'member', otherNicks = [] } = record;
+    const { devices = [] } = record;
+    const key = record.key ?? devices[0]?.key ?? keyText(this.options.machine.randomBytes(KEY_BYTES));
+    const keys = [...devices.map((device) => device.key), ...revoked];
+    if (new Set(keys).size < keys.length || [key, ...keys].some((one) => state.people.has(state.personOf(one)))) {
+      throw badInput(`the person ${shown(entry.name)}`, 'has a key that is there twice; remove one');
+    }
+    const nick = this.giveNick(entry, (one) => this.mayHave(key, one));
+    const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
+    const muted = this.note(record.muted ?? '', `why ${nick} is muted`);
+    const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
+    for (const { key: device, name, since, lastUse = since } of devices) {
+      state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
+    }
+    // A link hands over whoever is invited. A bot gets a new token instead.
+    if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
+    if (record.ownBudget) state.table(OwnBudgets).set(key, true);
+    if (record.removed) this.remove(person);
+    this.people.set(entry, key);
+  }
+
+  private remove(person: EditablePerson): void {
+    this.state.revokeDevices(
+      person,
+      person.devices.map(({ key }) => key),
+    );
+    this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+  }
+
+  /** Whoever was banned or expelled is removed. */
+  private applyRuling({ kind, key, by, text }: RecordOf<'ruling'>): void {
+    const found = findPerson(this.state, key);
+    if (!found || kind === 'admit') return;
+    const person = this.state.editPerson(found.key);
+    if (kind === 'mute') person.muted = this.note(withReason(by, text), `why ${found.nick} is muted`);
+    else this.remove(person);
+  }
+
+  private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean): string {
+    const ownerOf = (nick: string) =>
+      this.catalogue.isExport && nick === entry.name ? 'export' : `${this.given.size}`;
+    const nick = this.naming.give('nick', entry, (one) => !this.given.conflictFor(one, ownerOf(one)) && mayHave(one));
+    this.given.add({ nick, key: ownerOf(nick) });
+    return nick;
+  }
+
+  private mayHave(key: PersonKey, nick: string): boolean {
+    return !isKeyText(nick) && !this.state.nicks.conflictFor(nick, key);
+  }
+
+  private addImporter(importer: PersonEntry | undefined): void {
+    const { state } = this;
+    const { key, nick } = this.options.me;
+    const me = importer && this.people.get(importer);
+    if (me !== undefined) {
+      const known = state.people.get(state.personOf(key));
+      if (known && known.key !== me)
+        throw badInput(`--me ${nick}`, `your key is that of ${known.nick}; leave --me out`);
+      const person = state.editPerson(me);
+      if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
+      if (!hasDevice(person, key))
+        state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
+      state.setRights(person, 'operator');
+    }
+  }
+
+  private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
+    const record: Partial<RecordOf<'room'>> = entry.record ?? { rules: mayBePrivate ? ['invite-only'] : [] };
+    const name = this.naming.give('room', entry, (one) => !this.state.roomsByKey.has(fold(one)));
+    const room = roomOfKey(this.state, fold(name), name);
+    this.rooms.set(entry, room.key);
+    if (mayBePrivate && !entry.record) {
+      this.options.tell(`#${name} is invite-only, as a private room has the same name`);
+    }
+    room.topic = this.note(record.topic ?? '', `the topic of #${name}`);
+    const has = (rule: RoomRule) => record.rules?.includes(rule) || (rule === 'archived' && record.closed);
+    const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
+    this.state.setRoomRules(
+      room,
+      ROOM_RULES.filter((rule) => has(rule) && (rule !== 'auto-join' || mayStart)),
+    );
+    room.operators = this.keysOf(record.operators);
+    room.invited = this.keysOf(record.invited);
+    room.speakers = this.keysOf(record.speakers);
+    room.quiet = this.keysOf(record.muted);
+    room.retention = record.retention ?? KEEP_ALL;
+  }
+
+  private roomOf(room: RecordOf<'line'>['room']): EditableRoom {
+    const key =
+      typeof room === 'string'
+        ? (this.rooms.get(this.catalogue.rooms.get(room) as RoomEntry) ?? AUDIT_ROOM)
+        : conversationKey(...room.map((one) => this.keyOf(one)));
+    const { roomsByKey, limits } = this.state;
+    if (!roomsByKey.has(key) && roomsByKey.size >= limits.rooms) {
+      throw badInput(
+        shown(String(room)),
+        `the cluster allows ${limits.rooms} rooms and conversations; raise limits.rooms`,
+      );
+    }
+    return roomOfKey(this.state, key, key);
+  }
+
+  private authorOf(written: string): { readonly nick: string; readonly number: number } {
+    const { state } = this;
+    const entry = this.catalogue.people.get(written) as PersonEntry;
+    const key = this.people.get(entry) ?? '';
+    const given = this.authors.get(entry) ?? state.nickOf(key);
+    // The line keeps its own upper and lower case.
+    const own = this.catalogue.origin.nameOf(written);
+    const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;
+    return { nick, number: state.people.get(key)?.number ?? 0 };
+  }
+
+  /** @param who a person in the catalogue, or a key */
+  private keyOf(who: string): PersonKey {
+    return this.people.get(this.catalogue.people.get(who) as PersonEntry) ?? this.state.personOf(who);
+  }
+
+  private keysOf(people: readonly string[] = []): readonly PersonKey[] {
+    return [...new Set(people.map((who) => this.keyOf(who)))];
+  }
+
+  private note(text: string, what: string): string {
+    const whole = clean(text);
+    const note = shorten(whole, this.state.limits.topicBytes);
+    if (note !== whole) this.options.tell(`left out the end of ${what}, as it is too long`);
+    return note;
+  }
+}

@@ -1,0 +1,239 @@
+/** Reads an unpacked Slack export: lists of users and channels, and a folder for each channel with a file for each day. */
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import type { LineKind } from '../../chat/features/messages';
+import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
+import { MAX_IN_CONVERSATION } from '../../chat/limits';
+import { emojiOf } from '../../client/text/emoji';
+import { plainMessage, type Workspace } from '../../gateway/webhooks/slack-message';
+import { badInput, type ChatRecord, parse, type RecordOf } from '../export/records';
+import type { Origin } from './catalogue';
+import { namesIn, reading } from './files';
+import { Authors, isAboutBot, maybeText, Signed, User } from './slack-authors';
+
+/** Each file is read as a whole. */
+const MAX_FILE_BYTES = 256 * 1024 * 1024;
+const DAY_FILE = /^\d{4}-\d\d-\d\d\.json$/;
+/** Public channels, private ones, conversations of several people, and of two. Most exports have only the first. */
+const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
+/** What the export has beside the folders of channels, and nobody misses. */
+const KNOWN_FILES = [...LISTS, 'users', 'integration_logs'].map((name) => `${name}.json`);
+/** Subtypes of what Slack wrote by itself. */
+const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
+/** Subtypes of the records of edits and deletions. */
+const CHANGE = /^(?:message_(?:changed|deleted|replied)|tombstone)$/;
+/** Marks a reply in a thread whose first message is not in the export. */
+const REPLY = '↳ ';
+
+const flag = z.boolean().nullish();
+const note = z.object({ value: maybeText }).nullish();
+const Channel = z.object({
+  id: z.string(),
+  name: maybeText,
+  creator: maybeText,
+  members: z.array(z.string()).nullish(),
+  is_private: flag,
+  is_group: flag,
+  is_mpim: flag,
+  is_im: flag,
+  is_archived: flag,
+  topic: note,
+  purpose: note,
+});
+type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly isDirect: boolean };
+
+const Message = z.looseObject({
+  ...Signed.shape,
+  ts: z.coerce
+    .string()
+    .regex(/^\d{1,11}(?:\.\d+)?$/)
+    .optional()
+    .catch(undefined),
+  thread_ts: maybeText,
+  reactions: z
+    .array(z.object({ name: maybeText, users: z.array(z.string().min(1)).catch([]), count: z.number().catch(1) }))
+    .catch([]),
+});
+type Message = z.infer<typeof Message>;
+
+export function isSlackExport(folder: string): boolean {
+  const has = (list: string) => existsSync(path.join(folder, `${list}.json`));
+  return has('users') && LISTS.some(has);
+}
+
+/** Its records have ids for people and rooms. */
+export class SlackExport {
+  /** How many lines were read so far. */
+  private lines = 0;
+  /** The ids of the present channel's lines that may begin a thread, by their `ts`. */
+  private readonly threads = new Map<string | undefined, number>();
+  readonly origin: Origin;
+  private readonly users: readonly User[];
+  /** The ids of the users who are not deactivated. */
+  private readonly active: ReadonlySet<string>;
+  private readonly authors: Authors;
+  private readonly channels = new Map<string, Channel>();
+
+  /** @throws ExitError */
+  constructor(
+    private readonly folder: string,
+    /** Counts what is not imported. `what` names one of its kind: "a reaction". */
+    private readonly leaveOut: (what: string, where: string, count?: number) => void,
+  ) {
+    this.users = listIn(path.join(folder, 'users.json'), User);
+    this.active = new Set(this.users.filter(({ deleted }) => !deleted).map(({ id }) => id));
+    this.authors = new Authors(this.users);
+    for (const list of LISTS) {
+      for (const one of listIn(path.join(folder, `${list}.json`), Channel)) {
+        const isOpen = list === 'channels' && !(one.is_private || one.is_group || one.is_mpim || one.is_im);
+        this.channels.set(one.id, {
+          ...one,
+          isOpen,
+          isDirect: list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim),
+        });
+      }
+    }
+    const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
+    this.origin = { kind: 'slack', idOf: (id) => id, nameOf };
+  }
+
+  /** @throws ExitError */
+  *records(): Iterable<ChatRecord> {
+    const days = this.daysOfChannels();
+    for (const file of [...days.values()].flat()) for (const one of listIn(file, Signed)) this.authors.learnFrom(one);
+    for (const { id, is_bot } of this.users) yield { type: 'person', nick: id, ...(is_bot && { role: 'bot' }) };
+    for (const channel of this.channels.values()) {
+      const members = channel.isDirect ? (channel.members ?? []) : [];
+      const people = members.length === 1 ? [...members, ...members] : members;
+      const isConversation = people.length > 0 && people.length <= MAX_IN_CONVERSATION;
+      if (!isConversation) yield this.roomOf(channel);
+      this.threads.clear();
+      for (const file of days.get(channel) ?? [])
+        yield* this.linesIn(file, channel, isConversation ? people : channel.id);
+    }
+  }
+
+  private roomOf(channel: Channel): RecordOf<'room'> {
+    const members = (channel.members ?? []).filter((id) => this.active.has(id));
+    const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
+    return {
+      type: 'room',
+      name: channel.id,
+      topic: plainMessage({ text }, this.seenFrom(channel, this.folder)),
+      rules: channel.isOpen ? [] : ['invite-only'],
+      members: channel.is_archived ? [] : members,
+      invited: channel.isOpen ? [] : members,
+      // An operator can read a private room, so it must not be one who has left.
+      operators: members.filter((id) => id === channel.creator),
+    };
+  }
+
+  /** The files of each channel, in order. Counts all others. */
+  private daysOfChannels(): ReadonlyMap<Channel, readonly string[]> {
+    const owners = new Map<string, Channel[]>();
+    for (const channel of this.channels.values()) {
+      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id]))
+        owners.set(name, [...(owners.get(name) ?? []), channel]);
+    }
+    const days = new Map<Channel, string[]>();
+    for (const name of namesIn(this.folder).filter((one) => !KNOWN_FILES.includes(one))) {
+      const place = path.join(this.folder, name);
+      // If a public and a private channel share a folder, nothing tells their messages apart.
+      const all = owners.get(name.normalize()) ?? [];
+      const [channel, second] = all.every(({ isOpen }) => isOpen) ? all : all.filter(({ isOpen }) => !isOpen);
+      if (!reading(place, () => statSync(place)).isDirectory()) this.skip(place);
+      else if (!channel) this.leaveOut('a folder, as the export lists no such channel', place);
+      else if (second) this.leaveOut('a folder that two channels share (rename one in its list)', place);
+      else {
+        const files = namesIn(place).map((one) => path.join(place, one));
+        const isDay = (file: string) => DAY_FILE.test(path.basename(file));
+        for (const file of files) if (!isDay(file)) this.skip(file);
+        days.set(channel, [...(days.get(channel) ?? []), ...files.filter(isDay)]);
+      }
+    }
+    return days;
+  }
+
+  /** Exports have lists of canvases and the like, which are mostly empty. */
+  private skip(file: string): void {
+    const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
+    if (!isEmpty) this.leaveOut('a file that is no day of a channel', file);
+  }
+
+  private *linesIn(file: string, channel: Channel, room: RecordOf<'line'>['room']): Iterable<ChatRecord> {
+    const workspace = this.seenFrom(channel, file);
+    for (const message of listIn(file, Message).sort((a, b) => Number(a.ts ?? 0) - Number(b.ts ?? 0))) {
+      const { ts, thread_ts, subtype } = message;
+      const why = refuse(message);
+      const said = why ? '' : plainMessage(message, workspace);
+      if (said === '') {
+        this.leaveOut(why ?? 'a message without words', file);
+        continue;
+      }
+      const isReply = Boolean(thread_ts) && thread_ts !== ts;
+      const target = isReply ? this.threads.get(thread_ts) : undefined;
+      const text = isReply && !target ? REPLY + said : said;
+      const time = Math.floor(Number(`${ts}e3`));
+      this.lines += 1;
+      if (!isReply) this.threads.set(ts, this.lines);
+      yield {
+        type: 'line',
+        room,
+        time,
+        nick: this.authors.of(message),
+        id: this.lines,
+        ...(target && { target }),
+        kind: kindOf(subtype),
+        ...(this.authors.isOfBot(message) && { bot: true }),
+        text,
+      };
+      for (const { nick, emoji } of this.reactionsTo(message, file)) {
+        yield { type: 'event', room, time, nick, target: this.lines, kind: 'reaction', details: { emoji } };
+      }
+    }
+  }
+
+  /** An export does not say when somebody reacted, and may name fewer people than it counts. */
+  private *reactionsTo({ reactions }: Message, file: string): Iterable<{ nick: string; emoji: string }> {
+    for (const { name, users, count } of reactions) {
+      const emoji = emojiOf(`:${name}:`);
+      const named = name !== undefined && emoji.length <= MAX_EMOJI_UNITS ? users : [];
+      for (const nick of named) yield { nick, emoji };
+      if (count > named.length) this.leaveOut('a reaction', file, count - named.length);
+    }
+  }
+
+  private seenFrom(here: Channel, file: string): Workspace {
+    const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
+    return {
+      mayQuote,
+      // The name of a private channel is not for everybody who reads a link to it.
+      nameOf: (id) => (mayQuote(id) === false ? id : (this.channels.get(id)?.name ?? this.authors.nameOf(id))),
+      leaveOut: (what) => this.leaveOut(what, file),
+    };
+  }
+}
+
+/** @returns what the message is, if it is left out */
+function refuse({ ts, subtype = '', is_ephemeral, hidden }: Message): string | undefined {
+  if (EVENT.test(subtype) || isAboutBot(subtype)) return 'a coming, a going or another event';
+  if (CHANGE.test(subtype)) return 'a deleted message, or the record of an edit';
+  if (is_ephemeral || hidden || subtype === 'ephemeral') return 'a message that was not shown to everybody';
+  return ts === undefined ? 'a message without a time' : undefined;
+}
+
+function kindOf(subtype = ''): LineKind {
+  if (subtype === 'me_message') return 'action';
+  return /^bot_message$|_topic$|_purpose$/.test(subtype) ? 'notice' : 'message';
+}
+
+/** @returns nothing if there is no such file */
+function listIn<Item>(file: string, item: z.ZodType<Item>): Item[] {
+  if (!existsSync(file)) return [];
+  const { size } = reading(file, () => statSync(file));
+  if (size > MAX_FILE_BYTES) throw badInput(file, `has more than ${MAX_FILE_BYTES} bytes; make it smaller`);
+  const json = reading(file, () => readFileSync(file, 'utf8'));
+  return parse(z.array(item), json, file);
+}

@@ -1,0 +1,83 @@
+/** What somebody looks for, and how they type it. */
+import { toDate } from '../lib/format';
+import { count, flag, text, textTo, type ValuesOf } from '../lib/schema';
+import { termsOf } from './search-words';
+
+/** The longest search, in UTF-16 units, and the most words in it. */
+export const MAX_QUERY_UNITS = 512;
+const MAX_WORDS = 32;
+
+export const QUERY_FIELDS = {
+  /** Words and phrases (search-words.ts). */
+  text: textTo(MAX_QUERY_UNITS),
+  /** '' for all that the person may read. */
+  room: text,
+  /** Whether only the rooms count that the person is in. */
+  onlyJoined: flag,
+  /** The nick of the author; '' for anybody. */
+  from: text,
+  /** Milliseconds since the epoch: at or after the one, and before the other; 0 for no limit. */
+  since: count,
+  until: count,
+  hasFile: flag,
+  hasLink: flag,
+};
+export type Query = ValuesOf<typeof QUERY_FIELDS>;
+
+export const ANYTHING: Query = {
+  ...{ text: '', room: '', onlyJoined: false, from: '' },
+  ...{ since: 0, until: 0, hasFile: false, hasLink: false },
+};
+
+/** A phrase, which stays as it is, or a filter. */
+const FILTER = /["“”„][^"“”„]*["“”„]?|(?<!\S)(from|in|before|after|has):(\S*)/gi;
+
+/**
+ * Reads words, "phrases" and filters. Days begin at midnight in the time zone of this process.
+ * @param given what counts unless a filter says otherwise
+ * @returns a text: what is wrong with it
+ */
+export function parseQuery(typed: string, given: Query): Query | string {
+  if (typed.length > MAX_QUERY_UNITS || !typed.isWellFormed())
+    return `a search has at most ${MAX_QUERY_UNITS} characters of valid Unicode`;
+  let query = given;
+  const problems: string[] = [];
+  const text = typed.replace(FILTER, (all, name: string | undefined, value: string) => {
+    if (name === undefined) return all;
+    const filter = filterOf(name.toLowerCase(), value);
+    if (typeof filter === 'string') problems.push(filter);
+    else query = { ...query, ...filter };
+    return '';
+  });
+  return problems[0] ?? refuseQuery({ ...query, text }) ?? { ...query, text };
+}
+
+/** Says why nothing can be searched for this; undefined: it can. */
+export function refuseQuery({ text, room, from, since, until, hasFile, hasLink }: Query): string | undefined {
+  const { length } = termsOf(text).flatMap(({ words }) => words);
+  if (length > MAX_WORDS) return `a search has at most ${MAX_WORDS} words`;
+  const isFiltered = text.trim() === '' && (room || from || since || until || hasFile || hasLink);
+  return length > 0 || isFiltered ? undefined : 'there is nothing to search for: only letters, digits and emoji count';
+}
+
+function filterOf(name: string, value: string): Partial<Query> | string {
+  if (name === 'from') return value === '' ? 'from: needs a nick, as in from:bob' : { from: value.replace(/^@/, '') };
+  if (name === 'in')
+    return value === '' ? 'in: needs a room, as in in:lobby or in:@bob' : { room: value.replace(/^#/, '') };
+  if (name === 'has') {
+    return /^file$/i.test(value)
+      ? { hasFile: true }
+      : /^link$/i.test(value)
+        ? { hasLink: true }
+        : 'has: takes file or link';
+  }
+  const time = startOf(value);
+  if (time === undefined) return `${name}: needs a day, a month or a year, as in 2026-11-24, 2026-11 or 2026`;
+  return name === 'after' ? { since: time } : { until: time };
+}
+
+function startOf(typed: string): number | undefined {
+  const [, year, month = '01', day = '01'] = /^(\d{4})(?:-(\d\d)(?:-(\d\d))?)?$/.exec(typed) ?? [];
+  const date = toDate(`${year}-${month}-${day}T00:00`);
+  return date.getDate() === Number(day) ? Math.max(1, date.getTime()) : undefined;
+}

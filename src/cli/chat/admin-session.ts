@@ -1,0 +1,50 @@
+/** The session of a command that manages accounts. On the host of a server it also works for an operator who has no account. */
+import { existsSync } from 'node:fs';
+import { HOST_ADMIN_NICK } from '../../chat/names';
+import { newCode } from '../../client/session/invitations';
+import { identityFile } from '../../config/keys/identity';
+import { identityOfToken } from '../../config/keys/token';
+import { EXIT, ExitError } from '../../lib/exit';
+import { thisMachine } from '../../lib/machine';
+import { tell } from '../context';
+import { rescue } from '../maintain/rescue';
+import type { IdentityFlags } from './identity';
+import { type OwnSession, withOwnSession } from './own-session';
+import type { Target } from './target';
+
+/** Sorts after every nick, so that a query for the accounts after it has no rows. */
+const AFTER_ALL_NICKS = '\uffff';
+
+/**
+ * Works as the user if their device has the role that is needed. Otherwise works with the key of a server, if this host has one and
+ * --identity does not name a device.
+ * @throws ConfigError, ExitError
+ */
+export async function withAdminSession(
+  target: Target,
+  flags: IdentityFlags,
+  { visit, needs }: { readonly visit: 'reading' | 'command'; readonly needs: 'admin' | 'member' },
+  work: (own: OwnSession) => Promise<void>,
+): Promise<void> {
+  const { hostConfig } = target;
+  if (!hostConfig || flags.identity !== undefined) return withOwnSession(target, flags, visit, work);
+  let hasRole = false;
+  const asUser = async (own: OwnSession) => {
+    const { session, inTime } = own;
+    hasRole = needs === 'member' && session.person !== 0;
+    hasRole ||= (await inTime(session.query('accounts', AFTER_ALL_NICKS))) !== undefined;
+    if (hasRole) await work(own);
+  };
+  // A user without a key has no account, and may have no home folder in which a key could be created.
+  if (existsSync(identityFile()))
+    await withOwnSession(target, flags, visit, asUser).catch((error) => {
+      const isKeptOut = !hasRole && error instanceof ExitError && error.status === EXIT.failure;
+      if (!isKeptOut) throw error;
+    });
+  if (hasRole) return;
+  const code = newCode('add-bot', thisMachine);
+  const refusal = await rescue(hostConfig, {}, { nick: HOST_ADMIN_NICK, code });
+  if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
+  tell('using the key of the server on this host');
+  await withOwnSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);
+}

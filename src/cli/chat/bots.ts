@@ -1,0 +1,139 @@
+/** `synod bot` and `synod hook`: make, list, renew and remove them. Standard output gets only the token or the address. */
+import type { ChatLimits } from '../../chat/limits';
+import { badRoom, HOST_ADMIN_NICK, nickName, roomName } from '../../chat/names';
+import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
+import { table } from '../../client/text/cluster';
+import { dateOf } from '../../client/text/dates';
+import { invitationLines } from '../../client/text/events';
+import { EXIT, ExitError } from '../../lib/exit';
+import { tell } from '../context';
+import { withAdminSession } from './admin-session';
+import type { IdentityFlags } from './identity';
+import { type OwnSession, withOwnSession } from './own-session';
+import { type Target, type TargetFlags, targetOf } from './target';
+
+type Kind = 'bot' | 'hook';
+
+export interface BotFlags extends TargetFlags, IdentityFlags {
+  readonly json?: boolean;
+}
+
+/** How many nicks are tried for a hook that was given none. */
+const MAX_NUMBER = 99;
+
+export function addBot(nick: string, flags: BotFlags & { readonly room?: string }): Promise<void> {
+  const target = targetOf(flags);
+  const room = flags.room === undefined ? '' : roomOf(flags.room, target.limits.chat);
+  return asOwner(target, flags, room, async ({ session, done }) => {
+    const invited = await done(session.invite({ type: 'add-bot', nick, room, renew: false }));
+    if (room === '') tell(`${invited.nick} is in no room yet; /invite ${invited.nick} in a room lets it in`);
+    printSecret(invited, flags);
+  });
+}
+
+export function addHook(asked: string, flags: BotFlags & { readonly name?: string }): Promise<void> {
+  const target = targetOf(flags);
+  const room = roomOf(asked, target.limits.chat);
+  const stem = nickName(`${room}-hook-${MAX_NUMBER}`, target.limits.chat) ? `${room}-hook` : 'hook';
+  return asOwner(target, flags, room, async ({ session, inTime }) => {
+    for (let number = 1; ; number += 1) {
+      const nick = flags.name ?? (number === 1 ? stem : `${stem}-${number}`);
+      const outcome = await inTime(session.invite({ type: 'add-hook', nick, room, renew: false }));
+      if (outcome.type === 'invited') return printSecret(outcome, flags);
+      if (outcome.code !== 'nick-in-use' || flags.name !== undefined || number === MAX_NUMBER)
+        throw new ExitError(EXIT.failure, outcome.message);
+    }
+  });
+}
+
+export function list(kind: Kind, flags: BotFlags): Promise<void> {
+  return asMember(targetOf(flags), flags, 'reading', async ({ session, done }) => {
+    const { rows } = (await done(session.ask({ type: 'query', what: `${kind}s`, name: '' }))) as AnswerEvent<'bots'>;
+    if (flags.json) return print(...rows.map((row) => JSON.stringify(row)));
+    if (rows.length === 0) return tell(`you have no ${kind}s; synod ${kind} add makes one`);
+    const cells = rows.map(({ name, rooms, owner, hasToken, online, lastUse }) => {
+      const use = online ? 'now' : lastUse > 0 ? dateOf(lastUse) : 'never';
+      return [name, rooms.join(' ') || '-', owner || '-', hasToken ? use : 'needs renew'];
+    });
+    print(...table(['nick', 'rooms', 'owner', 'last used'], cells));
+  });
+}
+
+export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> {
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
+    const invited = await done(session.invite({ type: `add-${kind}`, nick, room: '', renew: true }));
+    tell(`the old ${kind === 'bot' ? 'token' : 'address'} of ${invited.nick} no longer works`);
+    printSecret(invited, flags);
+  });
+}
+
+export function remove(nick: string, flags: BotFlags): Promise<void> {
+  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'remove-bot', nick }));
+    print(flags.json ? JSON.stringify({ nick, state: 'removed' }) : `${nick} is removed; its lines stay`);
+  });
+}
+
+export function takeOver(nick: string, flags: BotFlags): Promise<void> {
+  return withAdminSession(targetOf(flags), flags, { visit: 'command', needs: 'admin' }, async ({ session, done }) => {
+    await done(session.post({ type: 'take-over-bot', nick }));
+    print(
+      flags.json
+        ? JSON.stringify({ nick, owner: session.nick })
+        : `${nick} is yours now, with the same URL or token. Whoever knows that can still use it; renew replaces it`,
+    );
+  });
+}
+
+export function setBudget(nick: string, budget: 'own' | 'owner', flags: BotFlags): Promise<void> {
+  return withAdminSession(targetOf(flags), flags, { visit: 'command', needs: 'admin' }, async ({ session, done }) => {
+    await done(session.post({ type: 'set-bot-budget', nick, own: budget === 'own' }));
+    const words = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
+    print(flags.json ? JSON.stringify({ nick, budget }) : `${nick} ${words}`);
+  });
+}
+
+function asMember(
+  target: Target,
+  flags: BotFlags,
+  visit: 'reading' | 'command',
+  work: (own: OwnSession) => Promise<void>,
+) {
+  return withAdminSession(target, flags, { visit, needs: 'member' }, work);
+}
+
+/**
+ * In an open cluster, somebody who has never chatted becomes a person first. The first operator does so by any command, and can still choose a nick later.
+ * @param room which they join, as only those in a room can let others in; '' for none
+ */
+async function asOwner(target: Target, flags: BotFlags, room: string, work: (own: OwnSession) => Promise<void>) {
+  let isNobody = false;
+  const inRoom = async (own: OwnSession) => {
+    isNobody = own.session.person === 0;
+    if (isNobody) return;
+    if (room !== '' && own.session.nick !== HOST_ADMIN_NICK) await own.done(own.session.post({ type: 'join', room }));
+    await work(own);
+  };
+  const isClosed = target.hostConfig?.access.mode === 'closed';
+  await (isClosed ? asMember : withOwnSession)(target, flags, 'command', inRoom);
+  if (isNobody) await withOwnSession(target, flags, 'chat', inRoom);
+}
+
+/** @throws ExitError */
+function roomOf(asked: string, limits: ChatLimits): string {
+  const room = roomName(asked, limits);
+  if (room === undefined) throw new ExitError(EXIT.usage, badRoom(asked, limits).message);
+  return room;
+}
+
+function printSecret(invited: InvitedEvent, { json }: BotFlags): void {
+  const { nick, token, link } = invited;
+  if (json) return print(JSON.stringify({ nick, token, link }));
+  const [words = '', secret = ''] = invitationLines(invited);
+  tell(link ? `${words}. Try: curl -d 'hello' ADDRESS` : words);
+  print(secret);
+}
+
+function print(...lines: readonly string[]): void {
+  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+}

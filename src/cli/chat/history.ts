@@ -1,0 +1,134 @@
+/** `synod history`: prints what was said in a room of a running cluster, or searches all of them. Reads page by page. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AUDIT_ROOM, badRoom, DEFAULT_ROOM, roomName } from '../../chat/names';
+import { ANYTHING, parseQuery } from '../../chat/search-query';
+import { MAX_HISTORY } from '../../client/commands/queries';
+import type { FoundLine, MessageEvent } from '../../client/session/events';
+import type { Question } from '../../client/session/queries';
+import type { AnswerTo } from '../../client/session/requests';
+import { datedLine, foundLine } from '../../client/text/events';
+import { EXIT, ExitError } from '../../lib/exit';
+import { tell } from '../context';
+import type { IdentityFlags } from './identity';
+import { type OwnSession, withOwnSession } from './own-session';
+import { chatTargetOf, type TargetFlags } from './target';
+
+export interface HistoryFlags extends TargetFlags, IdentityFlags {
+  readonly room?: string;
+  readonly from?: number;
+  readonly to?: number;
+  readonly search?: string;
+  readonly json?: boolean;
+}
+
+/** How long to wait before a server that builds its index is asked again, milliseconds. */
+const AGAIN_MS = 1000;
+/** How often it is asked without getting further. */
+const MAX_TRIES = 60;
+
+/** @returns the exit status */
+export async function history(flags: HistoryFlags): Promise<number> {
+  const target = chatTargetOf(flags);
+  const { room: named = DEFAULT_ROOM, from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
+  const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomName(named, target.limits.chat);
+  if (room === undefined)
+    throw new ExitError(EXIT.usage, `--room ${named}: ${badRoom(named, target.limits.chat).message}`);
+  if (from > to) throw new ExitError(EXIT.usage, `--from ${from}: must not be above --to ${to}`);
+  if (search !== undefined && (flags.from ?? flags.to) !== undefined)
+    throw new ExitError(
+      EXIT.usage,
+      '--search with --from or --to: write after:DAY or before:DAY in the search instead',
+    );
+  const problem = search !== undefined && parseQuery(search, ANYTHING);
+  if (typeof problem === 'string') throw new ExitError(EXIT.usage, `--search: ${problem}`);
+  await withOwnSession(target, flags, 'reading', async (own) => {
+    if (search !== undefined) return printFound(own, search, flags.room === undefined ? '' : room, json);
+    for await (const lines of new RoomReader(own, room).lines(from, to)) {
+      await print(lines.map((line) => (json ? JSON.stringify(line) : datedLine(line))));
+    }
+  });
+  return EXIT.ok;
+}
+
+/** Prints all lines that match, newest first. Waits for an index that is being built. */
+async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
+  const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
+  const shown = (line: FoundLine) =>
+    json ? JSON.stringify(line) : isStyled ? foundLine(line, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(line);
+  let [before, tries, built] = [0, 0, -1];
+  for (;;) {
+    const found = await done(session.ask({ type: 'search', room, text, before, limit: MAX_HISTORY }));
+    if (found.indexed === undefined) {
+      await print(found.lines.map(shown));
+      before = found.before;
+      if (before === 0) return;
+      continue;
+    }
+    if (built < 0) tell(`the server is building its index, and has ${found.indexed} %; waiting for the rest`);
+    [tries, built] = [found.indexed === built ? tries + 1 : 0, found.indexed];
+    if (tries === MAX_TRIES)
+      throw new ExitError(EXIT.failure, `the index stays at ${built} %; see the log of the server`);
+    await sleep(AGAIN_MS);
+  }
+}
+
+/** Prints lines. @returns a promise if the output is read slowly: the next lines have to wait for it */
+function print(lines: readonly string[]): Promise<void> | undefined {
+  if (lines.length === 0 || process.stdout.write(`${lines.join('\n')}\n`)) return undefined;
+  return new Promise((resolve) => process.stdout.once('drain', () => resolve()));
+}
+
+/** Reads the lines of a room, with one question at a time. */
+class RoomReader {
+  constructor(
+    private readonly own: OwnSession,
+    private readonly room: string,
+  ) {}
+
+  /** The lines from index `from` to index `to`, in order, page by page. */
+  async *lines(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
+    const end = Math.min(to, (await this.before(0, 1)).at(-1)?.index ?? 0);
+    for (let next = await this.firstKept(from, end); next <= end; next += MAX_HISTORY) {
+      yield await this.page(next, Math.min(next + MAX_HISTORY - 1, end));
+    }
+  }
+
+  /**
+   * All lines from index `from` to index `to`. A server may send fewer than it is asked for, so this asks until all are
+   * there.
+   */
+  private async page(from: number, to: number): Promise<readonly MessageEvent[]> {
+    let lines: readonly MessageEvent[] = [];
+    for (let before = to + 1; before > from; before = lines[0]?.index ?? from) {
+      const some = await this.before(before, before - from);
+      if (some.length === 0) break;
+      lines = [...some.filter(({ index }) => index >= from), ...lines];
+    }
+    return lines;
+  }
+
+  /** The first index from `from` on whose line still exists. A room may delete its oldest lines. */
+  private async firstKept(from: number, end: number): Promise<number> {
+    let [low, high] = [from, end + 1];
+    if (low < high && (await this.before(low + 1, 1)).length > 0) return low;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if ((await this.before(middle + 1, 1)).length > 0) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  /** The last lines below an index, at most `limit` of them. Index 0: the last lines of the room. */
+  private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
+    const answer = await this.ask({ type: 'history', room: this.room, before: index, limit });
+    return answer.lines.filter((line) => line.type === 'message').filter((line) => index === 0 || line.index < index);
+  }
+
+  private async ask<Asked extends Exclude<Question, { readonly type: 'query' }>>(
+    question: Asked,
+  ): Promise<AnswerTo<Asked>> {
+    return (await this.own.done(this.own.session.ask(question))) as AnswerTo<Asked>;
+  }
+}

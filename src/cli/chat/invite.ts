@@ -1,0 +1,66 @@
+/** `synod invite`: prints a link with which somebody joins, in a browser or at a terminal; or takes one back. */
+import { encode } from 'uqr';
+import { badRoom, fold, roomName } from '../../chat/names';
+import { invitationWords } from '../../client/text/events';
+import { EXIT, ExitError } from '../../lib/exit';
+import { tell } from '../context';
+import { withAdminSession } from './admin-session';
+import type { IdentityFlags } from './identity';
+import type { OwnSession } from './own-session';
+import { type TargetFlags, targetOf } from './target';
+
+export interface InviteFlags extends TargetFlags, IdentityFlags {
+  readonly room?: string;
+  readonly revoke?: boolean;
+  readonly json?: boolean;
+}
+
+/** @returns the exit status */
+export async function invite(nick: string, flags: InviteFlags): Promise<number> {
+  const target = targetOf(flags);
+  const { chat } = target.limits;
+  const room = flags.room === undefined ? undefined : roomName(flags.room, chat);
+  if (flags.room !== undefined && room === undefined) {
+    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, chat).message}`);
+  }
+  await withAdminSession(target, flags, { visit: 'command', needs: 'member' }, async (own) => {
+    const { session, done } = own;
+    const isSelf = fold(nick) === fold(session.nick);
+    if (flags.revoke) {
+      await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
+      return tell(`the link for ${nick} no longer works`);
+    }
+    const invited = await done(session.invite(isSelf ? { type: 'invite' } : { type: 'invite-person', nick }, room));
+    if (!isSelf && room !== undefined) await letIn(own, nick, room);
+    printLink(nick, invited.link ?? '', invitationWords(invited), flags);
+  });
+  return EXIT.ok;
+}
+
+/** Standard output gets only the link. A terminal shows its QR code, too. */
+export function printLink(nick: string, link: string, words: string, { json }: { readonly json?: boolean }): void {
+  if (json) return void process.stdout.write(`${JSON.stringify({ nick, link })}\n`);
+  if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
+  tell(words);
+  process.stdout.write(`${link}\n`);
+}
+
+/** Two rows of the code on each line, black on white in any theme. @returns '' if it does not fit */
+export function qrCode(text: string, columns: number): string {
+  const { data, size } = encode(text, { border: 2 });
+  const lines: string[] = [];
+  for (let row = 0; row < size && size <= columns; row += 2) {
+    const cells = (data[row] ?? []).map((top, at) => ' ▄▀█'[2 * Number(top) + Number(data[row + 1]?.[at] ?? false)]);
+    lines.push(`\x1b[38;5;16;48;5;231m${cells.join('')}\x1b[0m\n`);
+  }
+  return lines.join('');
+}
+
+/** Invites into the room if it is private. The link is valid by now, so a failure is only a warning. */
+async function letIn({ session, inTime }: OwnSession, nick: string, room: string): Promise<void> {
+  const rules = await inTime(session.query('rules', room));
+  if (!rules) return tell(`you see no #${room}: ${nick} will create it, unless it exists and is private`);
+  if (!rules.some(({ name }) => name === 'invite-only')) return;
+  const outcome = await inTime(session.post({ type: 'ask-in', room, nick }));
+  if (outcome.type === 'error') tell(`${nick} cannot join #${room} without an /invite: ${outcome.message}`);
+}

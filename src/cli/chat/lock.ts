@@ -1,0 +1,178 @@
+/** `synod lock`: runs a command while it holds a lock. `lock-guard.ts` stops the command if the lock may be lost. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { closeSync, openSync } from 'node:fs';
+import { constants } from 'node:os';
+import { DEFAULT_ROOM, isConversation } from '../../chat/names';
+import { withReason } from '../../chat/text';
+import { bareRoom } from '../../client/commands/actions';
+import type { ErrorEvent } from '../../client/session/events';
+import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';
+import { inertLine } from '../../client/text/sanitize';
+import { EXIT, ExitError } from '../../lib/exit';
+import { settledWithin, thisMachine } from '../../lib/machine';
+import { groupOf } from '../../lib/processes';
+import { tell } from '../context';
+import { onEndingSignal } from '../run/lifetime';
+import type { IdentityFlags } from './identity';
+import { Guard } from './lock-guard';
+import { type OwnSession, withOwnSession } from './own-session';
+import { chatTargetOf, type TargetFlags } from './target';
+
+export interface LockFlags extends TargetFlags, IdentityFlags {
+  readonly room?: string;
+  readonly nick?: string;
+  readonly why?: string;
+  /** Seconds. */
+  readonly lease?: number;
+  readonly wait: boolean;
+}
+
+/** What is left of the lease when the command is killed. */
+const KILL_SHARE = 1 / 6;
+/** How long to wait for the confirmation that the lock is free. Without one its lease runs out. */
+const RELEASE_MS = 5000;
+/** As in a shell. */
+const CANNOT_RUN = 126;
+const NOT_FOUND = 127;
+/** Passed on, besides those that ask a process to end. */
+const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
+
+/** @returns the exit status */
+export async function lock(name: string, command: readonly string[], flags: LockFlags): Promise<number> {
+  const target = chatTargetOf(flags);
+  if (command[0] === '') throw new ExitError(EXIT.usage, 'the command is empty; give it after --');
+  const guard = new Guard(`SYNOD_LOCK_${randomBytes(8).toString('hex')}`);
+  let status: number = EXIT.failure;
+  try {
+    await withOwnSession(target, flags, 'chat', async (own) => {
+      const room = await roomFor(own, flags);
+      await guard.ready;
+      status = await new LockedRun(own, guard, name, { ...flags, room }).run(command);
+    });
+  } finally {
+    guard.stopCommand();
+  }
+  return status;
+}
+
+/** A lock is shown in a room, so whoever is in none joins one. @returns '' for the usual one */
+async function roomFor({ session, done }: OwnSession, { room: named }: LockFlags): Promise<string> {
+  const { rooms } = await done(session.opened);
+  if (named === undefined && !rooms.every(isConversation)) return '';
+  const room = bareRoom(named ?? DEFAULT_ROOM);
+  await done(session.post({ type: 'join', room }));
+  return room;
+}
+
+class LockedRun {
+  private readonly lease: Lease;
+  private readonly leaseMs: number;
+  /** Resolves when the servers have said that it has to wait. */
+  private readonly waiting: Promise<void>;
+  private child: ChildProcess | undefined;
+  private lost: ErrorEvent | undefined;
+  /** The last signal that has asked this process to end. */
+  private ending: NodeJS.Signals | undefined;
+
+  constructor(
+    private readonly own: OwnSession,
+    private readonly guard: Guard,
+    private readonly name: string,
+    { room, why = '', lease: seconds, wait }: LockFlags & { readonly room: string },
+  ) {
+    let onWaiting = () => {};
+    this.waiting = new Promise((resolve) => {
+      onWaiting = resolve;
+    });
+    this.leaseMs = seconds === undefined ? DEFAULT_LEASE_MS : 1000 * seconds;
+    this.lease = new Lease(own.session, thisMachine, {
+      ...{ name, room, why, wait, leaseMs: this.leaseMs },
+      onWait: (holder) => {
+        tell(inertLine(withReason(`waiting for the lock ${name}, which ${holder.nick} holds`, holder.why)));
+        onWaiting();
+      },
+      onRenewed: () => this.watch(),
+      onLost: (error) => {
+        this.lost = error;
+        guard.stopCommand();
+      },
+    });
+    own.listen((event) => this.lease.onEvent(event));
+    void own.session.ended.then((error) => this.lease.stop(error));
+  }
+
+  async run(command: readonly string[]): Promise<number> {
+    // They stay until the process ends, so that a late signal does not keep the lock taken.
+    onEndingSignal((signal) => this.onSignal(signal));
+    for (const signal of OTHER_SIGNALS) process.on(signal, () => this.onSignal(signal));
+    try {
+      await this.own.inTime(Promise.race([this.waiting, this.lease.granted]));
+      const fence = await this.lease.granted;
+      if (this.ending) return statusOf(this.ending);
+      if (typeof fence !== 'number') throw new ExitError(EXIT.failure, inertLine(fence.message));
+      return await this.runCommand(command, fence);
+    } finally {
+      await settledWithin(RELEASE_MS, this.lease.release());
+    }
+  }
+
+  private async runCommand([program = '', ...args]: readonly string[], fence: number): Promise<number> {
+    const { guard, name } = this;
+    const env = { ...process.env, SYNOD_FENCE: String(fence), [guard.mark]: name };
+    this.watch();
+    const child = spawn(program, args, { stdio: 'inherit', env });
+    this.child = child;
+    this.watch();
+    // Should the guard have ended before it knew of the command.
+    void guard.ended.then(() => child.kill('SIGKILL'));
+    const end = await new Promise<number | NodeJS.Signals | NodeJS.ErrnoException>((resolve) => {
+      child.once('exit', (status, signal) => resolve(signal ?? status ?? 0));
+      child.on('error', (error) => child.pid === undefined && resolve(error));
+    });
+    const { lost } = this;
+    // A command that was interrupted may have left its work running. One that ends by itself may have started a service.
+    if (this.ending || typeof end === 'string') guard.stopCommand();
+    else guard.dismiss();
+    const guarded = await guard.ended;
+    const stopped = (status: number, why: string) => new ExitError(status, `${why}, so the command was stopped`);
+    if (guarded === 'too-late' || lost?.code === LEASE_OVER)
+      throw stopped(EXIT.unconfirmed, `the lease of ${name} was not renewed in time`);
+    if (lost) throw stopped(EXIT.failure, inertLine(lost.message));
+    if (guarded === 'killed') throw stopped(EXIT.failure, 'the process that guards it was killed');
+    if (typeof end !== 'object') return typeof end === 'number' ? end : statusOf(end);
+    if (end.code === 'ENOENT')
+      throw new ExitError(NOT_FOUND, `${program}: there is no such command; check its spelling and PATH`);
+    throw new ExitError(CANNOT_RUN, `${program}: cannot be run (${end.code})`);
+  }
+
+  private watch(): void {
+    const { stopMs, endMs } = this.lease;
+    this.guard.watch({ termMs: stopMs, killMs: endMs - KILL_SHARE * this.leaseMs }, this.child?.pid);
+  }
+
+  private onSignal(signal: NodeJS.Signals): void {
+    const isEnding = !signal.startsWith('SIGUSR');
+    if (isEnding) this.ending = signal;
+    if (!this.child) {
+      if (isEnding) this.lease.stop({ type: 'error', code: 'aborted', message: signal });
+      return;
+    }
+    // The terminal has sent it to the command, too, and many take a second Ctrl-C for "at once".
+    const isFromKeys = (signal === 'SIGINT' || signal === 'SIGQUIT') && isInForeground();
+    if (!isFromKeys) this.child.kill(signal);
+  }
+}
+
+function statusOf(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
+
+function isInForeground(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return !groupOf(process.pid).isInBackground;
+  } catch {
+    return false;
+  }
+}

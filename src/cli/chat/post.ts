@@ -1,0 +1,123 @@
+/** `synod post`: posts a text, all that comes from a pipe, or a file, as one message. */
+
+import { urlOfFile } from '../../chat/attachments';
+import type { Command } from '../../chat/commands';
+import { isConversation } from '../../chat/names';
+import { isLongerThan, utf8Length } from '../../chat/text';
+import { bareRoom } from '../../client/commands/actions';
+import { uploadWords } from '../../client/model/uploads';
+import type { UploadEvent } from '../../client/session/events';
+import type { FileToSend } from '../../client/session/transfers';
+import { fileAt } from '../../client/terminal/own-files';
+import { asCodeBlock } from '../../client/text/code';
+import { inertWithTabs } from '../../client/text/sanitize';
+import { EXIT, ExitError } from '../../lib/exit';
+import { writeError } from '../../lib/log';
+import { tell } from '../context';
+import type { IdentityFlags } from './identity';
+import { type OwnSession, withOwnSession } from './own-session';
+import { chatTargetOf, type TargetFlags } from './target';
+
+export interface PostFlags extends TargetFlags, IdentityFlags {
+  readonly room: string;
+  readonly nick?: string;
+  readonly file?: string;
+  readonly code?: boolean;
+  readonly json?: boolean;
+}
+
+/** Of a long input, only so many UTF-16 units of its end are kept while it is read. More than any message has. */
+const KEPT_UNITS = 1024 * 1024;
+/** How long an upload may stand still, seconds. */
+const STALLED_S = 60;
+/** Stands for the start of an input that is too long. */
+const CUT = '[the start was left out]';
+
+/** @param words the text; without any, it is read from standard input */
+export async function post(words: readonly string[], flags: PostFlags): Promise<number> {
+  const target = chatTargetOf(flags);
+  const file =
+    flags.file !== undefined &&
+    (await fileAt(flags.file).catch(({ message }: Error) => {
+      throw new ExitError(EXIT.usage, `--file ${message}`);
+    }));
+  if (words.length === 0 && !file && process.stdin.isTTY)
+    throw new ExitError(EXIT.usage, 'there is no text; give it as an argument, or pipe it in');
+  const input = words.length > 0 || file ? words.join(' ') : await readInput();
+  const text = input.trim() === '' ? '' : messageOf(input, flags.code === true, target.limits.client.textBytes);
+  if (text === '' && !file) {
+    tell('the input is empty, so nothing was posted');
+    return EXIT.ok;
+  }
+  const room = bareRoom(flags.room);
+  await withOwnSession(target, flags, 'chat', async (own) => {
+    const { session, done } = own;
+    const line = { text, kind: 'message' } as const;
+    const command: Command = isConversation(room)
+      ? { type: 'direct', nick: room.slice(1), ...line }
+      : { type: 'say', room, ...line };
+    if (!isConversation(room)) await done(session.post({ type: 'join', room }));
+    const { position, ...sent } = file ? await send(own, { ...file, room, text }) : await done(session.post(command));
+    const url = file && 'id' in sent && { url: urlOfFile(target.wayIn, { id: sent.id, name: file.name }) };
+    if (flags.json) process.stdout.write(`${JSON.stringify({ room, position, ...url })}\n`);
+  });
+  return EXIT.ok;
+}
+
+/** Shows the progress at a terminal. Ctrl-C cancels. @returns the position of the line, and the id of the file */
+async function send({ session }: OwnSession, file: FileToSend): Promise<{ position: number; id: string }> {
+  const stop = new AbortController();
+  const show = (text: string) => process.stderr.isTTY && writeError(`\r\u001b[K${text}`);
+  const onSignal = () => stop.abort();
+  let id = '';
+  let giveUp = (_: unknown) => {};
+  const stalled = new Promise<never>((_, reject) => {
+    giveUp = reject;
+  });
+  const why = `${file.name}: not confirmed, as nothing has moved for ${STALLED_S} s; see synod status, and try again`;
+  const patience = setTimeout(() => giveUp(new ExitError(EXIT.unconfirmed, why)), 1000 * STALLED_S);
+  const onStep = (step: UploadEvent) => {
+    id = step.file;
+    patience.refresh();
+    show(uploadWords(step));
+  };
+  process.once('SIGINT', onSignal);
+  try {
+    const outcome = await Promise.race([session.upload(file, onStep, stop.signal), stalled]);
+    if (outcome.type === 'error') throw new ExitError(EXIT.failure, outcome.message);
+    return { position: outcome.position, id };
+  } finally {
+    process.off('SIGINT', onSignal);
+    clearTimeout(patience);
+    show('');
+  }
+}
+
+/** Reads to the end, however much comes, so that the program before it in the pipe is not stopped. */
+async function readInput(): Promise<string> {
+  let text = '';
+  for await (const part of process.stdin.setEncoding('utf8')) {
+    text += part;
+    if (text.length > 2 * KEPT_UNITS) text = text.slice(-KEPT_UNITS);
+  }
+  return text;
+}
+
+/**
+ * What a program has printed, as a terminal would show it: without colours, and with only the last state of a line that shows
+ * progress. If that is too long, its end is kept, where the error is.
+ */
+export function messageOf(printed: string, isCode: boolean, mostBytes: number): string {
+  const lines = printed
+    .split('\n')
+    .map((line) => inertWithTabs(line.split('\r').findLast((part) => part !== '') ?? ''));
+  const whole = lines.join('\n').replace(/\n$/, '');
+  const framed = (text: string) => (isCode ? asCodeBlock(text) : text);
+  if (!isLongerThan(framed(whole), mostBytes)) return framed(whole);
+  let end = whole.slice(-mostBytes);
+  const cut = () => `${CUT}\n${framed(end.toWellFormed())}`;
+  while (end !== '' && isLongerThan(cut(), mostBytes)) end = end.slice(Math.ceil((utf8Length(cut()) - mostBytes) / 3));
+  // From a whole line on, unless that leaves little.
+  end = end.slice(end.slice(0, end.length / 4).indexOf('\n') + 1);
+  return cut();
+}

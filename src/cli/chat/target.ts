@@ -1,0 +1,132 @@
+/** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
+import { existsSync } from 'node:fs';
+import { CLIENT, keyFileOf } from '../../config/keys/holders';
+import { DEFAULT_URL, joinedKeyFile, wayInOf } from '../../config/keys/invitation-link';
+import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
+import { identityOfToken, parseToken } from '../../config/keys/token';
+import { type Limits, limitsWithoutConfig } from '../../config/limits';
+import { loadConfig } from '../../config/load';
+import {
+  A_URL,
+  type ClusterConfig,
+  endpointsOf,
+  isAddress,
+  isPageUrl,
+  linkedEndpointsOf,
+  MAX_BALANCERS,
+} from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import type { SocketSecurity } from '../../protocol/transport/security';
+import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../context';
+import { addressesForServers, clientSecurity, hasServerKey, insecureAt, type SecurityFlags } from '../security';
+
+const NEEDS_KEY = 'add the key of a client of that cluster with --key FILE, or --insecure if the cluster runs that way';
+
+export interface TargetFlags extends ConfigFlags, SecurityFlags {
+  /** Addresses of balancers, separated by commas. */
+  readonly connect?: string;
+  /** A client's key file, instead of the one that belongs to the configuration. */
+  readonly key?: string;
+  /** Where browsers reach the page, if not where the configuration or the key file says. */
+  readonly url?: string;
+}
+
+export interface Target {
+  /** The balancers' addresses for clients. */
+  readonly endpoints: readonly string[];
+  /** '' accepts any cluster. */
+  readonly cluster: string;
+  readonly limits: Limits;
+  readonly security: SocketSecurity;
+  /** What all links to this cluster have (config/keys/invitation-link.ts). */
+  readonly wayIn: string;
+  /** The configuration, if the key of a server is beside it and --key names no other key. */
+  readonly hostConfig?: ClusterConfig | undefined;
+  /** Who the client is, if a token says so. */
+  readonly byToken?: ReturnType<typeof identityOfToken>;
+}
+
+/** The options that say who the user is. A token says that itself. */
+const OF_PERSON = ['nick', 'identity', 'join', 'guest'] as const;
+
+/**
+ * For the commands that a bot can run. With SYNOD_TOKEN they need no file: the token says who it is and, unless the flags do, where the
+ * cluster is.
+ * @throws ConfigError, ExitError
+ */
+export function chatTargetOf(
+  flags: TargetFlags & { readonly [Name in (typeof OF_PERSON)[number]]?: unknown },
+  linked?: KeyFile,
+): Target {
+  const text = process.env.SYNOD_TOKEN?.trim();
+  if (!text) return targetOf(flags, linked);
+  const other = OF_PERSON.find((name) => flags[name] !== undefined);
+  if (other) throw new ExitError(EXIT.usage, `--${other} and SYNOD_TOKEN: use only one of them`);
+  const token = parseToken(text);
+  if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy all that synod bot add has printed');
+  return { ...targetOf(flags, token.way), byToken: identityOfToken(token.secret) };
+}
+
+/** @param linked the key of a link. It counts unless the flags name a cluster @throws ConfigError, ExitError */
+export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
+  const { config, connect, url } = flags;
+  if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  const named = connect === undefined ? undefined : [...new Set(connect.split(','))];
+  if (named && named.length > MAX_BALANCERS) {
+    throw new ExitError(EXIT.usage, `--connect ${connect}: name at most ${MAX_BALANCERS} addresses`);
+  }
+  if (named && !named.every(isAddress)) {
+    throw new ExitError(EXIT.usage, `--connect ${connect}: not an address; write it like tcp://127.0.0.1:7300`);
+  }
+  if (flags.insecure && flags.key !== undefined) {
+    throw new ExitError(EXIT.usage, '--insecure and --key: use only one of them');
+  }
+  if (linked && config === undefined && flags.key === undefined && !flags.insecure)
+    return byKeyFile('the link', linked, flags, named);
+  const hasConfig = config !== undefined || (process.env.SYNOD_CONFIG ?? '') !== '';
+  const key = flags.key ?? (process.env.SYNOD_KEY || (hasConfig || flags.insecure ? undefined : joinedKey()));
+  if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
+  if (key !== undefined && !flags.insecure) return byKeyFile(key, readClientKey(key), flags, named);
+  if (!flags.insecure) throw new ExitError(EXIT.usage, `--connect ${connect}: ${NEEDS_KEY}`);
+  const endpoints = named ?? [''];
+  const wayIn = wayInOf(url ?? DEFAULT_URL, endpoints, undefined);
+  return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), wayIn };
+}
+
+/** The key file that a link has left. It counts unless this is a checkout whose own cluster has been started. */
+export function joinedKey(): string | undefined {
+  const hasOwn = existsSync(DEFAULT_CONFIG) && existsSync(loadConfig(DEFAULT_CONFIG).keys);
+  return !hasOwn && existsSync(joinedKeyFile()) ? joinedKeyFile() : undefined;
+}
+
+function byConfiguration(flags: TargetFlags, key: string | undefined, named?: readonly string[]): Target {
+  const written = configOf(flags);
+  const endpoints = named ?? endpointsOf(written);
+  // The key of the balancers is expected at the named addresses, too.
+  const elsewhere = (named ?? []).map((clients) => ({ ...written.balancers[0], clients }));
+  const config = { ...written, balancers: [...written.balancers, ...elsewhere] as const };
+  if (addressesForServers(written).some((address) => endpoints.includes(address))) {
+    const where = endpointsOf(written).join(' or ');
+    throw new ExitError(
+      EXIT.usage,
+      `--connect ${flags.connect}: only servers connect there; clients connect to ${where}`,
+    );
+  }
+  const security = clientSecurity(config, key, flags, tell);
+  const own = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
+  const wayIn = wayInOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), own);
+  const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
+  return { endpoints, cluster: config.cluster, limits: config.limits, security, wayIn, hostConfig };
+}
+
+/** For a client without a configuration. @param from where the key is from, for errors */
+function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
+  const target = targetOfKey(from, key);
+  const endpoints = named ?? target.endpoints;
+  return {
+    ...target,
+    endpoints,
+    limits: limitsWithoutConfig(),
+    wayIn: wayInOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
+  };
+}

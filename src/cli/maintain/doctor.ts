@@ -1,0 +1,106 @@
+/** `synod doctor`: has every server examine its host, compares what they find, and says what to do. */
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pageAddress } from '../../config/keys/invitation-link';
+import { ConfigError } from '../../config/problems';
+import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { EXIT } from '../../lib/exit';
+import { freshRandom, systemClock } from '../../lib/machine';
+import { checkHost, portsOf } from '../../monitor/checkup';
+import { diagnose, type GatewayCheck, type Host, showFindings } from '../../monitor/diagnosis';
+import { validityOf } from '../../monitor/validity';
+import { visit } from '../../monitor/visit';
+import type { Transport } from '../../protocol/transport/transport';
+import { createZeroMqTransport } from '../../protocol/transport/zeromq';
+import { type ConfigFlags, configOf, tell } from '../context';
+import { type SecurityFlags, statusKeys } from '../security';
+import { type Ask, askingServer } from './server-requests';
+import { look, problemsOf } from './status';
+
+/** How often a clock is read. The fastest answer counts. */
+const CLOCK_READINGS = 5;
+/** How often, and how many times, a server is asked whether its checkup is done. */
+const POLL_MS = 200;
+const POLLS = 60;
+
+export interface DoctorFlags extends ConfigFlags, SecurityFlags {
+  readonly json?: boolean;
+}
+
+/** @returns the exit status: 0 if it finds warnings at most */
+export async function doctor(flags: DoctorFlags): Promise<number> {
+  const config = configOf(flags);
+  const keys = statusKeys(config, flags, tell);
+  if (!keys.servers) {
+    throw new ConfigError([`${config.keys}: found no key of a server; run synod doctor on the host of one`]);
+  }
+  const { limits } = config;
+  // It logs no refusals: they are among the findings.
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
+  const ports = portsOf(config);
+  const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
+  const [gateway, report, checkup, ...servers] = await Promise.all([
+    checkGateway(config),
+    look(config, transport, keys),
+    checkHost(config, transport, withKey),
+    ...config.servers.map((server) => examine(config, server, transport)),
+  ]).finally(() => transport.close());
+  const findings = diagnose({
+    hosts: [...servers, { name: 'this host', isServer: false, checkup, clock: { aheadMs: 0, errorMs: 0 } }],
+    ports,
+    problems: problemsOf(report, limits.server.servingLagRounds),
+    electionTimeoutMs: limits.paxos.electionTimeoutMs,
+    gateway,
+  });
+  const lines = flags.json ? findings.map((finding) => JSON.stringify(finding)) : showFindings(findings);
+  process.stdout.write(`${lines.join('\n')}\n`);
+  if (!servers.some(({ clock }) => clock)) return EXIT.unreachable;
+  return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
+}
+
+async function checkGateway(config: ClusterConfig): Promise<GatewayCheck> {
+  const url = config.url && pageAddress(config.url);
+  const page = url ? { url, ...(await visit(url)) } : undefined;
+  return { nowMs: systemClock.wallMs(), page, own: certificateIn(config.door?.tlsCert) };
+}
+
+function certificateIn(file: string | undefined): GatewayCheck['own'] {
+  try {
+    return file ? { file, ...validityOf(new X509Certificate(readFileSync(file))) } : undefined;
+  } catch {
+    // Only the host of the gateway has it, and the gateway says what is wrong with it.
+    return undefined;
+  }
+}
+
+function examine(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<Host> {
+  return askingServer(config, server, transport, async (ask): Promise<Host> => {
+    const host = { name: `server ${server.id}`, isServer: true };
+    const clock = await clockOf(ask);
+    return clock ? { ...host, clock, checkup: await checkupOf(ask) } : { ...host, checkup: 'silent' };
+  });
+}
+
+/** The server read its clock at some time between question and answer (Cristian, 1989). */
+async function clockOf(ask: Ask): Promise<Host['clock']> {
+  let best: Host['clock'];
+  for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {
+    const askedMs = systemClock.monotonicMs();
+    const answer = await ask({ type: 'StatusRequest' });
+    if (typeof answer === 'string') break;
+    const errorMs = (systemClock.monotonicMs() - askedMs) / 2;
+    if (!best || errorMs < best.errorMs) best = { aheadMs: answer.wallMs + errorMs - systemClock.wallMs(), errorMs };
+  }
+  return best;
+}
+
+async function checkupOf(ask: Ask): Promise<Host['checkup']> {
+  for (let poll = 0; poll < POLLS; poll += 1) {
+    const answer = await ask({ type: 'CheckupRequest', begin: poll === 0 });
+    if (answer === 'silent') return answer;
+    if (answer.message.type === 'CheckupReply' && answer.message.checkup) return answer.message.checkup;
+    await sleep(POLL_MS);
+  }
+  return 'silent';
+}

@@ -1,0 +1,76 @@
+/** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
+import path from 'node:path';
+import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
+import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config/keys/make';
+import { keygenCommand, publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
+import type { ClusterConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { type ConfigFlags, configOf } from '../context';
+import { otherMembers } from '../folders';
+import { updateHostFolders } from '../run/host-folders';
+
+export interface KeygenFlags extends ConfigFlags {
+  /** Who gets a new key. By default everybody, if the cluster has no keys yet. */
+  readonly for?: string;
+  /** A server that has left, whose key is to be removed. */
+  readonly remove?: string;
+  /** Only write the balancers' addresses into the clients' key files. */
+  readonly addresses?: boolean;
+}
+
+/**
+ * @returns what to tell the user
+ * @throws ConfigError, ExitError
+ */
+export async function keygen(flags: KeygenFlags): Promise<string> {
+  const config = configOf(flags);
+  if (flags.for !== undefined && flags.remove !== undefined) {
+    throw new ExitError(EXIT.usage, '--for and --remove: use only one of them');
+  }
+  const told = await change(config, flags);
+  if (flags.for || flags.remove || flags.addresses) await updateHostFolders(config);
+  return told;
+}
+
+async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {
+  if (addresses) {
+    await updateAddresses(config);
+    return `${keyFileOf(config, CLIENT)} has the present addresses now; terminals on other hosts need a copy, or a new link`;
+  }
+  if (remove !== undefined) {
+    await removeKeyOf(config, remove);
+    return `removed the key of ${remove}; the other servers reconnect within a second\n${copyList(config)}`;
+  }
+  if (holder === undefined) {
+    if (await makeKeys(config)) return `created the keys of ${config.cluster} in ${config.keys}`;
+    readPublicKeys(config, []);
+    return `${config.cluster} already has its keys, in ${config.keys}`;
+  }
+  await makeKeyFor(config, holder);
+  const known = readPublicKeys(config, []);
+  const without = partsOf(config).filter((part) => !known.has(part));
+  const problem = roleOf(holder) === 'server' ? await otherMembers(config) : undefined;
+  return [
+    `created ${keyFileOf(config, holder)}`,
+    ...(problem === undefined ? nextSteps(config, holder) : [`It does not work yet: ${problem}`]),
+    ...without.map((part) => `${part} has no key yet: ${keygenCommand(config)} --for ${part}`),
+  ].join('\n');
+}
+
+const NEW_KEY_FILE = 'Gateways and terminals need the new client.key, or a new link. Then restart the gateways.';
+
+function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
+  if (holder === CLIENT) return [copyList(config), NEW_KEY_FILE];
+  const shared =
+    roleOf(holder) === 'balancer' && config.balancers.length > 1 ? ' with this file on each host that has one' : '';
+  return [
+    copyList(config),
+    `Then restart ${holder}${shared}, because the others refuse its old key.`,
+    ...(roleOf(holder) === 'balancer' ? [NEW_KEY_FILE] : []),
+  ];
+}
+
+function copyList(config: ClusterConfig): string {
+  const list = path.basename(publicKeysFile(config));
+  return `Copy ${list} to the other hosts of the cluster, if there are any. Running processes read it by themselves.`;
+}

@@ -1,0 +1,114 @@
+/** `synod log`: prints the rounds in the log of a stopped server, one on each line. */
+import type { Entry } from '../../chat/commands';
+import { EXIT, ExitError } from '../../lib/exit';
+import { showBallot } from '../../paxos/ballot';
+import type { AcceptedValue } from '../../paxos/messages';
+import { decodeBatch } from '../../protocol/wire/batch';
+import { type ConfigFlags, configOf, tell } from '../context';
+import { openFolderOf, refuseOtherMembers } from '../folders';
+import { idsOf } from '../run/follow-servers';
+
+export interface LogFlags extends ConfigFlags {
+  readonly id: number;
+  readonly from?: number;
+  readonly to?: number;
+  readonly json?: boolean;
+}
+
+/** A round as `--json` prints it. */
+interface Line {
+  readonly round: number;
+  readonly ballot: string;
+  /** Whether this server had written down that the round is committed. */
+  readonly committed: boolean;
+  readonly bytes: number;
+  /** Milliseconds since 1970; 0 for a Nop. */
+  readonly time: number;
+  readonly entries: readonly string[];
+}
+
+/** @returns the exit status */
+export async function log(flags: LogFlags): Promise<number> {
+  const config = configOf(flags);
+  await refuseOtherMembers(config);
+  const server = config.servers.find(({ id }) => id === flags.id);
+  if (!server) {
+    throw new ExitError(
+      EXIT.config,
+      `${config.file}: servers: no server has id ${flags.id}, allowed: ${idsOf(config)}`,
+    );
+  }
+  if ((flags.from ?? 0) > (flags.to ?? Number.MAX_SAFE_INTEGER)) {
+    throw new ExitError(EXIT.usage, `--from ${flags.from}: must not be above --to ${flags.to}`);
+  }
+  const storage = await openFolderOf(config, server);
+  try {
+    const stored = await storage.load();
+    if (!stored) return EXIT.ok;
+    const { first, accepted, state } = stored;
+    if ((flags.from ?? first) < first && !flags.json) {
+      tell(`the log begins at round ${first}; the snapshot has the effect of all earlier rounds`);
+    }
+    for (const value of accepted) {
+      if (value.round < (flags.from ?? 0) || value.round > (flags.to ?? Number.MAX_SAFE_INTEGER)) continue;
+      const line = lineOf(value, state.committed);
+      process.stdout.write(`${flags.json ? JSON.stringify(line) : textOf(line)}\n`);
+    }
+    return EXIT.ok;
+  } finally {
+    await storage.close();
+  }
+}
+
+function lineOf({ round, ballot, value }: AcceptedValue, committed: number): Line {
+  const common = { round, ballot: showBallot(ballot), committed: round < committed, bytes: value.length };
+  if (value.length === 0) return { ...common, time: 0, entries: ['nop'] };
+  const batch = decodeBatch(value);
+  if ('bad' in batch) return { ...common, time: 0, entries: [`undecodable: ${batch.bad}`] };
+  return { ...common, time: batch.time, entries: batch.entries.map(entryOf) };
+}
+
+function entryOf(entry: Entry): string {
+  switch (entry.type) {
+    case 'group':
+      return `group ${entry.session} ${entry.firstSeq}+${entry.commands.length} ${entry.commands[0]?.type ?? ''}`;
+    case 'checked':
+      return entryOf(entry.group);
+    case 'open':
+      return `open ${entry.session} ${entry.nick} (${entry.key}) at server ${entry.server}`;
+    case 'touch':
+      return `touch ${entry.sessions.length} of server ${entry.server}`;
+    case 'detach':
+      return `detach ${entry.session}`;
+    case 'birth':
+      return `birth ${entry.id}`;
+    case 'version':
+      return `version ${entry.version}`;
+    case 'members':
+      return `members ${entry.change.tickets.map(({ id }) => id).join(', ')}`;
+    case 'piece':
+      return `piece ${entry.index} of file ${entry.number}`;
+    case 'active':
+      return `${entry.on ? 'active' : 'idle'} ${entry.session}`;
+    case 'expire':
+      return `expire ${entry.lock}`;
+    case 'sweep':
+    case 'erase':
+      return entry.type;
+    case 'access': {
+      const { mode, unlimited } = entry.rules;
+      return `access ${mode}, ${unlimited.length} unlimited`;
+    }
+    case 'rescue':
+      return `rescue ${entry.rescue.nick}`;
+    case 'limits':
+      return `limits ${Object.entries(entry.limits)
+        .map((pair) => pair.join(' '))
+        .join(', ')}`;
+  }
+}
+
+function textOf({ round, ballot, committed, bytes, time, entries }: Line): string {
+  const at = time === 0 ? '-' : new Date(time).toISOString();
+  return `${round}  ${ballot}  ${committed ? 'committed' : 'accepted'}  ${at}  ${bytes} B  ${entries.join('; ')}`;
+}

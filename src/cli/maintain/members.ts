@@ -1,0 +1,316 @@
+/**
+ * `synod members`: shows which servers vote, and adds, removes or replaces some while the cluster runs. The log decides who
+ * votes (server/peers/member-change.ts). This command also keeps the configuration, which says who may connect:
+ *
+ *   newcomers go into the file ─▶ the members change through the log ─▶ those who left go out of the file
+ */
+
+import { lookup } from 'node:dns/promises';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { table } from '../../client/text/cluster';
+import { serverHolder } from '../../config/keys/holders';
+import { makeKeyFor, updateAddresses } from '../../config/keys/make';
+import { publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
+import { writeWhole } from '../../config/keys/text-file';
+import { checkConfig } from '../../config/load';
+import { ConfigError } from '../../config/problems';
+import { type ClusterConfig, hostOf, isAddress, isThisHost, type ServerConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { shellWord } from '../../lib/format';
+import { freshRandom } from '../../lib/machine';
+import type { Transport } from '../../protocol/transport/transport';
+import type { MemberReport } from '../../protocol/wire/peer';
+import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
+import { type ConfigFlags, configOf, tell, transportOf } from '../context';
+import { fillHostFolder, folderOf, nameHost, updateHostFolders } from '../run/host-folders';
+import { type SecurityFlags, statusKeys } from '../security';
+import { askMembers } from './server-requests';
+
+/** Between two looks at the servers, milliseconds. */
+const LOOK_MS = 100;
+/** A busy server may miss a question. It counts as down when it has missed this many. */
+const FIRST_LOOKS = 3;
+
+export interface MembersFlags extends ConfigFlags, SecurityFlags {
+  readonly json?: boolean;
+  /** Seconds. */
+  readonly timeout?: number;
+  /** For a cluster on one host: the name by which newcomers reach that host. */
+  readonly thisHost?: string;
+}
+
+interface Newcomer {
+  readonly host: string;
+  readonly server: ServerConfig;
+}
+
+/** @param servers ids of those who leave, `ID=HOST:PORT` of those who come @throws ExitError, ConfigError */
+export async function members(
+  action: 'add' | 'remove' | 'replace' | undefined,
+  servers: readonly string[],
+  flags: MembersFlags,
+): Promise<void> {
+  let config = configOf(flags);
+  if (action === undefined) return show(config, await firstLook(config, flags), flags);
+  const moved = flags.thisHost === undefined ? undefined : await movedTo(flags.thisHost.toLowerCase(), config);
+  const { newcomers, leavers } = parse(action, servers, moved ? checkConfig(config.file, moved.content) : config);
+  const change = new ChangeOfMembers(
+    newcomers.map(({ server }) => server.id),
+    leavers,
+  );
+  const reports = await firstLook(config, flags, leavers);
+  refuseOlderFile(config, reports);
+  const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
+  const stranger = leavers.find((id) => !known.includes(id));
+  const objection = stranger
+    ? `there is no server ${stranger}; synod members lists the ids`
+    : change.objection(reports);
+  if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
+  if (moved) config = await move(config, moved, flags);
+  config = await admit(config, newcomers, flags, moved !== undefined);
+  const done = await connected(config, flags, (transport) => carryOut(change, config, transport, flags));
+  await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
+  say(`The members are ${done.members.join(', ')}.`);
+  if (!isOnOneHost(config)) say(`Copy ${config.file} to all hosts once more.`);
+  if (leavers.length > 0) say('A removed server stops once it has this configuration. Then delete its data folder.');
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function parse(action: string, words: readonly string[], config: ClusterConfig) {
+  const newcomers = words.filter((word) => word.includes('=')).map((word) => newcomerOf(word, config));
+  const leavers = words.filter((word) => !word.includes('=')).map(Number);
+  const ids = [...leavers, ...newcomers.map(({ server }) => server.id)];
+  const [comers, goers] = [newcomers.length, leavers.length];
+  const fits = { add: goers === 0, remove: comers === 0, replace: comers === goers }[action];
+  const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
+  const addresses = newcomers.flatMap(({ server }) => [server.pub, server.rep]);
+  if (fits && areIds && new Set(addresses).size < addresses.length)
+    throw new ExitError(
+      EXIT.usage,
+      `members ${action}: two servers would share a port; give each its port and the next one`,
+    );
+  if (fits && areIds && ids.length > 0) return { newcomers, leavers };
+  const example = { add: '4=node4:7420 5=node5:7422', remove: '4 5', replace: '3 4=node4:7420' }[action];
+  throw new ExitError(EXIT.usage, `members ${action}: name each server once, like: synod members ${action} ${example}`);
+}
+
+function newcomerOf(word: string, config: ClusterConfig): Newcomer {
+  const refuse = (why: string) => new ExitError(EXIT.usage, `${word}: ${why}`);
+  const [, digits, host = '', port] = /^(\d+)=([[A-Za-z0-9].*):(\d+)$/.exec(word) ?? [];
+  const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
+  if (!isAddress(pub) || !isAddress(rep))
+    throw refuse('not ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421');
+  if (isThisHost(host) !== isOnOneHost(config)) {
+    const advice = isOnOneHost(config)
+      ? 'say with --this-host NAME how it reaches this host'
+      : 'name it as other hosts do';
+    throw refuse(`either all servers have addresses like 127.0.0.1, or none; ${advice}`);
+  }
+  const conflict = conflictOf({ id, pub, rep }, config);
+  if (conflict !== undefined) throw refuse(conflict);
+  // Beside the folders of the others.
+  const beside = path.dirname(written(config).servers[0]?.dataDir ?? '');
+  return { host, server: { id, pub, rep, dataDir: path.join(beside, `server-${id}`) } };
+}
+
+/** Says why the configuration has no place for this newcomer, and what to do; undefined: it has one. */
+function conflictOf({ id, pub, rep }: Omit<ServerConfig, 'dataDir'>, config: ClusterConfig): string | undefined {
+  const { servers, balancers, members = servers.map((server) => server.id) } = config;
+  const isShared = (...addresses: readonly string[]) => addresses.includes(pub) || addresses.includes(rep);
+  const other = servers.find((one) => (one.id === id ? one.pub !== pub : isShared(one.pub, one.rep)));
+  if (other && !members.includes(other.id))
+    return `an unfinished change has put server ${other.id} at ${other.pub}; undo that with synod members remove ${other.id}, and run this again`;
+  if (other?.id === id)
+    return `the member at ${other.pub} has this id; take one that was never used, such as ${Math.max(...servers.map((one) => one.id)) + 1}`;
+  if (!other && !balancers.some((one) => isShared(one.clients, one.servers))) return undefined;
+  return `${other ? `server ${other.id}` : 'a balancer'} has that port or the next one; choose two free ports`;
+}
+
+function isOnOneHost({ servers }: ClusterConfig): boolean {
+  return servers.every(({ pub }) => isThisHost(hostOf(pub)));
+}
+
+// ---- the servers ----------------------------------------------------------------------------------------------------
+
+async function connected<Result>(
+  config: ClusterConfig,
+  flags: MembersFlags,
+  act: (transport: Transport) => Promise<Result>,
+): Promise<Result> {
+  const keys = statusKeys(config, flags, tell);
+  if (!keys.servers) throw new ConfigError([`${config.keys}: has no key of a server; run this on a host that has one`]);
+  const transport = transportOf(config, freshRandom(), keys.security);
+  return act(transport).finally(() => transport.close());
+}
+
+/** @param leavers are asked only once, as they are often dead @returns at least one report @throws ExitError */
+async function firstLook(
+  config: ClusterConfig,
+  flags: MembersFlags,
+  leavers: readonly number[] = [],
+): Promise<readonly MemberReport[]> {
+  const reports: MemberReport[] = [];
+  await connected(config, flags, async (transport) => {
+    for (let look = 0; look < FIRST_LOOKS; look += 1) {
+      const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
+      const asked = silent.filter((id) => look === 0 || !leavers.includes(id));
+      reports.push(...(await askMembers(config, asked, transport)));
+    }
+  });
+  if (reports.length > 0) return reports;
+  throw new ExitError(
+    EXIT.unreachable,
+    `${config.cluster}: no server answers; start them with synod run, or find the cause with synod doctor`,
+  );
+}
+
+function show(config: ClusterConfig, reports: readonly MemberReport[], { json }: MembersFlags): void {
+  const { members, generation, version, used } = latestOf(reports) as MemberReport;
+  const servers = [...new Set([...members, ...config.servers.map(({ id }) => id)])].map((id) => {
+    const report = reports.find((one) => one.id === id);
+    const role = members.includes(id) ? 'member' : used.includes(id) ? 'removed' : 'newcomer';
+    const address = config.servers.find((server) => server.id === id)?.pub;
+    return { id, role, address, votes: report?.votes ?? false, speaks: report?.speaks };
+  });
+  if (json) return say(JSON.stringify({ members, generation, version, servers }));
+  say(`cluster ${config.cluster}   protocol version ${version}   changes of members ${generation}\n`);
+  const rows = servers.map(({ id, role, address = 'not in the configuration', votes, speaks }) => {
+    return [id, role, address, ...(speaks ? [votes ? 'yes' : 'no', speaks] : ['-', 'down'])];
+  });
+  for (const line of table(['server', 'role', 'address', 'votes', 'speaks'], rows)) say(line);
+}
+
+/** Says what it waits for whenever that changes. */
+async function carryOut(change: ChangeOfMembers, config: ClusterConfig, transport: Transport, flags: MembersFlags) {
+  const endMs = performance.now() + 1000 * (flags.timeout ?? Number.POSITIVE_INFINITY);
+  let reports: readonly MemberReport[] = [];
+  for (let shown = ''; ; await sleep(LOOK_MS)) {
+    // Those who leave may be dead, and would slow each look down. They matter only if one of them leads.
+    const needsLeavers = !reports.some(({ id, leads }) => leads && !change.remove.includes(id));
+    const ids = config.servers.map(({ id }) => id).filter((id) => needsLeavers || !change.remove.includes(id));
+    reports = await askMembers(config, ids, transport);
+    refuseOlderFile(config, reports);
+    const step = change.next(reports);
+    if (step.type === 'done') return step;
+    if (step.type === 'refuse') throw new ExitError(EXIT.failure, `${config.cluster}: ${step.reason}`);
+    if (step.type === 'propose') await askMembers(config, [step.to], transport, step.change);
+    const progress = step.type === 'wait' ? step.reasons.join('; ') : 'the change is proposed';
+    if (progress !== shown) say(`waiting: ${progress}`);
+    shown = progress;
+    if (performance.now() < endMs) continue;
+    const newcomers = change.add.filter((id) => !latestOf(reports)?.members.includes(id));
+    const giveUp = newcomers.length > 0 ? `, or give up with synod members remove ${newcomers.join(' ')}` : '';
+    throw new ExitError(
+      EXIT.unconfirmed,
+      `${config.cluster}: ${progress}; run the same command again to go on${giveUp}`,
+    );
+  }
+}
+
+// ---- the configuration ----------------------------------------------------------------------------------------------
+
+/** With an older copy this command would give an id away twice, or write a file that lacks a member. @throws ConfigError */
+function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, reports: readonly MemberReport[]): void {
+  const latest = latestOf(reports);
+  if (!latest || latest.generation < generation) return;
+  const missing = latest.members.find((id) => !servers.some((server) => server.id === id));
+  if (!missing) return;
+  throw new ConfigError([`${file}: is from before server ${missing} became a member; run this with the newest copy`]);
+}
+
+/** The file with this host's name in place of the loopback address; undefined: it has none. @throws ExitError */
+async function movedTo(host: string, config: ClusterConfig) {
+  if (!isAddress(`tcp://${host}:1`) || isThisHost(host))
+    throw new ExitError(EXIT.usage, `--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
+  if (!isOnOneHost(config)) return undefined;
+  await requireOwn(host);
+  const content: unknown = JSON.parse(readFileSync(config.file, 'utf8'), (_, value) =>
+    typeof value === 'string' && isAddress(value) && isThisHost(hostOf(value))
+      ? value.replace(/\/\/.*:/, `//${host}:`)
+      : value,
+  );
+  return { host, content };
+}
+
+/** With a mistyped name, the cluster would not come back from its reload. @throws ExitError */
+async function requireOwn(host: string): Promise<void> {
+  const refuse = (why: string) => new ExitError(EXIT.usage, `--this-host ${host}: ${why}`);
+  const bare = host.replaceAll(/[[\]]/g, '');
+  if (!(await lookup(bare).catch(() => undefined)))
+    throw refuse('this host does not know that name; check its spelling, or add it to DNS or /etc/hosts');
+  if (isIP(bare) && !Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === bare)))
+    throw refuse('no interface of this host has that address; correct it, or use a name if this host is behind NAT');
+}
+
+/** Gives the processes addresses that other hosts reach. Only new processes use them. */
+async function move(
+  { file }: ClusterConfig,
+  { host, content }: NonNullable<Awaited<ReturnType<typeof movedTo>>>,
+  flags: MembersFlags,
+) {
+  await nameHost(path.dirname(file), host);
+  await writeWhole(realpathSync(file), content, statSync(file).mode);
+  const config = checkConfig(file, content);
+  if (!flags.insecure) await updateAddresses(config);
+  say(`This host is ${host} now. Reload what runs here: systemctl reload synod, or kill -HUP for synod run.`);
+  return config;
+}
+
+/** Lets the newcomers connect, and says how to start them. Does nothing twice. */
+async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flags: MembersFlags, wasAlone: boolean) {
+  const unknown = newcomers
+    .map(({ server }) => server)
+    .filter(({ id }) => !before.servers.some((one) => one.id === id));
+  const edit: Edit = (all) => [...all, ...unknown];
+  // Keys first: no server starts with a configuration that has a server without a key.
+  const next = checkConfig(before.file, edited(before, edit));
+  for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
+    if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
+  }
+  const config = await rewrite(before, edit);
+  if (newcomers.length === 0) return config;
+  if (!isOnOneHost(config) && !wasAlone)
+    say(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
+  for (const { host, server } of newcomers) {
+    if (isThisHost(host)) say(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
+    else {
+      const folder = await fillHostFolder(config, host, [serverHolder(server.id)]);
+      say(`Copy ${folder} to ${host}, and start there: synod run --config ${shellWord(folderOf(host))}`);
+    }
+  }
+  return config;
+}
+
+type Edit = (servers: readonly ServerConfig[]) => readonly ServerConfig[];
+type Agreed = Pick<MemberReport, 'generation' | 'members'>;
+
+/** The file as it is now, without defaults. */
+function written({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
+  return JSON.parse(readFileSync(file, 'utf8'));
+}
+
+/** The next content of the file. Another operator may have written a later generation meanwhile, which stays. */
+function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
+  const { founders } = config;
+  const now = written(config);
+  const before = 'founders' in now ? now : { generation: 0, members: founders };
+  const { generation, members } = agreed && agreed.generation >= (before.generation ?? 0) ? agreed : before;
+  return { ...now, servers: edit(now.servers), founders, generation, members };
+}
+
+/** Replaces the file and its copies in the hosts' folders beside it, if the result is valid. @throws ConfigError, ExitError */
+async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Promise<ClusterConfig> {
+  const { file } = config;
+  const content = edited(config, edit, agreed);
+  const next = checkConfig(file, content);
+  await writeWhole(realpathSync(file), content, statSync(file).mode);
+  await updateHostFolders(next);
+  return next;
+}

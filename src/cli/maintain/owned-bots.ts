@@ -1,0 +1,76 @@
+/** What happens to somebody's webhooks and bots when `synod people` removes them or recovers their account. */
+
+import { fold, formatRooms, kindOfBot } from '../../chat/names';
+import { EXIT, ExitError } from '../../lib/exit';
+import type { OwnSession } from '../chat/own-session';
+import { tell } from '../context';
+import { prompt } from './prompt';
+
+export type BotsChoice = 'take-over' | 'rotate' | 'remove';
+
+const CHOICES: Readonly<Record<BotsChoice, (owner: string) => string>> = {
+  'take-over': (owner) => `you become the owner, and the URL or token stays the same; ${owner} may still know it`,
+  rotate: () => 'you become the owner, and get a new URL or token to give to its sender',
+  remove: () => 'it stops working, and its rooms are told',
+};
+
+const DONE: Readonly<Record<BotsChoice, string>> = {
+  'take-over': 'is yours now, and goes on working',
+  rotate: 'is yours now',
+  remove: 'is removed',
+};
+
+/** What was done with one of them. `secret`: its new URL or token. */
+export interface HandledBot {
+  readonly nick: string;
+  readonly choice: BotsChoice;
+  readonly secret?: string | undefined;
+}
+
+/**
+ * Lists those that would stop working, and carries out the admin's choice for each. Nothing is changed until all choices are made.
+ * @param chosen for all of them; undefined: asks at the terminal
+ * @throws ExitError if there is a choice to make, and no terminal to ask at
+ */
+export async function handleBotsOf(
+  { session, done, inTime }: OwnSession,
+  owner: string,
+  chosen: BotsChoice | undefined,
+): Promise<readonly HandledBot[]> {
+  // Others than admins may list their own bots. Their command will be refused, so it must not change these first.
+  if ((await inTime(session.query('account', owner))) === undefined) return [];
+  const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
+  if (rows.length > 0 && fold(owner) === fold(session.nick))
+    throw new ExitError(EXIT.failure, 'you own webhooks or bots; ask another admin to do this, and to take them over');
+  const labels = rows.map((row) => `the ${kindOfBot(row)} ${row.name} in ${formatRooms(row)}`);
+  if (rows.length > 0 && !chosen) {
+    const owns = `${owner} owns ${labels.join('; ')}`;
+    if (!process.stdin.isTTY)
+      throw new ExitError(EXIT.usage, `${owns}. Nothing was changed: add --bots take-over, rotate or remove`);
+    tell(`${owns}. For each, choose:`);
+    for (const [choice, explain] of Object.entries(CHOICES)) tell(`  ${choice.padEnd(9)}  ${explain(owner)}`);
+  }
+  const choices: BotsChoice[] = [];
+  for (const label of labels) choices.push(chosen ?? (await askChoice(label)));
+  const handled: HandledBot[] = [];
+  for (const [at, { name: nick, role }] of rows.entries()) {
+    const choice = choices[at] as BotsChoice;
+    let secret: string | undefined;
+    if (choice === 'rotate') {
+      const { token, link } = await done(session.invite({ type: `add-${role}`, nick, room: '', renew: true }));
+      secret = token ?? link;
+    } else await done(session.post({ type: choice === 'remove' ? 'remove-bot' : 'take-over-bot', nick }));
+    // Told at once, so that a new secret is not lost if a later step fails.
+    tell(`${labels[at]} ${DONE[choice]}${secret ? `. New ${role === 'hook' ? 'URL' : 'token'}: ${secret}` : ''}`);
+    handled.push({ nick, choice, secret });
+  }
+  return handled;
+}
+
+async function askChoice(label: string): Promise<BotsChoice> {
+  for (;;) {
+    const answer = await prompt(`${label}: take-over, rotate or remove? `);
+    if (answer === '') throw new ExitError(EXIT.failure, 'nothing was changed');
+    if (Object.hasOwn(CHOICES, answer)) return answer as BotsChoice;
+  }
+}

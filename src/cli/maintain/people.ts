@@ -1,0 +1,167 @@
+/** `synod people`: who is in the chat, their roles, a lost device, and somebody who leaves or is erased. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { asksForConfirmation, type Command } from '../../chat/commands';
+import { PEOPLE_ROWS } from '../../chat/limits';
+import type { RowOf } from '../../chat/queries';
+import type { AnswerEvent } from '../../client/session/events';
+import { linkOf, newCode } from '../../client/session/invitations';
+import { table } from '../../client/text/cluster';
+import { dateOf } from '../../client/text/dates';
+import { answerLines, erasedText, invitationWords } from '../../client/text/events';
+import { EXIT, ExitError } from '../../lib/exit';
+import { thisMachine } from '../../lib/machine';
+import { withAdminSession } from '../chat/admin-session';
+import type { IdentityFlags } from '../chat/identity';
+import { printLink } from '../chat/invite';
+import type { OwnSession } from '../chat/own-session';
+import { type TargetFlags, targetOf } from '../chat/target';
+import { configOf, tell } from '../context';
+import { type BotsChoice, handleBotsOf } from './owned-bots';
+import { confirm } from './prompt';
+import { rescue } from './rescue';
+
+export interface PeopleFlags extends TargetFlags, IdentityFlags {
+  readonly json?: boolean;
+}
+
+/** Of the commands that end somebody's access. */
+interface RemovalFlags extends PeopleFlags {
+  readonly bots?: BotsChoice;
+  readonly yes?: boolean;
+}
+
+/** How long to wait for the news that something is erased, milliseconds. */
+const ERASE_MS = 120_000;
+
+export function list(flags: PeopleFlags): Promise<void> {
+  return asAdmin(flags, 'reading', async (own) => {
+    const all: RowOf<'accounts'>[] = [];
+    for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
+      const { rows } = await ask(own, 'accounts', all.at(-1)?.name ?? '');
+      got = rows.length;
+      all.push(...rows);
+    }
+    if (flags.json) return print(all.map((row) => JSON.stringify(row)));
+    const rows = all.map(({ name, role, state, online, lastUse, inviter }) => {
+      return [name, role, state, online ? 'now' : lastUse > 0 ? dateOf(lastUse) : '-', inviter || '-'];
+    });
+    print(table(['nick', 'role', 'state', 'last here', 'invited by'], rows));
+  });
+}
+
+export function show(nick: string, flags: PeopleFlags): Promise<void> {
+  return asAdmin(flags, 'reading', async (own) => {
+    const answer = await ask(own, 'account', nick);
+    if (flags.json) return print([JSON.stringify(answer.rows[0])]);
+    const bots = await ask(own, 'owned-bots', nick);
+    print([...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : [])]);
+  });
+}
+
+export function role(nick: string, wanted: 'operator' | 'member', flags: PeopleFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'role', who: nick, role: wanted }));
+    print([
+      flags.json
+        ? JSON.stringify({ nick, role: wanted })
+        : `${nick} is ${wanted === 'operator' ? 'an' : 'a'} ${wanted} now`,
+    ]);
+  });
+}
+
+export function remove(
+  nick: string,
+  why: readonly string[],
+  flags: RemovalFlags & { readonly withInvitees?: boolean },
+): Promise<void> {
+  if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
+  return asAdmin(flags, 'command', async (own) => {
+    const { session, done } = own;
+    // First, as operators may remove themselves.
+    const [before] = (await own.inTime(session.query('account', nick))) ?? [];
+    const bots = await handleBotsOf(own, nick, flags.bots);
+    await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
+    if (flags.json) return print([JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots })]);
+    if (before?.state !== 'active' || before.role === 'guest') return print([`${nick} is removed`]);
+    print([
+      `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
+      `their lines and their nick stay; synod people recover ${nick} undoes this`,
+      ...(before.invited.length > 0
+        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in, unless you add --with-invitees`]
+        : []),
+    ]);
+  });
+}
+
+function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Promise<void> {
+  return asAdmin(flags, 'command', async (own) => {
+    const command = { type: 'remove-with-invitees', who: nick, text } as const;
+    const what = await consequencesOf(own, { ...command, confirmed: false });
+    if (!flags.yes) await confirm(what);
+    await own.done(own.session.post({ ...command, confirmed: true }));
+    print([
+      flags.json
+        ? JSON.stringify({ nick, state: 'removed' })
+        : `${nick} and their invitees are removed, with all their bots and webhooks; their messages stay`,
+    ]);
+  });
+}
+
+/** What a command would do, as the servers say when they get it without `confirmed`. @throws ExitError if they would refuse it */
+async function consequencesOf({ session, inTime }: OwnSession, unconfirmed: Command): Promise<string> {
+  const told = await inTime(session.post(unconfirmed));
+  if (told.type === 'error' && !asksForConfirmation(told.code)) throw new ExitError(EXIT.failure, told.message);
+  return told.type === 'error' ? told.message : '';
+}
+
+export function erase(nick: string, flags: RemovalFlags): Promise<void> {
+  return asAdmin(flags, 'command', async (own) => {
+    const { session, done, erased } = own;
+    const command = { type: 'erase-person', who: nick } as const;
+    const what = await consequencesOf(own, { ...command, confirmed: false });
+    if (!flags.yes) await confirm(`${what}. It cannot be undone`);
+    await handleBotsOf(own, nick, flags.bots);
+    await done(session.post({ ...command, confirmed: true }));
+    if (!flags.json) print([`the lines of ${nick} are deleted; waiting until the servers have erased them`]);
+    const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
+    if (!how) throw new ExitError(EXIT.unconfirmed, 'no server says how far it is with erasing; see synod status');
+    print([flags.json ? JSON.stringify({ nick, erased: how.erased, servers: how.servers }) : erasedText(how)]);
+  });
+}
+
+export function recover(nick: string, flags: RemovalFlags & { readonly serverKey?: boolean }): Promise<void> {
+  if (flags.serverKey) return recoverByServerKey(nick, flags);
+  return asAdmin(flags, 'command', async (own) => {
+    await handleBotsOf(own, nick, flags.bots);
+    const invited = await own.done(own.session.invite({ type: 'recover', nick }));
+    printLink(nick, invited.link ?? '', invitationWords(invited), flags);
+  });
+}
+
+/** For an operator who has lost everything. */
+async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<void> {
+  const [config, { wayIn }] = [configOf(flags), targetOf(flags)];
+  const code = newCode('recover', thisMachine);
+  const refusal = await rescue(config, flags, { nick, code });
+  if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
+  const words = `${invitationWords({ what: 'recover', nick })}; ${nick} is an operator`;
+  printLink(nick, linkOf(wayIn, { join: code, nick }), words, flags);
+  tell(`any webhooks and bots of ${nick} have stopped; synod hook take-over and synod bot renew restore them`);
+}
+
+function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: OwnSession) => Promise<void>) {
+  return withAdminSession(targetOf(flags), flags, { visit, needs: 'admin' }, work);
+}
+
+async function ask<What extends 'accounts' | 'account' | 'owned-bots'>(
+  { session, done }: OwnSession,
+  what: What,
+  name: string,
+) {
+  return (await done(session.ask({ type: 'query', what, name }))) as AnswerEvent<What>;
+}
+
+function print(lines: readonly string[]): void {
+  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+}

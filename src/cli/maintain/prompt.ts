@@ -1,0 +1,19 @@
+/** Questions to the user at a terminal. They go to standard error, so that standard output has only results. */
+import { createInterface } from 'node:readline/promises';
+import { EXIT, ExitError } from '../../lib/exit';
+
+/** @returns the answer in lower case; '' after Ctrl-C or Ctrl-D */
+export async function prompt(question: string): Promise<string> {
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  const closed = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
+  const answer = await Promise.race([lines.question(question).catch(() => ''), closed]);
+  lines.close();
+  return answer.trim().toLowerCase();
+}
+
+/** @param what the command would do @throws ExitError unless the user agrees */
+export async function confirm(what: string): Promise<void> {
+  if (!process.stdin.isTTY) throw new ExitError(EXIT.usage, `${what}; add --yes to do that`);
+  if ((await prompt(`${what}. Type yes to do that: `)) !== 'yes')
+    throw new ExitError(EXIT.failure, 'nothing was changed');
+}

@@ -1,0 +1,62 @@
+/** `synod verify --repair`: the only server of a cluster goes on without what is damaged in its data folder. */
+import { isConversation } from '../../chat/names';
+import { clockOf, dateOf } from '../../client/text/dates';
+import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import type { LostLines } from '../../store/data-folder/examine';
+import { planRepair } from '../../store/data-folder/repair';
+import { ownerOf } from '../../store/journal/folder';
+import { FolderDisk } from '../../store/journal/folder-disk';
+import { JOURNAL } from '../../store/journal/journal';
+import { restoreOwner } from '../../store/journal/server-storage';
+import { moveAside } from '../../store/journal/set-aside';
+import { StorageError } from '../../store/journal/storage';
+import { identityOf, openFolderOf, withoutOwner } from '../folders';
+
+/** @returns what it did, a line each; none: nothing is damaged @throws ExitError, StorageError if it cannot be repaired */
+export async function repair(config: ClusterConfig, server: ServerConfig): Promise<readonly string[]> {
+  const { dataDir } = server;
+  const disk = new FolderDisk(dataDir);
+  const done: string[] = [];
+  const storage = await openFolderOf(config, server).catch(async (error) => {
+    const isDamaged = error instanceof StorageError && error.code === 'corrupt';
+    if (!isDamaged) throw error;
+    if (!(await restoreOwner(dataDir, identityOf(config, server))))
+      throw (await ownerOf(disk)) ? error : withoutOwner(dataDir, error);
+    done.push(`${dataDir}/owner.json was damaged, and is written again; nothing is lost with it`);
+    return openFolderOf(config, server);
+  });
+  try {
+    const journal = (await disk.list(JOURNAL)).map((name) => `${JOURNAL}/${name}`);
+    const plan = await planRepair(storage);
+    if (!plan) return done;
+    const { lost, keptUntilMs } = plan;
+    const unneeded = await plan.apply();
+    const files = [...(await storage.names('snapshots')), ...(await storage.names('history'))];
+    const old = [...(keptUntilMs === undefined ? [] : journal), ...files.filter((name) => unneeded.includes(name))];
+    done.push(...lost.map(lostInWords));
+    if (keptUntilMs !== undefined) {
+      done.push(`the journal was damaged; what was posted after ${momentOf(keptUntilMs)} may be lost`);
+    } else if (lost.length === 0) done.push('nothing is lost: all that was in the damaged files could be restored');
+    if (old.length > 0) {
+      const aside = await moveAside(disk, dataDir, old, [JOURNAL, 'snapshots', 'history']);
+      done.push(`what was damaged is in ${dataDir}/${aside} now`);
+    }
+    return done;
+  } finally {
+    await storage.close();
+  }
+}
+
+/** Which lines of a room cannot be read, and when they were posted. */
+export function lostInWords({ room, from, to, sinceMs, untilMs, isFile }: LostLines): string {
+  const where = isConversation(room) ? 'a conversation' : `#${room}`;
+  if (isFile)
+    return room === '' ? 'a part of an upload is lost' : `${where}: a part of the file of line ${from} is lost`;
+  const lines = from === to ? `line ${from} is` : `lines ${from} to ${to} are`;
+  const when = sinceMs === 0 ? `before ${momentOf(untilMs)}` : `between ${momentOf(sinceMs)} and ${momentOf(untilMs)}`;
+  return `${where}: ${lines} lost, posted ${when}`;
+}
+
+function momentOf(ms: number): string {
+  return `${dateOf(ms)} ${clockOf(ms, 'seconds')}`;
+}

@@ -1,0 +1,44 @@
+/** Makes an operator with the key of a server. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Rescue } from '../../chat/features/people';
+import { ConfigError } from '../../config/problems';
+import type { ClusterConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { freshRandom } from '../../lib/machine';
+import { createZeroMqTransport } from '../../protocol/transport/zeromq';
+import { hashOfCode } from '../../protocol/wire/proof';
+import { tell } from '../context';
+import { type SecurityFlags, statusKeys } from '../security';
+import { askingServer } from './server-requests';
+
+/** How long the servers may take to agree, and how often they are asked. Milliseconds. */
+const RESCUE_MS = 10_000;
+const ASK_AGAIN_MS = 200;
+
+/**
+ * Asks all servers, as one of them may be cut off from the others.
+ * @param wanted has the code itself, which will let the operator in
+ * @returns why the servers refuse; undefined: it is done
+ * @throws ConfigError, ExitError
+ */
+export async function rescue(config: ClusterConfig, flags: SecurityFlags, wanted: Rescue): Promise<string | undefined> {
+  const { servers: hasKey, security } = statusKeys(config, flags, tell);
+  if (!hasKey) throw new ConfigError([`${config.keys}: has no key of a server; run this on a host that has one`]);
+  const request = { type: 'RescueRequest', rescue: { ...wanted, code: hashOfCode(wanted.code) } } as const;
+  const transport = createZeroMqTransport({ limits: config.limits.transport, random: freshRandom(), security });
+  try {
+    for (const endMs = performance.now() + RESCUE_MS; performance.now() < endMs; await sleep(ASK_AGAIN_MS)) {
+      const answers = await Promise.all(
+        config.servers.map((one) => askingServer(config, one, transport, (put) => put(request))),
+      );
+      const replies = answers.flatMap((one) =>
+        one !== 'silent' && one.message.type === 'RescueReply' ? [one.message] : [],
+      );
+      if (replies.some(({ isDone }) => isDone)) return undefined;
+      if (replies[0] && replies.every(({ refusal }) => refusal !== '')) return replies[0].refusal;
+    }
+  } finally {
+    await transport.close();
+  }
+  throw new ExitError(EXIT.unconfirmed, `${config.cluster}: no majority confirmed it; see synod status, and try again`);
+}

@@ -1,0 +1,383 @@
+/** `synod status`: asks all servers and balancers for their state, and shows it with everything that is wrong. */
+
+import { areOtherLogs, isBorn } from '../../chat/log-id';
+import { healthInWords, table, votes } from '../../client/text/cluster';
+import { readPublicKeys } from '../../config/keys/public-keys';
+import { ConfigError } from '../../config/problems';
+import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { balancerName, formatBytes, formatDuration } from '../../lib/format';
+import { freshRandom } from '../../lib/machine';
+import { type Look, Plots, type Rates } from '../../monitor/plots';
+import type { Transport } from '../../protocol/transport/transport';
+import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import type { ServerStatus } from '../../protocol/wire/peer';
+import { latestOf } from '../../server/peers/member-change';
+import { type ConfigFlags, configOf, tell, transportOf } from '../context';
+import { refuseOtherMembers } from '../folders';
+import { idsOf } from '../run/follow-servers';
+import { type SecurityFlags, type StatusKeys, statusKeys } from '../security';
+import { ANSWER_TIMEOUT_MS, askingServer, askMembers } from './server-requests';
+
+/** How often --watch asks, milliseconds. */
+const WATCH_MS = 1000;
+
+export interface StatusFlags extends ConfigFlags, SecurityFlags {
+  readonly json?: boolean;
+  readonly watch?: boolean;
+  /** For monitoring: prints one line, and the exit status says whether everything is well. */
+  readonly check?: boolean;
+}
+
+/** A server's state. Only the id is known if it did not answer, or could not be asked because a key is missing. */
+export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-asked' };
+
+/** The balancer of another cluster answers at the configured address. */
+export interface ForeignBalancer {
+  readonly phase: 'other-cluster';
+  readonly cluster: string;
+}
+
+export type BalancerReport =
+  | BalancerInfo
+  | ForeignBalancer
+  | { readonly phase: 'unreachable' }
+  | { readonly phase: 'not-asked' };
+
+/** What `--json` prints, one object on each line. */
+export interface ClusterReport {
+  readonly cluster: string;
+  /** The id of the leader that a majority of the members follow; 0: none. */
+  readonly leader: number;
+  /** The ids that the log lets vote. During a change the configuration has more servers. */
+  readonly members: readonly number[];
+  readonly servers: readonly ServerReport[];
+  readonly balancers: readonly (BalancerReport & { readonly id: number })[];
+  /** The first balancer that serves, or else the first that answers, or else the first. */
+  readonly balancer: BalancerReport;
+}
+
+/** @returns the exit status: 0 if anything answered; with `check` only if nothing is wrong */
+export async function status(flags: StatusFlags): Promise<number> {
+  if (flags.check && flags.watch) throw new ExitError(EXIT.usage, '--check and --watch: use only one of them');
+  const config = configOf(flags);
+  await refuseOtherMembers(config);
+  const keys = statusKeys(config, flags, tell);
+  const transport = transportOf(config, freshRandom(), keys.security);
+  const watch = flags.watch && keys.servers ? new Watch(config, transport) : undefined;
+  try {
+    do {
+      const report = await look(config, transport, keys);
+      const problems = problemsOf(report, config.limits.server.servingLagRounds);
+      print(report, problems, flags, await watch?.next(report));
+      if (!flags.watch) return statusOf(report, flags.check ? problems : []);
+      await new Promise((resolve) => setTimeout(resolve, WATCH_MS));
+    } while (!hasOtherServers(config, flags));
+  } finally {
+    await transport.close();
+  }
+  return status(flags);
+}
+
+/** Whether the file names other servers by now, and their keys are here. */
+function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
+  try {
+    const now = configOf(flags);
+    if (!flags.insecure) readPublicKeys(now);
+    return idsOf(now) !== idsOf(config);
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
+  }
+}
+
+/** Asks the servers and balancers, all at once. @param who whom to ask */
+export async function look(
+  config: ClusterConfig,
+  transport: Transport,
+  who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },
+): Promise<ClusterReport> {
+  const ask = async ({ id, clients }: BalancerConfig) => {
+    return {
+      id,
+      ...(who.balancer ? await askBalancer(config, clients, transport) : ({ phase: 'not-asked' } as const)),
+    };
+  };
+  const [balancers, servers] = await Promise.all([
+    Promise.all(config.balancers.map(ask)),
+    who.servers ? askServers(config, transport) : config.servers.map(({ id }) => ({ id, state: 'not-asked' }) as const),
+  ]);
+  const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
+  const balancer = best ?? (balancers[0] as BalancerReport);
+  const members = await membersOf(config, servers, transport);
+  return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
+}
+
+/** Asks only if the configuration or a ballot shows a change, because servers of the version before would log the question. */
+async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
+  const answered = servers.filter((server) => 'pid' in server);
+  const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
+  const latest = latestOf(await askMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
+  return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
+}
+
+/** The members that vote now, in the log that most of them have. */
+export function votersOf({ servers, members }: ClusterReport): readonly number[] {
+  const voting = ofCommonLog(servers).filter(votes);
+  return members.filter((id) => voting.some((server) => server.id === id));
+}
+
+/** The servers that answered, without those that have another log than most. */
+function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
+  const answered = servers.filter((server) => 'pid' in server);
+  const having = (birth: string) => answered.filter((server) => server.birth === birth).length;
+  const [common = ''] = answered
+    .map(({ birth }) => birth)
+    .filter(isBorn)
+    .sort((a, b) => having(b) - having(a));
+  return answered.filter(({ birth }) => !areOtherLogs(birth, common));
+}
+
+function askServers(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
+  return Promise.all(config.servers.map((server) => askServer(config, server, transport)));
+}
+
+async function askServer(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
+  const answer = await askingServer(config, server, transport, (ask) => ask({ type: 'StatusRequest' }));
+  if (typeof answer === 'string' || answer.message.type !== 'StatusReply')
+    return { id: server.id, state: 'unreachable' };
+  return answer.message.status;
+}
+
+function askBalancer(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
+  return new Promise((resolve) => {
+    const dealer = transport.connectDealer(
+      address,
+      ([route]) => {
+        const frame = route && decodeToClient(route);
+        if (frame?.type === 'info') done(ofCluster(config.cluster, frame.info));
+      },
+      () => {},
+    );
+    const timer = setTimeout(() => done({ phase: 'unreachable' }), ANSWER_TIMEOUT_MS);
+    const done = (info: BalancerReport) => {
+      clearTimeout(timer);
+      dealer.close();
+      resolve(info);
+    };
+    dealer.send([encodeClient({ type: 'info-request' }), new Uint8Array(0)]);
+  });
+}
+
+/** Hides the details of a balancer that belongs to another cluster. */
+function ofCluster(cluster: string, info: BalancerInfo): BalancerInfo | ForeignBalancer {
+  return info.cluster === cluster ? info : { phase: 'other-cluster', cluster: info.cluster };
+}
+
+/** The leader that more than half of the members follow; 0: none. */
+function leaderOf(servers: readonly ServerReport[], members: readonly number[]): number {
+  const followers = new Map<number, number>();
+  for (const server of servers) {
+    if ('leader' in server && server.leader !== 0)
+      followers.set(server.leader, (followers.get(server.leader) ?? 0) + 1);
+  }
+  for (const [leader, count] of followers) if (count > members.length / 2) return leader;
+  return 0;
+}
+
+function statusOf({ balancer, servers }: ClusterReport, problems: readonly string[]): number {
+  if (!('pid' in balancer) && !servers.some((server) => 'pid' in server)) return EXIT.unreachable;
+  return problems.length === 0 ? EXIT.ok : EXIT.failure;
+}
+
+function print(report: ClusterReport, problems: readonly string[], flags: StatusFlags, course?: Course): void {
+  if (flags.json) {
+    process.stdout.write(`${JSON.stringify({ ...report, problems, ...course?.rates })}\n`);
+    return;
+  }
+  if (flags.check) {
+    process.stdout.write(`${checkLine(report, problems)}\n`);
+    return;
+  }
+  const clear = flags.watch && process.stdout.isTTY ? '\u001b[H\u001b[J' : '';
+  const parts = [showReport(report), course?.lines ?? [], problems].filter((lines) => lines.length > 0);
+  process.stdout.write(`${clear}${parts.map((lines) => `${lines.join('\n')}\n`).join('\n')}`);
+}
+
+/** One line in the form that Nagios and similar tools show. */
+export function checkLine({ cluster, servers, leader }: ClusterReport, problems: readonly string[]): string {
+  if (problems.length > 0) return `SYNOD PROBLEM - ${cluster}: ${problems.join('; ')}`;
+  const all = servers.length === 1 ? 'the only server is up' : `all ${servers.length} servers are up and in step`;
+  return `SYNOD OK - ${cluster}: ${all}, server ${leader} leads`;
+}
+
+/** The report as lines for people. */
+export function showReport(report: ClusterReport): string[] {
+  const { balancers } = report;
+  const isAsked = report.servers.every(({ state }) => state !== 'not-asked');
+  const health = isAsked
+    ? healthInWords(votersOf(report).length, report.members.length, report.leader)
+    : 'the servers were not asked, because no server key is on this host';
+  const head = `cluster ${report.cluster}   leader ${report.leader === 0 ? 'none' : report.leader}   ${health}`;
+  const most = Math.max(0, ...report.servers.map((server) => ('committed' in server ? server.committed : 0)));
+  const newest = report.servers.filter((server) => 'pid' in server).find(({ committed }) => committed === most);
+  const rows = report.servers.map((server) =>
+    'pid' in server
+      ? [
+          server.id,
+          server.state === 'restoring' ? `restoring ${Math.floor(server.restored / 10)} %` : server.state,
+          server.ballot,
+          server.committed,
+          most - server.committed,
+          server.clients,
+          duration(server.uptimeMs),
+          server.pid,
+        ]
+      : [server.id, server.state, '-', '-', '-', '-', '-', '-'],
+  );
+  return [
+    head,
+    ...balancers.map((one) => `balancer ${balancers.length === 1 ? '' : `${one.id} `}${showBalancer(one)}`),
+    ...(newest && newest.files > 0
+      ? [`files ${newest.files}   ${formatBytes(newest.fileBytes)} of ${formatBytes(newest.fileQuota)}`]
+      : []),
+    '',
+    ...table(['server', 'state', 'ballot', 'committed', 'lag', 'clients', 'up', 'pid'], rows),
+  ];
+}
+
+function showBalancer(balancer: BalancerReport): string {
+  if (balancer.phase === 'unreachable') return 'unreachable';
+  if (balancer.phase === 'not-asked') return 'not asked, because no client key is on this host';
+  if (balancer.phase === 'other-cluster') {
+    return `is that of another cluster, ${balancer.cluster}; check the configuration`;
+  }
+  const { phase, clients, connected, uptimeMs, pid } = balancer;
+  const servers = connected.join(' ') || 'none';
+  return `${phase}   clients ${clients}   servers ${servers}   up ${duration(uptimeMs)}   pid ${pid}`;
+}
+
+function duration(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  if (seconds < 60) return `${seconds} s`;
+  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
+  if (seconds < 86_400) return `${Math.floor(seconds / 3600)} h`;
+  return `${Math.floor(seconds / 86_400)} d`;
+}
+
+// ---- plots ----------------------------------------------------------------------------------------------------------
+
+/** How things have gone since `--watch` began. */
+interface Course {
+  readonly rates: Rates;
+  readonly lines: readonly string[];
+}
+
+class Watch {
+  private readonly plots = new Plots();
+
+  constructor(
+    private readonly config: ClusterConfig,
+    private readonly transport: Transport,
+  ) {}
+
+  async next({ leader, servers }: ClusterReport): Promise<Course> {
+    const answered = servers.filter((server) => 'pid' in server);
+    const most = Math.max(...answered.map(({ committed }) => committed));
+    const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? most - server.committed : undefined]));
+    const leading = answered.find(({ id }) => id === leader);
+    const rates = this.plots.add({ lags, traffic: leading && (await this.trafficOf(leading)) });
+    return { rates, lines: this.plots.lines(process.stdout.columns || 80) };
+  }
+
+  private async trafficOf({ id }: ServerStatus): Promise<Look['traffic']> {
+    const server = this.config.servers.find((one) => one.id === id);
+    if (!server) return undefined;
+    const answer = await askingServer(this.config, server, this.transport, (ask) => ask({ type: 'TrafficRequest' }));
+    if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
+    return { server: id, ...answer.message.traffic };
+  }
+}
+
+// ---- problems -------------------------------------------------------------------------------------------------------
+
+/** What is wrong with a server in each state; '' if nothing is. */
+const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
+  unreachable: 'does not answer',
+  'not-asked': 'was not asked, because no server key is on this host',
+  new: 'waits for the other servers',
+  starting: 'is starting',
+  outdated: 'has an old copy of its data and is asking the others',
+  recovering: 'lost its data and is asking the others',
+  restoring: 'is getting its data from the others',
+  'catching-up': 'is catching up and has no clients meanwhile',
+  candidate: 'has no leader',
+  follower: '',
+  leader: '',
+};
+
+/**
+ * Everything that is wrong with a cluster, for operators.
+ * @param lagRounds how many committed rounds a server may be behind
+ * @returns a sentence for each problem
+ */
+export function problemsOf(
+  { leader, members, servers, balancers }: ClusterReport,
+  lagRounds: number,
+): readonly string[] {
+  const answered = servers.filter((server) => 'pid' in server);
+  const most = ofCommonLog(servers).reduce<ServerStatus | undefined>((best, server) => {
+    return best && best.committed >= server.committed ? best : server;
+  }, undefined);
+  const ofServers = servers.flatMap((server) => {
+    const isMember = members.includes(server.id);
+    const words = [
+      isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
+      isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
+      ...('pid' in server && most ? differences(server, most, leader, lagRounds) : []),
+    ];
+    return words.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
+  });
+  const noLeader = leader === 0 && answered.length > 0 ? ['no leader has a majority'] : [];
+  const ofBalancers = balancers.flatMap((one) =>
+    problemsOfBalancer(balancerName(one.id, balancers.length), one, servers),
+  );
+  const unknown = members
+    .filter((id) => !servers.some((server) => server.id === id))
+    .map((id) => `server ${id} is a member, but not in this configuration: get the newest copy`);
+  return [...unknown, ...noLeader, ...ofServers, ...ofBalancers];
+}
+
+/** How a server differs from the one that has committed the most. */
+function differences(server: ServerStatus, most: ServerStatus, leader: number, lagRounds: number): readonly string[] {
+  if (areOtherLogs(server.birth, most.birth)) return [`has another log than server ${most.id}`];
+  const lag = most.committed - server.committed;
+  const { clockAheadMs } = server;
+  const clock = `${formatDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the others`;
+  return [
+    server.differs.length > 0 ? `has a different history than server ${server.differs.join(' and server ')}` : '',
+    clockAheadMs === 0 ? '' : `has a clock that is ${clock}: correct it`,
+    lag > lagRounds ? `is ${lag} rounds behind` : '',
+    leader !== 0 && server.leader !== 0 && server.leader !== leader ? `follows server ${server.leader}` : '',
+  ];
+}
+
+function problemsOfBalancer(
+  name: string,
+  balancer: BalancerReport,
+  servers: ClusterReport['servers'],
+): readonly string[] {
+  switch (balancer.phase) {
+    case 'unreachable':
+      return [`${name} does not answer`];
+    case 'not-asked':
+      return [`${name} was not asked, because no client key is on this host`];
+    case 'other-cluster':
+      return [`${name} of another cluster answers: ${balancer.cluster}`];
+    default: {
+      const missing = servers.filter(({ id }) => !balancer.connected.includes(id));
+      const phase = balancer.phase === 'serving' ? [] : [`${name} is ${balancer.phase}`];
+      return [...phase, ...missing.map(({ id }) => `${name} has no connection to server ${id}`)];
+    }
+  }
+}

@@ -1,0 +1,118 @@
+/** `synod verify`: checks whether the data folders of stopped servers are intact and agree with each other. */
+import { hostname, networkInterfaces } from 'node:os';
+import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { EXIT } from '../../lib/exit';
+import { comparedThrough, disagreements, type ExaminedServer } from '../../store/data-folder/compare';
+import { examine, NOTHING_EXAMINED } from '../../store/data-folder/examine';
+import { StorageError, type StorageErrorCode } from '../../store/journal/storage';
+import { type ConfigFlags, configOf } from '../context';
+import { toExitError } from '../errors';
+import { isMissing, openFolderOf, refuseOtherMembers } from '../folders';
+import { lostInWords, repair } from './repair';
+
+export interface VerifyFlags extends ConfigFlags {
+  readonly json?: boolean;
+  /** With a single server: go on without what is damaged. */
+  readonly repair?: boolean;
+}
+
+/** A repair does not help with these. Their messages say what does. */
+const NO_DAMAGE: readonly StorageErrorCode[] = ['locked', 'not-permitted', 'foreign'];
+
+/** What was found in one data folder. */
+interface CheckedFolder extends ExaminedServer {
+  /** `locked`: a running process uses it. `elsewhere`: it belongs on another host. */
+  readonly found: 'data' | 'nothing' | 'locked' | 'unreadable' | 'elsewhere';
+  /** The exit status, if the folder has a problem that is no damage. */
+  readonly status?: number;
+}
+
+/** @returns the exit status: 0 if all folders on this host are intact and agree */
+export async function verify(flags: VerifyFlags): Promise<number> {
+  const config = configOf(flags);
+  await refuseOtherMembers(config);
+  const [only, ...others] = config.servers;
+  const repaired = flags.repair && only && others.length === 0 ? await repair(config, only) : [];
+  const checked: CheckedFolder[] = [];
+  for (const server of config.servers) checked.push(await check(config, server));
+  const through = comparedThrough(checked);
+  const problems = [
+    ...checked.flatMap((one) => one.problems.map((what) => `server ${one.id}: ${what}`)),
+    ...disagreements(checked),
+    ...(checked.every(({ found }) => found === 'elsewhere') ? ['no server has its data folder on this host'] : []),
+  ];
+  if (flags.json) {
+    const servers = checked.map(({ id, found, summary, problems: own }) => {
+      return { id, found, summary, comparedThrough: through.get(id) ?? null, problems: own };
+    });
+    process.stdout.write(`${JSON.stringify({ ok: problems.length === 0, servers, problems, repaired })}\n`);
+  } else {
+    for (const line of repaired) process.stdout.write(`${line}\n`);
+    for (const { id, summary } of checked) process.stdout.write(`server ${id}  ${summary}\n`);
+    const end = problems.length > 0 ? [...problems, ...adviceOn(checked)] : verdictOn(checked, through);
+    for (const line of end) process.stdout.write(`${line}\n`);
+  }
+  if (problems.length === 0) return EXIT.ok;
+  const statuses = checked.flatMap(({ status }) => status ?? []);
+  return problems.length === statuses.length ? Math.min(...statuses) : EXIT.data;
+}
+
+/** What to do about damaged data. */
+function adviceOn(checked: readonly CheckedFolder[]): readonly string[] {
+  const damaged = checked.filter(({ status, problems }) => status === undefined && problems.length > 0);
+  if (damaged.length === 0) return [];
+  if (checked.length > 1)
+    return ['start the servers: they get what is damaged from each other, so there is nothing to repair'];
+  return ['synod verify --repair goes on with what is left, and keeps a copy of the damaged files'];
+}
+
+/** The summary if nothing is wrong: which servers were checked, and up to which round they could be compared. */
+function verdictOn(checked: readonly CheckedFolder[], through: ReadonlyMap<number, number>): readonly string[] {
+  const intact = checked.filter(({ found }) => found === 'data');
+  const compared = intact.filter(({ id }) => through.has(id));
+  const alone = intact.filter(({ id }) => !through.has(id));
+  const missing = checked.filter(({ found }) => found !== 'data');
+  const last = Math.min(...compared.map(({ id }) => through.get(id) as number));
+  return [
+    ...(compared.length > 0 ? [`${named(compared)} are intact and agree up to round ${last}`] : []),
+    ...alone.map(({ id }) => `server ${id} is intact; there is no other server here to compare it with`),
+    ...missing.map(({ id }) => `server ${id} was not checked: it has no data here`),
+  ];
+}
+
+function named(servers: readonly CheckedFolder[]): string {
+  const ids = servers.map(({ id }) => id);
+  return `servers ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
+}
+
+async function check(config: ClusterConfig, server: ServerConfig): Promise<CheckedFolder> {
+  const { id, dataDir } = server;
+  if (isMissing(dataDir) && !isOnThisHost(server)) {
+    return { ...NOTHING_EXAMINED, id, found: 'elsewhere', summary: `on another host: there is no ${dataDir}` };
+  }
+  try {
+    const storage = await openFolderOf(config, server);
+    try {
+      const examined = await examine(storage);
+      const problems = [...examined.problems, ...examined.lost.map(lostInWords)];
+      return { id, found: examined === NOTHING_EXAMINED ? 'nothing' : 'data', ...examined, problems };
+    } finally {
+      await storage.close();
+    }
+  } catch (error) {
+    const problems = [error instanceof Error ? error.message : String(error)];
+    const found = error instanceof StorageError && error.code === 'locked' ? 'locked' : 'unreadable';
+    const isNoDamage = isMissing(dataDir) || (error instanceof StorageError && NO_DAMAGE.includes(error.code));
+    const status = isNoDamage && toExitError(error)?.status;
+    return { ...NOTHING_EXAMINED, id, found, summary: 'cannot be read', problems, ...(status && { status }) };
+  }
+}
+
+/** Whether a server belongs on this host. Names are not looked up: any name but this host's own counts as another host. */
+export function isOnThisHost({ rep }: ServerConfig): boolean {
+  const host = new URL(rep).hostname.replace(/^\[|\]$/g, '');
+  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  return (
+    host.startsWith('127.') || [...own.map(({ address }) => address), '::1', 'localhost', hostname()].includes(host)
+  );
+}

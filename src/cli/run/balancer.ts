@@ -1,0 +1,52 @@
+/** `synod balancer`: runs a balancer until a signal stops it. */
+import { type RunningBalancer, runBalancer } from '../../balancer/process';
+import { BALANCER } from '../../config/keys/holders';
+import type { ClusterConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { logOf } from '../../lib/log';
+import { freshRandom, thisMachine } from '../../lib/machine';
+import { balancerHealth, balancerMetrics } from '../../monitor/metrics';
+import { type ConfigFlags, chatCommand, configOf, transportOf } from '../context';
+import { otherMembers } from '../folders';
+import { keygen } from '../maintain/keygen';
+import { type SecurityFlags, securityOf } from '../security';
+import { followServers } from './follow-servers';
+import { untilSignal } from './lifetime';
+import { isBelowRun, type MonitorFlags, monitor } from './monitor';
+import { exitWithParent } from './supervise';
+
+export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
+  /** By default the first of the configuration. */
+  readonly id?: number;
+  readonly keygen?: boolean;
+}
+
+/** @returns the exit status */
+export async function balancer(flags: BalancerFlags): Promise<number> {
+  const config = configOf(flags);
+  exitWithParent();
+  return untilSignal(startBalancer(flags, config), config.limits.process);
+}
+
+/** @throws ConfigError, ExitError */
+export async function startBalancer(flags: BalancerFlags, config: ClusterConfig): Promise<RunningBalancer> {
+  const { balancers, file } = config;
+  const self = flags.id === undefined ? balancers[0] : balancers.find(({ id }) => id === flags.id);
+  if (!self) {
+    const ids = balancers.map(({ id }) => id).join(', ');
+    throw new ExitError(EXIT.config, `--id ${flags.id}: ${file} has no such balancer, only ${ids}`);
+  }
+  if (flags.keygen) await keygen({ config: config.file });
+  const log = logOf(balancers.length === 1 ? 'balancer' : `balancer ${self.id}`);
+  // Only a warning: the balancer has no data that depend on which servers there are.
+  const problem = await otherMembers(config);
+  if (problem !== undefined) log.warn(problem);
+  const security = await securityOf(config, BALANCER, flags, log);
+  const transport = transportOf(config, freshRandom(), security);
+  const onOpened = () => isBelowRun() || logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
+  const watch = await monitor('balancer', flags, log);
+  const running = await runBalancer({ config, self, transport, machine: thisMachine, log, onOpened });
+  watch({ health: () => balancerHealth(running.figures()), metrics: async () => balancerMetrics(running.figures()) });
+  followServers(config, security, log, ({ servers }) => running.setServers(servers.map(({ id }) => id)));
+  return running;
+}

@@ -1,0 +1,89 @@
+/** Lets a running server or balancer see which servers `synod members` adds to its configuration or removes from it. */
+import { watchFile } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { Keyring } from '../../config/keys/keyring';
+import { loadConfig } from '../../config/load';
+import { ConfigError } from '../../config/problems';
+import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import type { Logger } from '../../lib/log';
+import { Alarm, thisMachine } from '../../lib/machine';
+import type { SocketSecurity } from '../../protocol/transport/security';
+import { insecureOn } from '../security';
+
+const CHECK_MS = 1000;
+
+/**
+ * Every other change of the file needs a restart. If the file cannot be used, logs why and goes on as before.
+ * @param onChange gets the configuration with the new servers, once the keys know them
+ */
+export function followServers(
+  first: ClusterConfig,
+  security: SocketSecurity,
+  log: Logger,
+  onChange: (config: ClusterConfig) => void,
+): void {
+  let [config, used, warned] = [first, '', ''];
+  const adopt = (next: ClusterConfig) => {
+    if (idsOf(next) !== idsOf(config)) {
+      if (security instanceof Keyring) security.setServers(next);
+      else insecureOn(next, () => {});
+      log.info(`the servers in ${config.file} are now ${idsOf(next)}`);
+    }
+    config = next;
+  };
+  const check = async () => {
+    const text = await readFile(config.file, 'utf8').catch(() => used);
+    if (text === used) return;
+    try {
+      const loaded = loadConfig(config.file);
+      // A mistyped newcomer may have been removed and added again since the last check. Then both steps are taken now.
+      const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
+      const next = withServersOf(loaded, { ...config, servers: kept }, log);
+      if (kept.length < config.servers.length) {
+        adopt({ ...config, servers: kept });
+        onChange(config);
+      }
+      adopt(next);
+      [used, warned] = [text, ''];
+    } catch (error) {
+      const problem = error instanceof ConfigError ? error.problems.join('; ') : (error as Error).message;
+      if (problem !== warned) log.warn(`${problem}; still using the earlier configuration`);
+      warned = problem;
+      // The keys of a new server may come later.
+      return again.within(CHECK_MS);
+    }
+    onChange(config);
+  };
+  const again = new Alarm(thisMachine, check);
+  // The file may have changed since it was loaded.
+  again.within(CHECK_MS);
+  watchFile(config.file, { interval: CHECK_MS, persistent: false }, check);
+}
+
+function isMovedNewcomer({ id, pub }: ServerConfig, { servers, members }: ClusterConfig): boolean {
+  return members?.includes(id) === false && servers.some((server) => server.id === id && server.pub !== pub);
+}
+
+function withServersOf(
+  { cluster, founders, generation, servers }: ClusterConfig,
+  config: ClusterConfig,
+  log: Logger,
+): ClusterConfig {
+  if (cluster !== config.cluster || founders.join() !== config.founders.join()) {
+    throw new ConfigError([
+      `${config.file}: is of another cluster now, or its servers were changed without synod members; put the earlier file back`,
+    ]);
+  }
+  if ((generation ?? -1) < (config.generation ?? -1)) {
+    throw new ConfigError([`${config.file}: is from before the last change of members; copy the newest one here`]);
+  }
+  const asBefore = servers.map((server) => config.servers.find(({ id }) => id === server.id) ?? server);
+  const moved = servers.filter(({ pub, rep }, at) => pub !== asBefore[at]?.pub || rep !== asBefore[at].rep);
+  for (const { id } of moved)
+    log.warn(`${config.file}: server ${id} has a new address; restart this process to use it`);
+  return { ...config, generation, servers: asBefore };
+}
+
+export function idsOf({ servers }: ClusterConfig): string {
+  return servers.map(({ id }) => id).join(', ');
+}

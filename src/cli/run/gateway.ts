@@ -1,0 +1,172 @@
+/** `synod gateway`: lets in IRC clients, browsers and programs. It is one process, and keeps nothing that a restart could lose. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isLoopback } from '../../gateway/addresses';
+import { Connections } from '../../gateway/connections';
+import type { HttpHandler } from '../../gateway/http/server';
+import { listenForIrc } from '../../gateway/irc/sockets';
+import type { ListenAddress, Listener, OnClient } from '../../gateway/listen';
+import { GatewayTls, readTls } from '../../gateway/tls';
+import { EXIT, ExitError } from '../../lib/exit';
+import { type Logger, logOf } from '../../lib/log';
+import { settledWithin, thisMachine } from '../../lib/machine';
+import { A_NETWORK, isNetwork } from '../../lib/networks';
+import { ownName } from '../../lib/processes';
+import { Certificates } from '../../monitor/certificates';
+import { gatewayHealth, gatewayMetrics } from '../../monitor/metrics';
+import { type Target, type TargetFlags, targetOf } from '../chat/target';
+import { configOf } from '../context';
+import { keygen } from '../maintain/keygen';
+import { connectGateway } from './gateway-cluster';
+import { type Running, untilSignal } from './lifetime';
+import { isBelowRun, type MonitorFlags, monitor } from './monitor';
+import { exitWithParent } from './supervise';
+
+export interface GatewayFlags extends Omit<TargetFlags, 'insecure'>, MonitorFlags {
+  readonly host: string;
+  readonly port: number;
+  readonly name?: string;
+  readonly tlsCert?: string | undefined;
+  readonly tlsKey?: string | undefined;
+  /** A port on all interfaces for IRC with TLS. The certificate is then only for this one. */
+  readonly tlsPort?: number | undefined;
+  readonly webPort?: number | undefined;
+  /** The addresses and ranges of proxies that are believed, separated by commas. */
+  readonly proxy?: string | undefined;
+  readonly secret?: string;
+  readonly keygen?: boolean;
+}
+
+const SERVER_NAME = /^[A-Za-z\d][A-Za-z\d.-]{0,62}$/;
+/** How often a port in use is tried again. */
+const RETRY_MS = 3000;
+/** How long accepted work may take at a shutdown. Closing the sockets takes up to 2 s more, and a supervisor kills the process after 10 s. */
+const SHUTDOWN_MS = 7000;
+
+/** Serves until a signal ends it. SIGHUP reads the certificate again. @returns the exit status @throws ConfigError, ExitError */
+export async function gateway(flags: GatewayFlags): Promise<number> {
+  checkGateway(flags);
+  exitWithParent();
+  if (flags.keygen) await keygen({ config: configOf(flags).file });
+  const target = targetOf(flags);
+  return untilSignal(startGateway(flags, target), target.limits.process);
+}
+
+/** @throws ConfigError, ExitError */
+export async function startGateway(flags: GatewayFlags, target: Target): Promise<Running> {
+  const log = logOf('gateway');
+  const certificates = new Certificates(thisMachine, log);
+  const tls = tlsOf(flags, certificates, log);
+  const watch = await monitor('gateway', flags, log);
+  const { url, protocols, hasBalancer, onRequest, close } = await connectGateway(target, flags, log);
+  const connections = new Connections(protocols, thisMachine.timers);
+  const listeners = await listen(flags, tls, (socket) => connections.accept(socket), onRequest, log);
+  if (flags.proxy !== undefined) certificates.watchProxy(url);
+  if (flags.webPort && !isBelowRun()) log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
+  watch({
+    health: () => gatewayHealth(hasBalancer()),
+    metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),
+  });
+  return {
+    failed: new Promise<Error>(() => {}),
+    clients: () => connections.size,
+    reload: () => tls?.reread(),
+    close: async () => {
+      for (const listener of listeners) listener.stopAccepting();
+      await settledWithin(SHUTDOWN_MS, Promise.all([connections.close(), close()]));
+      await Promise.all(listeners.map((listener) => listener.close()));
+    },
+  };
+}
+
+/** @throws ExitError */
+function tlsOf(
+  { tlsCert: cert, tlsKey: key }: GatewayFlags,
+  certificates: Certificates,
+  log: Logger,
+): GatewayTls | undefined {
+  if (cert === undefined || key === undefined) return undefined;
+  const tls = new GatewayTls({ cert, key }, (text) => log.warn(text));
+  certificates.onOwn(cert, tls.pems.cert);
+  tls.onRenewed((pems) => {
+    log.info(`${cert} has a new certificate, which new connections get`);
+    certificates.onOwn(cert, pems.cert);
+  });
+  return tls;
+}
+
+async function listen(
+  { host, port, tlsPort, webPort, proxy }: GatewayFlags,
+  tls: GatewayTls | undefined,
+  onClient: OnClient,
+  onRequest: HttpHandler | undefined,
+  log: Logger,
+): Promise<readonly Listener[]> {
+  const place = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
+  const warn = (text: string) => log.warn(text);
+  const forIrc = (where: ListenAddress) => listenForIrc(where, onClient, warn);
+  const forWeb = async (where: ListenAddress) =>
+    (await import('../../gateway/http/server')).listenForWeb(where, onClient, warn, onRequest as HttpHandler);
+  const irc = await whenFree(place, log, forIrc);
+  const secure = tlsPort !== undefined && (await whenFree({ ...place, host: '::', port: tlsPort, tls }, log, forIrc));
+  const web = webPort !== undefined && (await whenFree({ ...place, port: webPort }, log, forWeb));
+  const more = [
+    place.tls && ' with TLS',
+    web && `, and for browsers at port ${web.port}`,
+    secure && `; for IRC with TLS everywhere at port ${secure.port}`,
+  ];
+  log.info(`gateway is ready: for IRC clients at ${host} port ${irc.port}${more.filter(Boolean).join('')}`);
+  return [irc, secure, web].filter((listener) => listener !== false);
+}
+
+/** Opens a port. While something else uses it, the gateway waits: the cluster that it belongs to must not end for that. */
+async function whenFree(
+  place: ListenAddress,
+  log: Logger,
+  open: (place: ListenAddress) => Promise<Listener>,
+): Promise<Listener> {
+  const where = `${place.host} port ${place.port}`;
+  for (let tries = 0; ; tries += 1) {
+    try {
+      return await open(place);
+    } catch (cause) {
+      if (cause instanceof ExitError) throw cause;
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code !== 'EADDRINUSE') {
+        const advice = code === 'EACCES' ? 'choose a port above 1023' : 'name an address of this host with --host';
+        throw new ExitError(EXIT.system, `${where}: cannot listen there (${code}); ${advice}`, { cause });
+      }
+      if (tries === 0) log.warn(`${where} is in use; waits until it is free, or choose another port`);
+      await sleep(RETRY_MS);
+    }
+  }
+}
+
+/** Checks all that can be checked before a start. @throws ExitError */
+export function checkGateway(flags: GatewayFlags): void {
+  checkPlace(flags);
+  const { tlsCert: cert, tlsKey: key } = flags;
+  if (cert !== undefined && key !== undefined) readTls({ cert, key });
+}
+
+/** @throws ExitError if the flags do not fit together, or if strangers could read passwords on their way */
+function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
+  if (port !== 0 && webPort === port)
+    throw new ExitError(EXIT.usage, `--web-port ${webPort}: IRC clients have this port (--port); choose another one`);
+  if (name !== undefined && !SERVER_NAME.test(name))
+    throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63`);
+  if ((tlsCert === undefined) !== (tlsKey === undefined)) {
+    throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: use both of them');
+  }
+  if (tlsPort !== undefined && (tlsCert === undefined || (tlsPort !== 0 && [port, webPort].includes(tlsPort))))
+    throw new ExitError(EXIT.usage, `--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
+  if (proxy !== undefined && !proxy.split(',').every(isNetwork))
+    throw new ExitError(EXIT.usage, `--proxy ${proxy}: allowed: ${A_NETWORK}; several with commas`);
+  if (isLoopback(host)) return;
+  if (proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {
+    const advice = tlsCert === undefined ? 'add --tls-cert and --tls-key' : 'leave out --tls-port';
+    throw new ExitError(
+      EXIT.usage,
+      `--host ${host}: passwords would travel unencrypted; ${advice}, or name a proxy with --proxy`,
+    );
+  }
+}

@@ -1,0 +1,59 @@
+/** The folder that each host of a cluster gets: the configuration, its keys, and which of the hosts it is. */
+import { existsSync, readFileSync } from 'node:fs';
+import { copyFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { gatewaySecretFile } from '../../config/keys/gateway-secret';
+import { CLIENT, keyFileOf, partsOf } from '../../config/keys/holders';
+import { publicKeysFile } from '../../config/keys/public-keys';
+import { type ClusterConfig, hostOf, isThisHost } from '../../config/schema';
+import { BY_UMASK, makeFolder } from '../../lib/directories';
+
+export const FILE = 'cluster.json';
+export const KEYS = 'keys';
+/** Has the name of this host, as the addresses have it. */
+export const THIS_HOST_FILE = 'this-host';
+
+/** The name of a host's folder. Without colons, because scp takes what is before a colon for a host. */
+export function folderOf(host: string): string {
+  return host.toLowerCase().replaceAll(/[[\]]/g, '').replaceAll(':', '-');
+}
+
+export function nameHost(folder: string, host: string): Promise<void> {
+  return writeFile(path.join(folder, THIS_HOST_FILE), `${host}\n`);
+}
+
+/** @returns tells whether the process with this address belongs on this host */
+export function belongsHere(config: ClusterConfig): (address: string) => boolean {
+  const file = path.join(path.dirname(config.file), THIS_HOST_FILE);
+  const name = existsSync(file) && readFileSync(file, 'utf8').trim().toLowerCase();
+  return (address) => (name === false ? isThisHost(hostOf(address)) : hostOf(address) === name);
+}
+
+/**
+ * Copies what a host needs: the configuration, the keys of its processes, a client's key for `synod status`, and the secret for a gateway.
+ * @returns the folder
+ */
+export async function fillHostFolder(
+  config: ClusterConfig,
+  host: string,
+  processes: readonly string[],
+): Promise<string> {
+  const folder = path.join(path.dirname(config.file), folderOf(host));
+  const secrets = [...[...processes, CLIENT].map((holder) => keyFileOf(config, holder)), gatewaySecretFile(config)];
+  makeFolder(path.join(folder, KEYS), BY_UMASK);
+  await nameHost(folder, host);
+  await copyFile(config.file, path.join(folder, FILE));
+  for (const file of [publicKeysFile(config), ...secrets.filter((one) => existsSync(one))]) {
+    await copyFile(file, path.join(folder, KEYS, path.basename(file)));
+  }
+  return folder;
+}
+
+/** A host that is set up again from its folder must not get the members or the keys of the past. */
+export async function updateHostFolders(config: ClusterConfig): Promise<void> {
+  for (const host of config.servers.map(({ pub }) => hostOf(pub))) {
+    const folder = path.join(path.dirname(config.file), folderOf(host));
+    const held = partsOf(config).filter((part) => existsSync(keyFileOf({ keys: path.join(folder, KEYS) }, part)));
+    if (existsSync(path.join(folder, FILE))) await fillHostFolder(config, host, held);
+  }
+}

@@ -1,0 +1,49 @@
+/** Which servers, balancers and gateway of a cluster belong on this host, and with which options they run. */
+import { ConfigError } from '../../config/problems';
+import type { ClusterConfig } from '../../config/schema';
+import type { ConfigFlags } from '../context';
+import type { BalancerFlags } from './balancer';
+import type { GatewayFlags } from './gateway';
+import { belongsHere, THIS_HOST_FILE } from './host-folders';
+import type { MonitorFlags } from './monitor';
+import type { ServerFlags } from './server';
+
+export interface HostFlags extends ConfigFlags, MonitorFlags {
+  readonly log?: string;
+}
+
+export type HostPart = { readonly name: string } & (
+  | { readonly kind: 'server'; readonly flags: ServerFlags }
+  | { readonly kind: 'balancer'; readonly flags: BalancerFlags }
+  | { readonly kind: 'gateway'; readonly flags: GatewayFlags }
+);
+
+/** The first part of each kind has the metrics port `--metrics` plus its index here. Additional parts get the following ports. */
+const KINDS = ['server', 'balancer', 'gateway'] as const;
+
+/** The gateway is beside the first balancer. @throws ConfigError if nothing belongs here */
+export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostPart[] {
+  const isHere = belongsHere(config);
+  const { servers, balancers, door: gateway } = config;
+  const offsets = new Set<number>();
+  const common = (kind: HostPart['kind']) => {
+    const usual = KINDS.indexOf(kind);
+    const offset = offsets.has(usual) ? Math.max(KINDS.length - 1, ...offsets) + 1 : usual;
+    offsets.add(offset);
+    const metrics = flags.metrics?.replace(/\d+$/, (port) => String(Number(port) + offset));
+    return { config: config.file, log: flags.log, metrics, metricsTokenFile: flags.metricsTokenFile };
+  };
+  const parts: HostPart[] = [];
+  for (const { id, pub } of servers)
+    if (isHere(pub)) parts.push({ name: `server ${id}`, kind: 'server', flags: { id, ...common('server') } });
+  for (const { id, servers: address } of balancers)
+    if (isHere(address)) parts.push({ name: `balancer ${id}`, kind: 'balancer', flags: { id, ...common('balancer') } });
+  if (gateway && isHere(balancers[0].servers)) {
+    const { host, port, webPort, tlsPort, tlsCert, tlsKey, proxies } = gateway;
+    const own = { host, port, webPort, tlsPort, tlsCert, tlsKey, proxy: proxies.join() || undefined };
+    parts.push({ name: 'gateway', kind: 'gateway', flags: { ...own, ...common('gateway') } });
+  }
+  if (parts.length > 0) return parts;
+  const advice = `write its name, as the addresses have it, into the file ${THIS_HOST_FILE} beside it`;
+  throw new ConfigError([`${config.file}: has nothing that runs on this host; ${advice}`]);
+}

@@ -1,0 +1,275 @@
+/** `synod init`: creates the configuration and the keys of a new cluster, on one host or on several. */
+import { constants } from 'node:fs';
+import { access, readdir, writeFile } from 'node:fs/promises';
+import { isIPv6 } from 'node:net';
+import path from 'node:path';
+import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } from '../../config/keys/gateway-secret';
+import { BALANCER, serverHolder } from '../../config/keys/holders';
+import { makeKeys } from '../../config/keys/make';
+import { loadConfig } from '../../config/load';
+import { showPath } from '../../config/problems';
+import { A_URL, CLUSTER_SIZES, clusterSchema, hostOf, isAddress, isPageUrl, isThisHost } from '../../config/schema';
+import { BY_UMASK, makeFolder } from '../../lib/directories';
+import { EXIT, ExitError } from '../../lib/exit';
+import { shellWord } from '../../lib/format';
+import { ownName } from '../../lib/processes';
+import { keyText } from '../../lib/signer';
+import { type IdentityFlags, signerFor } from '../chat/identity';
+import { FILE, fillHostFolder, folderOf, KEYS } from './host-folders';
+import { firstNickOf, gatewayFor, oneHostFiles, oneHostSteps } from './one-host';
+
+export interface InitFlags extends IdentityFlags {
+  /** The number of servers: 1, 3, 5 or 7. */
+  readonly servers?: number;
+  /**
+   * A host for each server, separated by commas, by the names that the other hosts use. By default all servers are on
+   * this host.
+   */
+  readonly hosts?: string;
+  /** The number of balancers, which run on the first hosts. By default one, and two if there are several hosts. */
+  readonly balancers?: number;
+  /** The first of the ports in a row: two for the first balancer, for each server, and for each other balancer. */
+  readonly basePort: number;
+  /** The folder to write to. It is created if necessary. By default it is named after the host of `url`. */
+  readonly out?: string;
+  readonly storage?: string;
+  readonly cluster?: string;
+  /** The public key of the cluster's operator. By default that of the user. */
+  readonly operator?: string;
+  /** Whether everybody with the clients' key file gets in, invited or not. */
+  readonly open?: boolean;
+  /** Without `hosts`, this host gets all that people need to reach it there (one-host.ts). */
+  readonly url?: string;
+  /** Whom `synod run` invites as the first operator. */
+  readonly nick?: string;
+}
+
+type Configuration = ReturnType<typeof configurationOf>;
+
+const THIS_HOST = '127.0.0.1';
+/** Each balancer and each server has two addresses. */
+const PORTS_EACH = 2;
+const MAX_PORT = 65_535;
+
+/**
+ * Creates `out/cluster.json`, all keys, and a data folder for each server. For several hosts, creates a folder for each
+ * of them instead, with the configuration and the keys that this host needs. Creates nothing if any of it exists
+ * already.
+ * @returns what to tell the user
+ * @throws ExitError `usage`: a wrong number of servers, a bad name, or ports above 65535. `failure`: something exists
+ * already, or cannot be written. `system`: no permission
+ */
+export async function init(flags: InitFlags): Promise<string> {
+  const { url, nick } = flags;
+  if (url !== undefined && !isPageUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  const isHere = flags.hosts === undefined;
+  const page = isHere ? url : undefined;
+  if (nick !== undefined && !page)
+    throw new ExitError(EXIT.usage, `--nick ${nick}: only with --url, and without --hosts`);
+  const hosts = hostsOf(flags);
+  const out = flags.out ?? (url && folderOf(hostOf(url)));
+  if (out === undefined) throw new ExitError(EXIT.usage, '--out: name the folder for the new cluster');
+  const balancers = balancersOf(flags, hosts.length);
+  const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
+  // On the host of a page this runs as root or in a container, which is nobody's device.
+  const operator = flags.operator ?? (page && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
+  const secret = newGatewaySecret();
+  const people = {
+    ...(operator !== undefined && { firstOperator: operator }),
+    ...(page && { firstNick: firstNickOf(nick) }),
+    doorKey: gatewayKeyOf(secret),
+  };
+  const config = configurationOf(flags, hosts, balancers, people, page);
+  const file = path.join(out, FILE);
+  const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
+  const others = page && config.door ? oneHostFiles(page, config.door.webPort) : {};
+  await refuseExisting(out, [FILE, ...Object.keys(others)], [KEYS, ...folders]);
+  try {
+    for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
+    await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
+    const written = loadConfig(file);
+    await makeKeys(written);
+    makeGatewaySecret(gatewaySecretFile(written), secret);
+    for (const [name, text] of Object.entries(others)) await writeFile(path.join(out, name), text, { flag: 'wx' });
+    for (const [at, host] of isHere ? [] : hosts.entries()) {
+      await fillHostFolder(written, host, [serverHolder(at + 1), ...(at < balancers ? [BALANCER] : [])]);
+    }
+  } catch (cause) {
+    throw cannotWrite(file, cause);
+  }
+  if (page) return oneHostSteps(out, page, flags.basePort);
+  return isHere ? nextSteps(file, config, ports) : nextStepsOnHosts(file, config, hosts, ports);
+}
+
+/** The host of each server, as it is written in an address. */
+function hostsOf({ servers, hosts, url }: InitFlags): readonly string[] {
+  if (hosts !== undefined) return checkedHosts(hosts, servers);
+  if (servers === undefined && url !== undefined) return [THIS_HOST];
+  if (servers === undefined) throw new ExitError(EXIT.usage, '--url, --servers or --hosts: one of them is required');
+  if (CLUSTER_SIZES.includes(servers)) return new Array<string>(servers).fill(THIS_HOST);
+  throw new ExitError(EXIT.usage, `--servers ${servers}: a cluster can have ${CLUSTER_SIZES.join(', ')} servers`);
+}
+
+function balancersOf({ balancers, hosts }: InitFlags, servers: number): number {
+  if (hosts === undefined) return balancers ?? 1;
+  if (balancers === undefined) return Math.min(2, servers);
+  if (balancers <= servers) return balancers;
+  throw new ExitError(EXIT.usage, `--balancers ${balancers}: allowed: at most ${servers}, one on each host`);
+}
+
+function checkedHosts(text: string, servers: number | undefined): readonly string[] {
+  const refuse = (host: string, why: string) => new ExitError(EXIT.usage, `--hosts ${host}: ${why}`);
+  const hosts = text.split(',').map((part) => (isIPv6(part.trim()) ? `[${part.trim()}]` : part.trim()));
+  const sizes = servers === undefined ? CLUSTER_SIZES : [servers];
+  if (!CLUSTER_SIZES.includes(hosts.length) || !sizes.includes(hosts.length)) {
+    throw refuse(text, `found ${hosts.length} hosts, allowed: ${sizes.join(', ')}, one for each server`);
+  }
+  const taken = new Set([FILE, KEYS]);
+  for (const host of hosts) {
+    if (!/^[[A-Za-z0-9]/.test(host) || !isAddress(`tcp://${host}:1`)) throw refuse(host, 'not a name or an IP address');
+    if (taken.has(folderOf(host)))
+      throw refuse(host, `name each host once, and none that is called ${KEYS} or ${FILE}`);
+    taken.add(folderOf(host));
+  }
+  const here = hosts.find(isThisHost);
+  if (here !== undefined && !hosts.every(isThisHost)) {
+    throw refuse(here, 'the other hosts cannot reach it by that name; use the name or address that they know');
+  }
+  return hosts;
+}
+
+/** The last port that the cluster needs. @throws ExitError if there are not enough ports */
+function lastPortOf({ basePort }: InitFlags, processes: number): number {
+  const lastPort = basePort + PORTS_EACH * processes - 1;
+  if (!Number.isInteger(basePort) || basePort < 1 || lastPort > MAX_PORT) {
+    const needed = `the cluster needs ${PORTS_EACH * processes} ports from there on`;
+    throw new ExitError(EXIT.usage, `--base-port ${basePort}: ${needed}, and the last possible one is ${MAX_PORT}`);
+  }
+  return lastPort;
+}
+
+/** Uses each port once, even on different hosts, because two names may belong to the same host. */
+function configurationOf(
+  { basePort, storage, cluster, open, url }: InitFlags,
+  hosts: readonly string[],
+  count: number,
+  people: { readonly firstOperator?: string },
+  page: string | undefined,
+) {
+  const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
+  const balancerAt = (index: number) => {
+    const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
+    // Processes of this host need no name server. Terminals come from elsewhere.
+    const listen = page && !isThisHost(hostOf(page)) && { listen: { clients: address('*', offset) } };
+    return { clients: address(hosts[index], offset), servers: address(hosts[index], offset + 1), ...listen };
+  };
+  const config = {
+    cluster: cluster ?? (page ? folderOf(hostOf(page)).slice(0, 64) : `synod-${hosts.length}`),
+    ...(count === 1 && { balancer: balancerAt(0) }),
+    ...(count !== 1 && { balancers: Array.from({ length: count }, (_, at) => ({ id: at + 1, ...balancerAt(at) })) }),
+    storage: storage ?? 'disk',
+    keys: KEYS,
+    access: open ? 'open' : 'closed',
+    ...(url !== undefined && { url }),
+    ...(page && { door: gatewayFor(page, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
+    people,
+    servers: hosts.map((host, index) => ({
+      id: index + 1,
+      pub: address(host, PORTS_EACH * (index + 1)),
+      rep: address(host, PORTS_EACH * (index + 1) + 1),
+      dataDir: `server-${index + 1}`,
+    })),
+  };
+  // Only a value from a flag can be wrong, and each flag has the name of its key.
+  const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
+  if (!issue) return config;
+  if (issue.path[0] === 'door')
+    throw new ExitError(EXIT.usage, `--base-port ${basePort}: the gateway needs two more ports`);
+  const key = issue.path[0] === 'people' ? 'operator' : showPath(issue.path);
+  const found = key === 'operator' ? people.firstOperator : Reflect.get(config, key);
+  throw new ExitError(EXIT.usage, `--${key} ${found}: allowed: ${issue.message}`);
+}
+
+/** Protects an older cluster: its files are not overwritten, and a new cluster does not get its data. */
+async function refuseExisting(out: string, files: readonly string[], folders: readonly string[]): Promise<void> {
+  for (const file of files.map((name) => path.join(out, name))) if (await exists(file)) throw alreadyExists(file);
+  for (const name of folders) {
+    const folder = path.join(out, name);
+    const held = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT') return [];
+      throw cannotWrite(folder, error);
+    });
+    if (held.length > 0) throw new ExitError(EXIT.failure, `${folder}: not empty; name another folder with --out`);
+  }
+}
+
+async function exists(file: string): Promise<boolean> {
+  try {
+    await access(file, constants.F_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function alreadyExists(file: string): ExitError {
+  return new ExitError(EXIT.failure, `${file}: exists already; name another folder with --out`);
+}
+
+function cannotWrite(file: string, cause: unknown): ExitError {
+  const { code } = cause as NodeJS.ErrnoException;
+  if (code === 'EEXIST') return alreadyExists(file);
+  const isRefused = code === 'EACCES' || code === 'EPERM' || code === 'EROFS';
+  const why = code === 'ENOTDIR' ? 'a part of the path is a file' : `cannot be written (${code})`;
+  return new ExitError(isRefused ? EXIT.system : EXIT.failure, `${file}: ${why}; name another folder with --out`, {
+    cause,
+  });
+}
+
+function nextSteps(file: string, { servers, people, access }: Configuration, ports: string): string {
+  const config = `--config ${shellWord(file)}`;
+  return [
+    `${file}: a new cluster of ${servers.length} on this host, ports ${ports}`,
+    whoGetsIn(access, people.firstOperator),
+    'Start it:',
+    `  ${ownName()} run ${config}`,
+    ...usingIt(config),
+  ].join('\n');
+}
+
+function nextStepsOnHosts(
+  file: string,
+  { servers, balancers, people, access }: Configuration,
+  hosts: readonly string[],
+  ports: string,
+): string {
+  const folder = path.dirname(file);
+  return [
+    `${file}: a new cluster of ${servers.length}, a server on each of ${hosts.join(', ')}, ports ${ports}`,
+    balancers
+      ? `Balancers run on ${hosts.slice(0, balancers.length).join(', ')}. Clients need to reach only one of them.`
+      : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
+    whoGetsIn(access, people.firstOperator),
+    'Install synod on each host, then copy its folder there:',
+    ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
+    'Start it on each host, or use its service manager:',
+    ...hosts.map((host) => `  ${ownName()} run --config ${shellWord(folderOf(host))}`),
+    ...usingIt(`--config ${shellWord(file)}`),
+    `Keep ${path.join(folder, KEYS)} secret: it contains all secret keys.`,
+  ].join('\n');
+}
+
+function whoGetsIn(access: string, operator: string | undefined): string {
+  const who = access === 'open' ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
+  return `${who}. Its first operator has the public key ${operator}.`;
+}
+
+/** @param config the option that names the configuration */
+function usingIt(config: string): readonly string[] {
+  return [
+    'Chat, check the servers, and invite somebody:',
+    `  ${ownName()} chat ${config} --nick YOU`,
+    `  ${ownName()} status ${config}`,
+    `  ${ownName()} invite NICK ${config}`,
+  ];
+}

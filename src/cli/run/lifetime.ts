@@ -1,0 +1,197 @@
+/**
+ * How a long-running command ends: by a signal, by a failure, by using too much memory, or because the process that
+ * started it is gone.
+ */
+
+import { closeSync, openSync } from 'node:fs';
+import { constants } from 'node:os';
+import path from 'node:path';
+import type { ProcessLimits } from '../../config/limits';
+import { EXIT, ExitError } from '../../lib/exit';
+import { groupOf, hasVariable } from '../../lib/processes';
+
+const MIB = 1024 * 1024;
+/**
+ * ZeroMQ frees a client's memory late. So clients that have left still count, but fewer at each check: half after 3 minutes.
+ */
+const LEFT_CLIENTS_SHARE = 0.999;
+
+/** Something that runs until it is closed. */
+export interface Running {
+  /** Resolves with the error if it ends by itself. */
+  readonly failed: Promise<Error>;
+  /** How many clients are connected. ZeroMQ needs memory for each of them. */
+  readonly clients?: () => number;
+  /** Counts instead of `clients`, where others are connected too. */
+  readonly peers?: () => number;
+  /** Called at SIGHUP. */
+  readonly reload?: () => void;
+  close(): Promise<void>;
+}
+
+/**
+ * Waits for a signal and closes, or for a failure. A second signal ends the process at once. If the process uses too much
+ * memory, nothing is closed, because sending what is left could need even more.
+ * @param starting may still be starting. Signals are handled from the beginning, because the first process of a container gets
+ * only signals that it handles
+ * @returns the exit status: 128 + the signal's number
+ * @throws the failure
+ */
+export async function untilSignal(starting: Running | Promise<Running>, limits: ProcessLimits): Promise<number> {
+  let reload: Running['reload'];
+  const signal = nextSignal(() => reload?.());
+  const running = await Promise.race([starting, signal]);
+  if (typeof running === 'string') return 128 + constants.signals[running];
+  reload = running.reload;
+  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.peers ?? running.clients)]);
+  if (typeof ending !== 'string') throw ending;
+  await running.close();
+  return 128 + constants.signals[ending];
+}
+
+let wasSignalled = false;
+
+/** Whether `nextSignal` has resolved. */
+export function isEnding(): boolean {
+  return wasSignalled;
+}
+
+/** Resolves with the next signal that asks this service to end. A second one ends it at once. @param reload as for `onServiceSignal` */
+export function nextSignal(reload = () => {}): Promise<EndingSignal> {
+  return new Promise((resolve) => {
+    const stopListening = onServiceSignal((name) => {
+      wasSignalled = true;
+      stopListening();
+      resolve(name);
+    }, reload);
+  });
+}
+
+/** Resolves when this process uses more memory outside of JavaScript than its limit. */
+function tooMuchMemory(
+  { nativeBytes, clientBytes, memoryCheckMs }: ProcessLimits,
+  clients: () => number = () => 0,
+): Promise<ExitError> {
+  return new Promise((resolve) => {
+    let counted = 0;
+    setInterval(() => {
+      counted = Math.max(clients(), counted * LEFT_CLIENTS_SHARE);
+      const native = nativeMemory();
+      if (native <= nativeBytes + clientBytes * counted) return;
+      const megabytes = Math.round(native / MIB);
+      const words = `ZeroMQ uses ${megabytes} MiB, far more than it should: this process ends, to be started again`;
+      resolve(new ExitError(EXIT.memory, words));
+    }, memoryCheckMs).unref();
+  });
+}
+
+/**
+ * The memory outside of JavaScript, in bytes; 0 if connections use all files that this process may open, so that it cannot be
+ * read.
+ */
+function nativeMemory(): number {
+  try {
+    const { rss, heapTotal, external } = process.memoryUsage();
+    return rss - heapTotal - external;
+  } catch {
+    return 0;
+  }
+}
+
+// ---- signals, and the process that started this one. Less is known without /proc -----------------------------------
+
+/** node-foreman and Ruby's foreman set one of these variables for the processes that they start. */
+const FOREMAN_VARIABLES = ['FOREMAN_WORKER_NAME', 'PS'];
+/** How often to check whether foreman still runs, milliseconds. */
+const FOREMAN_CHECK_MS = 500;
+/** A shell may pass SIGHUP on before the system has taken its terminal away. Milliseconds. */
+const HANG_UP_MS = 250;
+const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/** A signal that asks a process to end. */
+export type EndingSignal = (typeof ENDING_SIGNALS)[number];
+
+/**
+ * Calls `act` for each signal that asks this process to end. SIGHUP means that the terminal is gone; a process that was
+ * started in the background or with nohup ignores it. (Node resets what nohup sets for this signal.)
+ * @returns a function that stops listening
+ */
+export function onEndingSignal(act: (signal: EndingSignal) => void): () => void {
+  const isBound = needsTerminal();
+  return onSignals((signal) => {
+    if (signal !== 'SIGHUP' || isBound) act(signal);
+  });
+}
+
+/** The same for a service. As for other daemons, SIGHUP calls `reload`, unless the terminal in which it runs is really gone. */
+export function onServiceSignal(end: (signal: EndingSignal) => void, reload: () => void): () => void {
+  const isBound = needsTerminal() && hasTerminal();
+  let timer: NodeJS.Timeout | undefined;
+  const stopListening = onSignals((signal) => {
+    clearTimeout(timer);
+    if (signal !== 'SIGHUP') end(signal);
+    else if (!isBound) reload();
+    else timer = setTimeout(() => (hasTerminal() ? reload() : end(signal)), HANG_UP_MS);
+  });
+  return () => {
+    clearTimeout(timer);
+    stopListening();
+  };
+}
+
+function needsTerminal(): boolean {
+  return !isNohup(process.env) && !groupOf(process.pid).isInBackground;
+}
+
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
+  } catch (error) {
+    // With all files in use, nothing is known.
+    return (error as NodeJS.ErrnoException).code === 'EMFILE';
+  }
+}
+
+function onSignals(listener: (signal: EndingSignal) => void): () => void {
+  for (const signal of ENDING_SIGNALS) process.on(signal, listener);
+  return () => {
+    for (const signal of ENDING_SIGNALS) process.off(signal, listener);
+  };
+}
+
+/** Shells set `_` to the program that they start. */
+function isNohup({ _: program = '' }: NodeJS.ProcessEnv): boolean {
+  return path.basename(program) === 'nohup';
+}
+
+/**
+ * Calls `act` when the foreman that started this process is gone. A killed foreman does not stop its processes. A
+ * process that leads its own process group was not started by foreman, even if it has foreman's variables.
+ */
+export function onForemanGone(act: () => void): void {
+  const variable = FOREMAN_VARIABLES.find((name) => process.env[name] !== undefined);
+  if (variable === undefined || groupOf(process.pid).group === process.pid) return;
+  const parent = process.ppid;
+  const look = () => {
+    if (process.ppid === parent && isForemanThere(variable)) return;
+    clearInterval(looking);
+    act();
+  };
+  const looking = setInterval(look, FOREMAN_CHECK_MS);
+  looking.unref();
+  look();
+}
+
+/**
+ * Looks for foreman among the ancestors in this process group. Foreman is the one that leads the group, or that lacks
+ * the variable which it sets for its children. There may be a shell in between, and foreman may have ended before this
+ * process started.
+ */
+function isForemanThere(variable: string): boolean {
+  const { group } = groupOf(process.pid);
+  for (let pid = process.ppid; groupOf(pid).group === group; pid = groupOf(pid).parent) {
+    if (pid === group || !hasVariable(pid, variable)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,80 @@
+/** Lets Prometheus, systemd and `synod run` watch a server, a balancer or a gateway. */
+
+import { requireOwnerOnly, textOf } from '../../config/keys/text-file';
+import { ConfigError } from '../../config/problems';
+import { EXIT, ExitError } from '../../lib/exit';
+import type { Logger } from '../../lib/log';
+import { systemTimers } from '../../lib/machine';
+import { VERSION } from '../../lib/version';
+import { commonMetrics, type Health, type Part, STARTING, type Watched } from '../../monitor/metrics';
+import { keepNotifying, systemdNotify } from '../../monitor/systemd';
+import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
+
+export interface MonitorFlags {
+  readonly metrics?: string | undefined;
+  readonly metricsTokenFile?: string | undefined;
+}
+
+const TOKEN = /^[!-~]{16,512}$/;
+const MAKE_TOKEN = 'write a token into it, such as the output of openssl rand -hex 32';
+/** Set for the children of `synod run`. They tell it their health, often until they are ready. */
+export const REPORTS = 'SYNOD_REPORTS';
+const REPORT_MS = 4000;
+const UNREADY_REPORT_MS = 200;
+
+/** The health of each part that runs in this process. */
+const reported: { readonly part: Part; health(): Health }[] = [];
+
+/** What a child tells `synod run`. */
+export interface Report extends Health {
+  readonly isServerReady: boolean;
+}
+
+export function isBelowRun(): boolean {
+  return process.env[REPORTS] !== undefined;
+}
+
+/**
+ * Call this first, so that probes get an answer during a long start.
+ * @returns what to call once the process has started, and whenever it starts over
+ * @throws ConfigError, ExitError
+ */
+export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Promise<(started: Watched) => void> {
+  let watched = STARTING;
+  const health = () => watched.health();
+  if (isBelowRun() && reported.push({ part, health }) === 1) keepReporting();
+  const metrics = async () => [
+    ...commonMetrics(part, VERSION, PROTOCOL_VERSION, health()),
+    ...(await watched.metrics()),
+  ];
+  if (flags.metrics !== undefined) {
+    await (await import('../../monitor/endpoint')).openEndpoint(flags.metrics, tokenOf(flags), { health, metrics });
+    log.info(`/metrics, /healthz and /readyz are at ${flags.metrics.replace(/^\d+$/, '127.0.0.1:$&')}`);
+  } else if (flags.metricsTokenFile !== undefined) {
+    throw new ExitError(EXIT.usage, '--metrics-token-file: say with --metrics where to listen');
+  }
+  let isSystemdWaiting = Boolean(process.env.NOTIFY_SOCKET);
+  return (started) => {
+    watched = started;
+    if (!isSystemdWaiting || started === STARTING) return;
+    isSystemdWaiting = false;
+    keepNotifying(systemdNotify(log), health, systemTimers, process.env.WATCHDOG_USEC);
+  };
+}
+
+/** Reports the part that is worst off. */
+function keepReporting(): void {
+  const all = reported.map(({ health }) => health());
+  const isServerReady = reported.some(({ part, health }) => part === 'server' && health().isReady);
+  const worst = all.find(({ isAlive }) => !isAlive) ?? all.find(({ isReady }) => !isReady) ?? (all[0] as Health);
+  process.send?.({ isServerReady, ...worst } satisfies Report, () => {});
+  systemTimers.after(worst.isReady ? REPORT_MS : UNREADY_REPORT_MS, keepReporting);
+}
+
+function tokenOf({ metricsTokenFile: file }: MonitorFlags): string | undefined {
+  if (file === undefined) return undefined;
+  const token = textOf(file, MAKE_TOKEN).trim();
+  requireOwnerOnly(file);
+  if (!TOKEN.test(token)) throw new ConfigError([`${file}: not 16 to 512 characters without spaces; ${MAKE_TOKEN}`]);
+  return token;
+}

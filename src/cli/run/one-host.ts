@@ -1,0 +1,110 @@
+/** What `synod init --url` adds, so that one host serves a team: a gateway behind Caddy, and the files for systemd and Docker. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { badNick, nickName } from '../../chat/names';
+import { pageAddress } from '../../config/keys/invitation-link';
+import { defaultLimits } from '../../config/limits';
+import { hostOf } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { shellWord } from '../../lib/format';
+import { ownName } from '../../lib/processes';
+import { userName } from '../../lib/system-errors';
+import { ROOT } from '../../lib/version';
+
+/** With these ports of the cluster, the gateway has its usual ones. */
+const USUAL = { basePort: 7400, port: 6667, webPort: 6680 };
+/** Has nothing that means something else in a Caddyfile, or in the name of a folder. */
+const PLAIN_URL = /^https?:\/\/[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[\w.~-]+)*\/?$/;
+/** Names of users that say nothing about a person. */
+const NOBODY = ['root', 'node', 'synod'];
+
+function hasProxy(url: string): boolean {
+  return url.startsWith('https:');
+}
+
+/** @param freePort the first one after those of the cluster @throws ExitError */
+export function gatewayFor(url: string, basePort: number, freePort: number) {
+  const { port, webPort } = basePort === USUAL.basePort ? USUAL : { port: freePort, webPort: freePort + 1 };
+  const refuse = (why: string) => new ExitError(EXIT.usage, `--url ${url}: ${why}`);
+  const { href, hostname, port: written, pathname } = new URL(url);
+  const own = Number(written || (hasProxy(url) ? 443 : 80));
+  if (!PLAIN_URL.test(href)) throw refuse('allowed: a name, a port and a plain path, like https://example.org/chat');
+  if ((own >= basePort && own < freePort) || own === port || (own === webPort && hasProxy(url)))
+    throw refuse(`the cluster needs port ${own} itself; take another one, or move the cluster with --base-port`);
+  if (hasProxy(url)) return { port, webPort, proxies: ['127.0.0.1'] };
+  if (pathname !== '/' || !['localhost', '127.0.0.1'].includes(hostname))
+    throw refuse('without https, allowed: an address like http://localhost:6680');
+  return { port, webPort: own };
+}
+
+/** @throws ExitError */
+export function firstNickOf(wanted: string | undefined): string {
+  const { chat } = defaultLimits();
+  const nick = nickName(wanted ?? process.env.SUDO_USER ?? userName(), chat);
+  if (wanted === undefined) return nick === undefined || NOBODY.includes(nick) ? 'admin' : nick;
+  if (nick === undefined) throw new ExitError(EXIT.usage, `--nick ${wanted}: ${badNick(wanted, chat).message}`);
+  return nick;
+}
+
+/** By their names. */
+export function oneHostFiles(url: string, webPort: number): Readonly<Record<string, string>> {
+  const shipped = (name: string) => readFileSync(path.join(ROOT, 'ops', name), 'utf8');
+  const common = shipped('systemd/synod-.service.d/common.conf');
+  const owner = `OWNER=${process.getuid?.()}:${process.getgid?.()}\n`;
+  return {
+    'synod.service': `${shipped('synod.service')}\n${common.slice(common.indexOf('[Unit]'))}`,
+    'compose.yaml': shipped('compose.yaml'),
+    '.env': hasProxy(url) ? `${owner}COMPOSE_PROFILES=caddy\n` : owner,
+    ...(hasProxy(url) && { Caddyfile: caddyfileOf(new URL(pageAddress(url)), webPort) }),
+  };
+}
+
+function caddyfileOf({ host, pathname }: URL, webPort: number): string {
+  const toGateway = [
+    `reverse_proxy 127.0.0.1:${webPort} {`,
+    '\t# Holds requests while the gateway restarts. A 502 would end an EventSource for good.',
+    '\tlb_try_duration 30s',
+    '}',
+  ];
+  const indent = (line: string) => `\t${line}`;
+  const below = [
+    `redir ${pathname.slice(0, -1)} ${pathname}`,
+    `handle_path ${pathname}* {`,
+    ...toGateway.map(indent),
+    '}',
+  ];
+  return [
+    '# Caddy gets the certificate and renews it. It passes WebSockets on, and tells the gateway where each request comes from.',
+    `https://${host} {`,
+    ...(pathname === '/' ? toGateway : below).map(indent),
+    '}\n',
+  ].join('\n');
+}
+
+/** @param clientsPort where terminals connect */
+export function oneHostSteps(folder: string, url: string, clientsPort: number): string {
+  const out = shellWord(folder);
+  const ifProxy = (...lines: readonly string[]) => (hasProxy(url) ? lines : []);
+  return [
+    `${folder}: all that this host needs for ${pageAddress(url)}. Keep it secret: it has the keys.`,
+    ...ifProxy(
+      `Let ${hostOf(url)} lead to this host. Open the ports 80 and ${new URL(url).port || 443}, and ${clientsPort} for terminals.`,
+    ),
+    'Start it in one of three ways. Its last line is your invitation: open it, and you are the operator.',
+    '',
+    'With systemd, as root:',
+    `  mv -T ${out} /var/lib/synod && cd /var/lib/synod`,
+    ...ifProxy(
+      '  install -m 644 Caddyfile /etc/caddy/ && systemctl restart caddy    # if Caddy has other sites, add it to theirs',
+    ),
+    "  install -m 644 synod.service /etc/systemd/system/ && systemd-sysusers --inline 'u synod'",
+    '  systemctl enable --now synod && journalctl -t synod -o cat -n 2',
+    '',
+    'With Docker, after "docker build --tag synod ." in a checkout:',
+    `  cd ${out} && docker compose up --detach && docker compose logs --follow synod`,
+    '',
+    'By hand:',
+    ...ifProxy(`  caddy start --config ${shellWord(path.join(folder, 'Caddyfile'))}`),
+    `  ${ownName()} run --config ${out}`,
+  ].join('\n');
+}

@@ -1,0 +1,247 @@
+/**
+ * `synod supervise -- …`: runs a synod command and starts it again if it crashes. Foreman stops everything as soon as
+ * one of its processes ends. So each line of the Procfile runs under a supervisor, and a server that is killed comes
+ * back while the others continue.
+ *
+ * The child has a process group of its own, so that Ctrl-C in a terminal reaches only the supervisor, which passes it
+ * on once. It also has a channel to the supervisor. When the channel closes, the supervisor is gone, for whatever
+ * reason, and the child ends as well.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { constants } from 'node:os';
+import path from 'node:path';
+import { EXIT } from '../../lib/exit';
+import { announce, setLogFormat } from '../../lib/log';
+import { ROOT } from '../../lib/version';
+import { type EndingSignal, isEnding, onForemanGone, onServiceSignal } from './lifetime';
+
+/** After these exit statuses it would not help to start again. */
+const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
+/** The environment variable that tells a child that it is supervised. */
+const SUPERVISED = 'SYNOD_SUPERVISED';
+/**
+ * Signals within this time count as one, milliseconds. Ctrl-C sends one to all processes, and node-foreman then sends
+ * another one. A second signal would end the child at once.
+ */
+const SAME_SIGNAL_MS = 1000;
+/** A child that takes longer to end is killed, milliseconds. */
+const END_WITHIN_MS = 10_000;
+
+/**
+ * By default glibc has a heap for each thread and returns little of them, which costs a busy server 25 MB. Other C
+ * libraries ignore this.
+ */
+const HEAPS = { MALLOC_ARENA_MAX: '2' };
+/**
+ * Less memory and fewer garbage collections than with Node's defaults. Both can only be set when a process starts.
+ * - Semi-space: with 4 MB instead of 16 MB, a busy server needs 30 MB less and is as fast.
+ * - Growing percent: by default, old objects are collected whenever they have grown by a third. In such small processes
+ *   that happens twice a second and takes a third of the time. With 300 percent it takes a twentieth, and 25 MB more
+ *   memory. The bytes of posts count as old objects, so long ones need this most.
+ */
+const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
+/**
+ * A gateway has thousands of sessions, so its heap is not small, and must not grow as much. Its requests live for a round of the log, and
+ * in a small semi-space they would be copied several times. Its cores are busy without helper threads.
+ */
+const GATEWAY_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=40', '--no-parallel-scavenge'];
+
+/** A program and its arguments. */
+export type CommandLine = readonly [program: string, ...args: string[]];
+
+/**
+ * Runs a synod command, and starts it again if it crashes. Ends when a signal arrives, or when starting again would not
+ * help.
+ * @param args the command and its options
+ * @param commandLine the process to run for them
+ * @returns the child's last exit status
+ */
+export function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
+  // Its own lines go where those of the command go.
+  if (/ --log[ =]json( |$)/.test(args.join(' '))) setLogFormat('json');
+  const child = new Supervised('synod supervise', args.join(' '), commandLine);
+  return watchOver(
+    (signal) => child.stop(signal),
+    () => child.signal('SIGHUP'),
+    () => child.start(),
+    child.ended,
+  );
+}
+
+/**
+ * Handles the signals of a process that runs others, until they have ended.
+ * @param start is not called if the process that started this one is already gone
+ * @returns the exit status
+ */
+export async function watchOver(
+  stop: (signal: EndingSignal) => void,
+  reload: () => void,
+  start: () => void,
+  ended: Promise<number>,
+): Promise<number> {
+  let signalledAtMs: number | undefined;
+  const onEnd = (signal: EndingSignal) => {
+    const nowMs = performance.now();
+    if (signalledAtMs !== undefined && nowMs - signalledAtMs < SAME_SIGNAL_MS) return;
+    signalledAtMs = nowMs;
+    // The children have no terminal, so they would take SIGHUP for a reload.
+    stop(signal === 'SIGHUP' ? 'SIGTERM' : signal);
+  };
+  const stopListening = onServiceSignal(onEnd, () => signalledAtMs ?? reload());
+  exitWithParent();
+  setImmediate(() => signalledAtMs ?? start());
+  return ended.finally(stopListening);
+}
+
+export interface SupervisedOptions {
+  /** More exit statuses that are final at the first start. */
+  readonly finalAtFirst?: readonly number[];
+  /** Gets each new process. */
+  readonly onStart?: (child: ChildProcess) => void;
+}
+
+/** A child that is started again when it crashes. */
+export class Supervised {
+  /** Resolves with its last exit status. */
+  readonly ended: Promise<number>;
+  private onEnd = (_: number) => {};
+  private readonly pause = new RestartPause();
+  private child: ChildProcess | undefined;
+  private restart: NodeJS.Timeout | undefined;
+  private kill: NodeJS.Timeout | undefined;
+  /** What follows when the present process has ended. */
+  private wish: 'run' | 'replace' | 'stop' = 'run';
+  private hasRestarted = false;
+
+  /** @param part who speaks in the log */
+  constructor(
+    private readonly part: string,
+    private readonly name: string,
+    private readonly commandLine: CommandLine,
+    private readonly options: SupervisedOptions = {},
+  ) {
+    this.ended = new Promise((resolve) => {
+      this.onEnd = resolve;
+    });
+  }
+
+  start(): void {
+    const startedAtMs = performance.now();
+    const child = spawnBound(this.commandLine, 'inherit');
+    this.child = child;
+    child.once('error', (error) => {
+      if (child.pid !== undefined) return;
+      announce(this.part, 'error', `cannot start ${this.commandLine[0]}: ${error.message}`);
+      this.onEnd(EXIT.system);
+    });
+    child.once('exit', (code, signal) => this.onExit(code, signal, performance.now() - startedAtMs));
+    this.options.onStart?.(child);
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.child?.kill(signal);
+  }
+
+  /** Ends the present process, and starts another one at once. */
+  replace(): void {
+    if (this.wish !== 'run' || !this.child) return;
+    this.wish = 'replace';
+    this.ask('SIGTERM');
+  }
+
+  stop(signal: EndingSignal): void {
+    const wasAsked = this.wish === 'replace';
+    this.wish = 'stop';
+    clearTimeout(this.restart);
+    if (!this.child) this.onEnd(128 + constants.signals[signal]);
+    else if (!wasAsked) this.ask(signal);
+  }
+
+  private ask(signal: EndingSignal): void {
+    this.signal(signal);
+    this.kill ??= setTimeout(() => this.signal('SIGKILL'), END_WITHIN_MS);
+  }
+
+  private onExit(code: number | null, signal: NodeJS.Signals | null, ranMs: number): void {
+    clearTimeout(this.kill);
+    this.kill = undefined;
+    this.child = undefined;
+    const status = signal ? 128 + constants.signals[signal] : (code ?? EXIT.failure);
+    // A wrong configuration at the first start is final. Later it means that somebody is editing it, so try again.
+    const atFirst = this.hasRestarted ? [] : [EXIT.config, ...(this.options.finalAtFirst ?? [])];
+    if (this.wish === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.onEnd(status);
+    this.hasRestarted = true;
+    if (this.wish === 'replace') {
+      this.wish = 'run';
+      return this.start();
+    }
+    const pauseMs = this.pause.after(ranMs);
+    announce(this.part, 'error', `${this.name}: ended with ${signal ?? code}; starting again in ${pauseMs} ms`);
+    this.restart = setTimeout(() => this.start(), pauseMs);
+  }
+}
+
+/** What Node is started with for a synod command. */
+export function nodeFlagsOf([command]: readonly string[]): readonly string[] {
+  return command === 'gateway' || command === 'run' ? GATEWAY_FLAGS : NODE_FLAGS;
+}
+
+/** The command line that runs a synod command, from the source or from the built files. */
+export function synod(args: readonly string[]): CommandLine {
+  return [process.execPath, ...nodeFlagsOf(args), path.join(ROOT, 'src/bin.js'), ...args];
+}
+
+/**
+ * Starts a process in its own process group. If it calls `exitWithParent`, it ends when this process does, for whatever
+ * reason.
+ * @param output where its output and errors go: a file descriptor, or to the same place as those of this process
+ */
+export function spawnBound([program, ...args]: CommandLine, output: number | 'inherit'): ChildProcess {
+  return spawn(program, args, {
+    stdio: ['ignore', output, output, 'ipc'],
+    env: childEnv(),
+    detached: true,
+  });
+}
+
+/** The environment of a process that ends with this one. Variables that are already set stay as they are. */
+export function childEnv(): NodeJS.ProcessEnv {
+  return { ...HEAPS, ...process.env, [SUPERVISED]: '1' };
+}
+
+/**
+ * Ends this process when the synod command or the foreman that started it is gone. Does nothing in a process that a
+ * shell or a service manager started.
+ */
+export function exitWithParent(): void {
+  const endCleanly = () => {
+    // Unless it is ending already: a second signal would end it at once.
+    if (!isEnding()) process.kill(process.pid, 'SIGTERM');
+    // A supervisor needs the first half of this time to end its child.
+    setTimeout(() => process.kill(process.pid, 'SIGKILL'), 2 * END_WITHIN_MS).unref();
+  };
+  if (process.env[SUPERVISED] === undefined) return onForemanGone(endCleanly);
+  delete process.env[SUPERVISED];
+  // Starting takes a while, so the parent may already be gone.
+  if (process.connected) process.once('disconnect', endCleanly);
+  else endCleanly();
+}
+
+const FIRST_PAUSE_MS = 250;
+const LONGEST_PAUSE_MS = 5000;
+/** After a process that ran this long, the pauses start over. */
+const HEALTHY_AFTER_MS = 10_000;
+
+/**
+ * How long to wait before a crashed process is started again. The pause grows while it crashes soon after its start.
+ */
+export class RestartPause {
+  private nextMs = FIRST_PAUSE_MS;
+
+  /** @param ranMs how long the process ran @returns milliseconds */
+  after(ranMs: number): number {
+    const pauseMs = ranMs >= HEALTHY_AFTER_MS ? FIRST_PAUSE_MS : this.nextMs;
+    this.nextMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+    return pauseMs;
+  }
+}

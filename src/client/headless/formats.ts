@@ -1,0 +1,158 @@
+/** How `--plain` and `--json` read and print lines. */
+import { AUDIT_ROOM, roomLabel } from '../../chat/names';
+import type { Action, WindowCommand } from '../commands/actions';
+import { helpLines, parseInput, parseJsonInput } from '../commands/input';
+import type { ClientEvent } from '../session/events';
+import { clusterLines, whyLines } from '../text/cluster';
+import { dayInWords, isSameDay } from '../text/dates';
+import {
+  answerLines,
+  auditLines,
+  erasedText,
+  foundLines,
+  inboxLines,
+  invitationLines,
+  logLine,
+  missingText,
+  outageText,
+  threadLines,
+} from '../text/events';
+import type { RecentLines } from '../text/recent';
+import { ignoredAfter, ignoredInWords, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
+import { inertLine } from '../text/sanitize';
+
+/** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
+export interface LineFormat {
+  /** @param room the current room @returns what the line asks for, and an id for the answer */
+  parse(line: string, room: string): { readonly action: Action; readonly id: string };
+  /** @param nick the user's nick before the event @param recent the lines before it */
+  show(event: ClientEvent, nick: string, recent?: RecentLines): string;
+  /** @param about as for `helpLines` */
+  help(about: string): string;
+  /** Says that typed lines go to another room from now on. */
+  switched(room: string): string;
+  /** Runs one of the commands that otherwise only windows have. */
+  windowCommand?(command: WindowCommand, nick: string): string;
+  /** Whether errors are printed like other events, and not on standard error. */
+  readonly errorsAreEvents: boolean;
+}
+
+// ---- --json: one JSON object a line ----------------------------------------------------------------------------
+
+/** Events about the progress of a post are not printed, because a script waits only for the outcome. */
+const STEPS: ReadonlySet<ClientEvent['type']> = new Set(['sent', 'cancelled', 'restored', 'typing']);
+
+export const jsonFormat: LineFormat = {
+  errorsAreEvents: true,
+  parse: parseJsonInput,
+  show: (event) => (STEPS.has(event.type) ? '' : `${JSON.stringify(event)}\n`),
+  switched: () => '',
+  help: (about) => `${JSON.stringify({ type: 'help', lines: helpLines(about, 'json') })}\n`,
+};
+
+// ---- --plain: for pipes, simple terminals and screen readers ------------------------------------------------------
+
+export interface IgnoreList {
+  readonly ignored: readonly string[];
+  /** Saves a new list. @returns the list as it is now, or what went wrong */
+  change(ignored: readonly string[]): Pick<IgnoreList, 'ignored'> | { readonly problem: string };
+}
+
+/** @param now milliseconds since the epoch. Lines of the same day get no date */
+export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
+  const page = new Page(now);
+  let { ignored } = ignoreList;
+  return {
+    errorsAreEvents: false,
+    parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
+    show: (event, nick, recent) => {
+      const lines = linesOf(event, { nick, ignored }, page, recent);
+      return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
+    },
+    help: (about) => `${helpLines(about, 'plain').join('\n')}\n`,
+    switched: (room) => `-- what you type goes to ${inertLine(roomLabel(room))} now\n`,
+    windowCommand: (command, nick) => {
+      if (command.type !== 'ignore' && command.type !== 'unignore') return '';
+      const after = ignoredAfter(ignored, command, nick);
+      if ('say' in after) return `-- ${inertLine(after.say)}\n`;
+      const changed = ignoreList.change(after.ignored);
+      if ('problem' in changed) return `-- error: ${inertLine(changed.problem)}\n`;
+      ignored = changed.ignored;
+      return `-- ${inertLine(ignoredInWords(ignored))}\n`;
+    },
+  };
+}
+
+/** Prints the date before the first line of each day. */
+class Page {
+  constructor(private lastTime: number) {}
+
+  dated(time: number, line: string): readonly string[] {
+    const isNewDay = !isSameDay(time, this.lastTime);
+    this.lastTime = time;
+    return isNewDay ? [`-- ${dayInWords(time)} --`, line] : [line];
+  }
+}
+
+function linesOf(
+  event: ClientEvent,
+  viewer: Pick<Viewer, 'nick' | 'ignored'>,
+  page: Page,
+  recent?: RecentLines,
+): readonly string[] {
+  const { nick, ignored } = viewer;
+  switch (event.type) {
+    case 'presence':
+      if (event.room === '' || event.again) return [];
+      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
+    case 'message': {
+      const answered = event.target === undefined ? undefined : recent?.targetOf(event);
+      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored, answered));
+    }
+    case 'history':
+      if (event.room === AUDIT_ROOM) return remarks(auditLines(event));
+      return withoutIgnored(ignored, event.lines)
+        .filter((line) => line.type === 'message')
+        .flatMap((line) => page.dated(line.time, logLine(line, ignored)));
+    case 'status':
+      return remarks([`${event.state}: ${inertLine(event.reason)}`]);
+    case 'seam':
+      return remarks([outageText(event)]);
+    case 'discontinuity':
+      return remarks([missingText(event)]);
+    case 'found':
+      return remarks(foundLines(event, ignored));
+    case 'thread':
+      return remarks(threadLines(event, ignored));
+    case 'inbox':
+      return remarks(inboxLines(event, ignored));
+    case 'erased':
+      return remarks([erasedText(event)]);
+    case 'answer':
+      return remarks(answerLines(event));
+    case 'why':
+      return remarks(whyLines(event));
+    case 'cluster':
+      return remarks(clusterLines(event));
+    case 'welcome':
+      return event.nick === nick ? [] : remarks([`your nick here is ${inertLine(event.nick)}`]);
+    case 'error': // Printed on standard error.
+    case 'ack':
+    case 'sent':
+    case 'cancelled':
+    case 'restored':
+    case 'place': // Nobody can ask for these here.
+    case 'markers':
+    case 'typing':
+    case 'upload':
+    case 'ended':
+      return [];
+    case 'invited':
+      return remarks(invitationLines(event));
+  }
+}
+
+/** Marks lines that nobody has posted. */
+function remarks(lines: readonly string[]): readonly string[] {
+  return lines.map((line) => `-- ${line}`);
+}

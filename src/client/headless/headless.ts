@@ -1,0 +1,494 @@
+/**
+ * A client without a screen: posts the lines that it reads, and prints what happens. `formats.ts` decides how the lines look.
+ */
+
+import { constants } from 'node:os';
+import type { Readable, Writable } from 'node:stream';
+import { isatty } from 'node:tty';
+import { asksForConfirmation, type Command } from '../../chat/commands';
+import { type Level, usualLevel } from '../../chat/levels';
+import { fold, isConversation } from '../../chat/names';
+import { EXIT } from '../../lib/exit';
+import { say } from '../commands/actions';
+import { isCommand } from '../commands/input';
+import { reviewBefore } from '../commands/people';
+import { type LinesAtHand, withLineMeant } from '../commands/target-message';
+import { Client, type ConnectOptions } from '../session/client';
+import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
+import { RecentLines } from '../text/recent';
+import { CALL_PAUSE_MS, calls } from '../text/relevance';
+import { inertLine } from '../text/sanitize';
+import type { LineFormat } from './formats';
+import { Output, readLines } from './streams';
+
+/** What a stream has if it is a terminal. */
+interface MaybeTerminal {
+  readonly isTTY?: boolean;
+  readonly fd?: number;
+}
+
+export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready' | 'onlyJoined'> {
+  readonly room: string;
+  /** More rooms to join. */
+  readonly otherRooms?: readonly string[];
+  /** Whether it joins nothing, and shows all rooms that the person is in: a bot cannot choose its rooms. */
+  readonly readsAllRooms?: boolean;
+  readonly format: LineFormat;
+  readonly input: Readable & MaybeTerminal;
+  /** Whether lines that begin with a slash are commands, and not text. */
+  readonly commands: boolean;
+  readonly output: Writable & MaybeTerminal;
+  /** Prints an error for a person. */
+  readonly complain: (line: string) => void;
+  /** Gets the person's attention, because somebody mentioned them or wrote to them alone. */
+  readonly call?: (() => void) | undefined;
+  /** Words that count as the user's nick does for that. */
+  readonly highlights?: readonly string[];
+  /** Whether to stay after the input has ended. */
+  readonly stay: boolean;
+  /** How long to wait for confirmations after the end of the input, milliseconds. */
+  readonly timeoutMs: number;
+  /** How long to look for a server at the start, milliseconds. */
+  readonly connectTimeoutMs: number;
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** How long to wait until the end of the session is in the log, milliseconds. */
+const CLOSE_MS = 1000;
+/** With this many posts without an outcome, no more input is read. */
+const MANY_POSTS = 8192;
+/** How many lines are remembered, for quotations and for commands that name no line. */
+const RECENT_LINES = 1000;
+
+/** The question for the levels, which say when to call the person. Its answer is not printed. */
+const LEVELS: Origin = { id: 'levels', line: 0 };
+
+/** A command that the person may have to confirm. */
+interface TypedDeletion {
+  readonly typed: string;
+  readonly room: string;
+  readonly line: number;
+  /** Whether the person has read how many lines the command deletes. */
+  readonly hasWarned: boolean;
+}
+
+/** @returns the exit status */
+export function runHeadless(options: HeadlessOptions): Promise<number> {
+  return new Headless(options).run();
+}
+
+class Headless {
+  private readonly client: Client;
+  private readonly output: Output;
+  private readonly currentRoom: CurrentRoom;
+  private readonly outcome = new Outcome();
+  private readonly recent = new RecentLines(RECENT_LINES);
+  /** The nick that the user has read last. */
+  private nick: string;
+  private hasFoundServer = false;
+  private hasFoundBalancer = false;
+  private hasJoined = false;
+  private hasHintedAtCommands = false;
+  private hasShownWaiting = false;
+  private deleting: TypedDeletion | undefined;
+  /** By folded name. */
+  private levels: ReadonlyMap<string, Level> = new Map();
+  private calledAtMs = Number.NEGATIVE_INFINITY;
+  /** Ends the wait for confirmations. */
+  private patience: NodeJS.Timeout | undefined;
+  /** Whether there is no more input. */
+  private leaving = false;
+  private closing = false;
+  /** The exit status after a signal, however the session ends. */
+  private forcedStatus: number | undefined;
+  private finish: (status: number) => void = () => {};
+  private readonly timers: NodeJS.Timeout[] = [];
+
+  constructor(private readonly options: HeadlessOptions) {
+    const { room, nick, output, readsAllRooms } = options;
+    this.currentRoom = new CurrentRoom(room);
+    this.nick = nick;
+    this.output = new Output(output, (error) => this.onNoOutput(error));
+    const onEvent = (event: ClientEvent) => this.onEvent(event);
+    this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready: () => this.output.drained });
+  }
+
+  async run(): Promise<number> {
+    const ended = new Promise<number>((resolve) => {
+      this.finish = resolve;
+    });
+    const { input, room, otherRooms = [], readsAllRooms, connectTimeoutMs } = this.options;
+    const listeners = SIGNALS.map((signal) => [signal, () => this.onSignal(signal)] as const);
+    for (const [signal, listener] of listeners) process.once(signal, listener);
+    this.after(connectTimeoutMs, () => this.onUnreachable());
+    for (const name of readsAllRooms ? [] : [...otherRooms, room]) this.client.post({ type: 'join', room: name });
+    readLines(input, {
+      onLine: (line, number) => this.onLine(line, number),
+      onBadLine: (code, message, line) => this.refuse(code, message, { id: '', line }),
+      onEnd: () => this.onInputEnd(),
+    });
+    const status = await ended;
+    for (const [signal, listener] of listeners) process.removeListener(signal, listener);
+    for (const timer of this.timers) clearTimeout(timer);
+    input.pause();
+    this.client.dispose();
+    await this.output.end();
+    return status;
+  }
+
+  private onLine(text: string, line: number): void {
+    if (this.leaving || text.trim() === '') return;
+    const { action, id } = this.read(text, line);
+    const origin = { id, line };
+    const review = this.options.input.isTTY && this.deleting?.typed !== text ? reviewBefore(action) : undefined;
+    if (review) {
+      this.deleting = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
+      this.complain(review.advice);
+      return this.client.ask(review.question, origin);
+    }
+    if (action.type === 'invite') this.deleting = undefined;
+    switch (action.type) {
+      case 'command':
+        // Joining a room that the person is in causes no event, so nothing else would confirm the switch.
+        if (action.command.type === 'join' && this.options.input.isTTY)
+          this.output.write(this.options.format.switched(action.command.room));
+        return this.post(this.withConfirmation(action.command, text, line), origin);
+      case 'switch':
+        this.currentRoom.switchTo(action.room);
+        return this.output.write(this.options.format.switched(action.room));
+      case 'ask':
+        return this.client.ask(action.question, origin);
+      case 'help':
+        return this.output.write(this.options.format.help(action.about));
+      case 'window':
+        return this.output.write(this.options.format.windowCommand?.(action.command, this.client.nick) ?? '');
+      case 'invite':
+        return this.client.invite(action.invitation, origin);
+      case 'quit':
+        return this.leave();
+      case 'retry': // Line modes refuse these.
+      case 'cancel':
+        return;
+      case 'problem':
+        return this.refuse('bad-input', action.message, origin);
+    }
+  }
+
+  private read(text: string, line: number): ReturnType<LineFormat['parse']> {
+    const { format, commands } = this.options;
+    const { room } = this.currentRoom;
+    if (commands || !text.startsWith('/')) {
+      const { action, id } = format.parse(text, room);
+      return { id, action: withLineMeant(action, commands ? text : '', this.linesIn) };
+    }
+    if (!this.hasHintedAtCommands && isCommand(text)) {
+      this.hasHintedAtCommands = true;
+      this.complain(`line ${line} was posted as text; to run such lines as commands, use --commands`);
+    }
+    return { action: say(room, text, 'message'), id: '' };
+  }
+
+  private readonly linesIn = (room: string): LinesAtHand => ({
+    picked: undefined,
+    isPosting: this.client.unconfirmedLines > 0,
+    last: () => this.recent.last(room)?.index,
+    lastOwn: () => this.recent.last(room, this.client.person),
+  });
+
+  /** If a command deletes lines, the person has to read how many, and enter the command again. */
+  private withConfirmation(command: Command, typed: string, line: number): Command {
+    const before = this.deleting;
+    this.deleting = undefined;
+    if (!('confirmed' in command) || !this.options.input.isTTY) return command;
+    const { room } = this.currentRoom;
+    const confirmed = before?.hasWarned === true && before.typed === typed && before.room === room;
+    if (!confirmed) this.deleting = { typed, room, line, hasWarned: false };
+    return { ...command, confirmed };
+  }
+
+  private post(command: Command, { id, line }: Origin): void {
+    // This comes first, because the command may be refused at once.
+    if (command.type === 'join') this.currentRoom.join(command.room, line);
+    this.client.post(command, id, line);
+    if (this.client.unconfirmed >= MANY_POSTS) this.options.input.pause();
+  }
+
+  private refuse(code: string, message: string, origin: Origin): void {
+    const { line } = origin;
+    this.onError({ type: 'error', code, message, ...idOf(origin), ...(line !== 0 && { line }) });
+  }
+
+  private onEvent(event: ClientEvent): void {
+    this.noteState(event);
+    if (event.type === 'welcome' && this.options.call)
+      this.client.ask({ type: 'query', what: 'levels', name: '' }, LEVELS);
+    if (event.type === 'answer' && event.what === 'levels') {
+      this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
+      if (event.id === LEVELS.id) return this.maybeClose();
+    }
+    // A script must not take what was written to its person.
+    if (this.options.output.isTTY) this.showToReader(event);
+    if (event.type === 'ended') return this.onEnded(event.status);
+    // The wait starts again with each confirmation.
+    if (event.type === 'ack') this.patience?.refresh();
+    if (event.type === 'error') this.onError(event);
+    else this.print(event);
+    if (this.client.unconfirmed === 0) this.currentRoom.onSettled();
+    this.maybeReadOn();
+    this.maybeClose();
+  }
+
+  /** Somebody reads the output. They get what others wrote to them meanwhile, and it counts as read. */
+  private showToReader(event: ClientEvent): void {
+    if (event.type === 'welcome' && !this.hasShownWaiting) {
+      this.hasShownWaiting = true;
+      const limit = this.options.history;
+      for (const room of limit > 0 ? event.rooms.filter(isConversation) : []) {
+        this.client.ask({ type: 'history', room, before: 0, limit });
+      }
+    }
+    const lines = event.type === 'history' ? event.lines : event.type === 'message' ? [event] : [];
+    const last = lines.findLast(({ type, room }) => type === 'message' && isConversation(room));
+    if (last) this.client.markRead(last.room, last.index);
+  }
+
+  private noteState(event: ClientEvent): void {
+    if (event.type === 'presence' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
+    if (event.type === 'presence' && event.event === 'join' && event.nick === this.client.nick) this.hasJoined = true;
+    if (event.type !== 'status' || event.state === 'connecting') return;
+    this.hasFoundBalancer = true;
+    if (event.server !== 0 || (event.connected ?? 0) > 0) this.hasFoundServer = true;
+  }
+
+  private onError(error: ErrorEvent): void {
+    const { deleting } = this;
+    if (asksForConfirmation(error.code) && deleting && deleting.line === error.line) {
+      this.deleting = { ...deleting, hasWarned: true };
+      const message = `${error.message}. Nothing was changed: enter it again to confirm`;
+      return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);
+    }
+    this.outcome.onError(error);
+    this.currentRoom.onRefused(error.line ?? 0);
+    if (this.options.format.errorsAreEvents) this.print(error);
+    // The others are reported at the end, as a number of unconfirmed posts.
+    else if (error.code !== UNCONFIRMED) this.complain(complaintOf(error));
+  }
+
+  private onEnded(status: number): void {
+    this.finishWith(status === EXIT.ok ? this.outcome.status : status);
+  }
+
+  /** Ends, and prints the reason for a failure unless the person has already read each error. */
+  private finishWith(status: number): void {
+    if (this.forcedStatus !== undefined) return this.finish(this.forcedStatus);
+    const isKnown = status === EXIT.failure && !this.options.format.errorsAreEvents;
+    if (status !== EXIT.ok && !isKnown) this.complain(this.outcome.reason(status));
+    this.finish(status);
+  }
+
+  private onInputEnd(): void {
+    if (this.hasLostTerminal()) this.onSignal('SIGHUP');
+    else if (!this.options.stay) this.leave();
+  }
+
+  /** Ends after everything is confirmed and answered, because there is no more input. */
+  private leave(): void {
+    if (this.leaving) return;
+    this.leaving = true;
+    this.patience = this.after(this.options.timeoutMs, () => this.onUnconfirmed());
+    this.maybeClose();
+  }
+
+  private maybeReadOn(): void {
+    const { input } = this.options;
+    if (input.isPaused() && this.client.unconfirmed < MANY_POSTS / 2) input.resume();
+  }
+
+  private maybeClose(): void {
+    if (!this.leaving || this.closing || this.client.unconfirmed > 0 || this.client.unanswered > 0) return;
+    this.closing = true;
+    this.client.close();
+    // Everything is confirmed, so it does not matter much whether the end of the session reaches the log.
+    this.after(CLOSE_MS, () => this.finishWith(this.outcome.status));
+  }
+
+  private onUnreachable(): void {
+    if (this.hasFoundServer || this.client.server !== 0) return;
+    const { endpoints, connectTimeoutMs } = this.options;
+    const endpoint = endpoints.join(' or ');
+    const silence = this.hasFoundBalancer ? `the balancer at ${endpoint} found none` : `nothing answers at ${endpoint}`;
+    const why = this.client.refusal || `${silence} in ${connectTimeoutMs / 1000} s`;
+    this.endWith(EXIT.unreachable, 'unreachable', `no server reachable: ${why}`);
+  }
+
+  private onUnconfirmed(): void {
+    const open = this.openInWords();
+    if (this.closing || open === '') return this.finishWith(this.outcome.status);
+    this.endWith(EXIT.unconfirmed, UNCONFIRMED, `${open} in ${this.options.timeoutMs / 1000} s`);
+  }
+
+  /** What has no outcome yet, in words; '' if there is nothing. */
+  private openInWords(): string {
+    const { unconfirmedLines: posts, unconfirmed: commands, unanswered: questions } = this.client;
+    if (posts > 0) return `${counted(posts, 'post')} not confirmed`;
+    if (commands > 0)
+      return this.hasJoined ? `${counted(commands, 'command')} not confirmed` : `could not join #${this.options.room}`;
+    return questions > 0 ? `${counted(questions, 'question')} not answered` : '';
+  }
+
+  private endWith(status: number, code: string, message: string): void {
+    this.forcedStatus ??= status;
+    if (this.options.format.errorsAreEvents) this.print({ type: 'error', code, message });
+    this.complain(message);
+    this.client.giveUp();
+  }
+
+  /** Closes the session if the cluster answers soon, and gives up otherwise. */
+  private onSignal(signal: (typeof SIGNALS)[number]): void {
+    const status = 128 + constants.signals[signal];
+    this.forcedStatus = status;
+    this.leaving = true;
+    this.closing = true;
+    this.client.close();
+    this.after(CLOSE_MS, () => {
+      if (this.client.unconfirmedLines > 0) this.complain(this.openInWords());
+      this.client.giveUp();
+    });
+  }
+
+  /** Whether the terminal is gone. That does not always send SIGHUP, but reading and writing fail. */
+  private hasLostTerminal(): boolean {
+    const { input, output } = this.options;
+    return [input, output].some(({ isTTY, fd }) => isTTY === true && fd !== undefined && !isatty(fd));
+  }
+
+  /** Posts what was already read, and ends. It is no error if the reader of the output has ended (`synod chat … | head`). */
+  private onNoOutput(error: NodeJS.ErrnoException): void {
+    if (this.hasLostTerminal()) return this.onSignal('SIGHUP');
+    if (error.code !== 'EPIPE') {
+      this.forcedStatus ??= EXIT.disk;
+      this.complain(`standard output cannot be written: ${error.message}`);
+    }
+    this.leave();
+  }
+
+  private print(event: ClientEvent): void {
+    const text = this.options.format.show(event, this.nick, this.recent);
+    if (event.type === 'message' || event.type === 'presence') this.recent.add(event);
+    this.nick = this.client.nick;
+    if (text === '') return;
+    this.output.write(text);
+    this.maybeCall(event);
+  }
+
+  private maybeCall(event: ClientEvent): void {
+    const { call, machine, highlights = [] } = this.options;
+    if (!call || event.type !== 'message' || event.earlier) return;
+    const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
+    const isCall = event.nick !== this.nick && calls(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
+    const nowMs = machine.clock.monotonicMs();
+    if (!isCall || nowMs - this.calledAtMs < CALL_PAUSE_MS) return;
+    this.calledAtMs = nowMs;
+    call();
+  }
+
+  private complain(line: string): void {
+    this.options.complain(inertLine(line));
+  }
+
+  private after(ms: number, then: () => void): NodeJS.Timeout {
+    const timer = setTimeout(then, ms);
+    this.timers.push(timer);
+    return timer;
+  }
+}
+
+interface PendingJoin {
+  /** The line of the input with the join. */
+  readonly line: number;
+  readonly room: string;
+  /** The room to return to if the join is refused. */
+  before: string;
+}
+
+/**
+ * The room for lines that name none. A join counts at once, so that the lines after it in a pipe go to the new room. If the
+ * join is refused, later lines go to the previous room.
+ */
+class CurrentRoom {
+  /** Joins without an outcome, in the order of the input. */
+  private pending: PendingJoin[] = [];
+
+  constructor(private current: string) {}
+
+  get room(): string {
+    return this.current;
+  }
+
+  switchTo(room: string): void {
+    this.current = room;
+  }
+
+  onRenamed(before: string, name: string): void {
+    if (fold(this.current) === fold(before)) this.current = name;
+  }
+
+  join(room: string, line: number): void {
+    this.pending.push({ line, room, before: this.current });
+    this.current = room;
+  }
+
+  /** The command in this line of the input was refused. */
+  onRefused(line: number): void {
+    const refused = this.pending.find((join) => join.line === line);
+    if (!refused) return;
+    const { room, before } = refused;
+    this.pending = this.pending.filter((join) => join !== refused);
+    for (const later of this.pending) if (later.before === room) later.before = before;
+    if (this.current === room) this.current = before;
+  }
+
+  /** All commands have an outcome. */
+  onSettled(): void {
+    this.pending = [];
+  }
+}
+
+/** Counts errors, for the exit status and the last message. */
+class Outcome {
+  private refused = 0;
+  private unconfirmed = 0;
+  private lastRefusal = '';
+
+  onError(error: ErrorEvent): void {
+    if (error.code === UNCONFIRMED) this.unconfirmed += 1;
+    // It is no failure in itself that a session was replaced.
+    else if (!SESSION_GONE.includes(error.code)) {
+      this.refused += 1;
+      this.lastRefusal = complaintOf(error);
+    }
+  }
+
+  /** The exit status if the session ends as asked. */
+  get status(): number {
+    if (this.unconfirmed > 0) return EXIT.unconfirmed;
+    return this.refused > 0 ? EXIT.failure : EXIT.ok;
+  }
+
+  /** Why the command ends with this status. */
+  reason(status: number): string {
+    if (status === EXIT.unconfirmed) return `${counted(this.unconfirmed, 'post')} not confirmed`;
+    const more = this.refused > 1 ? ` (and ${this.refused - 1} more before)` : '';
+    return this.lastRefusal + more;
+  }
+}
+
+/** An error with the line of the input that it is about. */
+function complaintOf({ line, message }: ErrorEvent): string {
+  return line === undefined ? message : `line ${line}: ${message}`;
+}
+
+/** `1 post was`, `2 posts were`. */
+function counted(many: number, what: string): string {
+  return many === 1 ? `1 ${what} was` : `${many} ${what}s were`;
+}

@@ -1,0 +1,41 @@
+/** Checks what a program passes, which need not be TypeScript, and makes commands of it. All throw a SynodError `bad-option`. */
+import { type Command, type CommandOf, PUBLIC_COMMANDS } from '../../chat/commands';
+import { isConversation } from '../../chat/names';
+import { fromJson, SchemaError } from '../../lib/schema';
+import type { ChatCommand, PostOptions } from './chat';
+import { SynodError } from './error';
+
+export function badOption(name: string, allowed: string): SynodError {
+  return new SynodError('bad-option', `${name} has to be ${allowed}`);
+}
+
+export function checkTexts(given: Readonly<Record<string, unknown>>): void {
+  for (const [name, value] of Object.entries(given)) if (typeof value !== 'string') throw badOption(name, 'a text');
+}
+
+export function checkNumber(name: string, value: unknown, least: number, most = Number.MAX_SAFE_INTEGER): void {
+  if (Number.isInteger(value) && Number(value) >= least && Number(value) <= most) return;
+  throw badOption(name, `a whole number from ${least} ${most === Number.MAX_SAFE_INTEGER ? 'on' : `to ${most}`}`);
+}
+
+export function checkSignal(signal: unknown): void {
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw badOption('signal', 'an AbortSignal');
+}
+
+export function lineOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say' | 'direct'> {
+  const { target, isNotice } = options;
+  checkTexts({ room, text });
+  if (target !== undefined) checkNumber('target', target, 1);
+  const line = { text, kind: isNotice ? 'notice' : 'message', target } as const;
+  return isConversation(room) ? { type: 'direct', nick: room.slice(1), ...line } : { type: 'say', room, ...line };
+}
+
+export function commandOf(given: ChatCommand): Command {
+  const described = PUBLIC_COMMANDS.find(({ type }) => type === given?.type);
+  if (!described) throw badOption('type', 'that of a command');
+  try {
+    return { type: described.type, ...fromJson(described.fields, given) } as Command;
+  } catch (error) {
+    throw error instanceof SchemaError ? new SynodError('bad-option', error.message) : error;
+  }
+}

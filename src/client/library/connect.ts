@@ -1,0 +1,82 @@
+/** `connect`: checks its options and opens a chat. */
+import { badNick, fold, nickName } from '../../chat/names';
+import { identityFile, readOrMakeIdentity } from '../../config/keys/identity';
+import { targetOfKey } from '../../config/keys/key-file';
+import { identityOfToken, parseToken } from '../../config/keys/token';
+import { type Limits, limitsWithoutConfig } from '../../config/limits';
+import { ConfigError } from '../../config/problems';
+import { badOption, checkNumber, checkSignal, checkTexts } from './arguments';
+import type { Chat } from './chat';
+import { SynodError } from './error';
+import { openChat } from './open-chat';
+
+interface WithToken {
+  /** What `synod bot add` or `/devices token` has printed. It has the cluster's address, too. No file is read or written. */
+  readonly token: string | undefined;
+}
+
+interface WithKey {
+  /** The file with the client's key, `keys/client.key` of the cluster. It has the cluster's address, too. */
+  readonly key: string;
+  /** Your nick. Whoever uses another one is another person, with a key of their own. */
+  readonly nick: string;
+  /** The file with your personal key, which is made if it is missing. By default the one that `synod identity` names. */
+  readonly identity?: string;
+}
+
+export type ConnectOptions = (WithToken | WithKey) & {
+  /** How long to look for a server, milliseconds; 10,000 by default. */
+  readonly timeoutMs?: number;
+  /** Aborts the attempt, and later closes the chat. */
+  readonly signal?: AbortSignal;
+};
+
+/** The longest time that a timer can wait. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+
+/**
+ * Connects as a bot, or as a person.
+ *
+ * ```ts
+ * const chat = await connect({ token: process.env.SYNOD_TOKEN });
+ * await chat.post('ops', 'the backup is done');
+ * await chat.close();
+ * ```
+ *
+ * @throws SynodError `bad-option`, `bad-token`, `bad-key`, `unreachable`, `aborted`, or the servers' reason for refusing you:
+ *   `nick-in-use`, `not-invited`, …
+ */
+export async function connect(options: ConnectOptions): Promise<Chat> {
+  const given: Partial<WithToken & WithKey & ConnectOptions> = options ?? {};
+  const { token, key, timeoutMs = 10_000, signal } = given;
+  checkNumber('timeoutMs', timeoutMs, 1, MAX_TIMEOUT_MS);
+  checkSignal(signal);
+  if ((token === undefined) === (key === undefined))
+    throw new SynodError('bad-option', 'give either a token, or a key and a nick');
+  if (signal?.aborted) throw new SynodError('aborted', 'connecting was aborted', { cause: signal.reason });
+  const limits = limitsWithoutConfig();
+  const who = token === undefined ? byKey(given as WithKey, limits) : byToken(token);
+  return openChat({ ...who, limits, timeoutMs, signal });
+}
+
+function byToken(token: string): ReturnType<typeof identityOfToken> & ReturnType<typeof targetOfKey> {
+  checkTexts({ token });
+  const { secret, way } = parseToken(token.trim()) ?? {};
+  if (!secret || !way) throw new SynodError('bad-token', 'the token does not say where the cluster is; copy all of it');
+  return { ...targetOfKey('the token', way), ...identityOfToken(secret) };
+}
+
+function byKey({ key, nick: asked, identity }: WithKey, { chat }: Limits) {
+  checkTexts({ key, nick: asked, identity: identity ?? '' });
+  if (identity === '') throw badOption('identity', 'the name of a file');
+  const nick = nickName(asked, chat);
+  if (nick === undefined) throw new SynodError('bad-option', `nick: ${badNick(asked, chat).message}`);
+  const otherSigner = () => readOrMakeIdentity(identityFile(fold(nick)));
+  try {
+    const signer = readOrMakeIdentity(identity ?? identityFile());
+    return { ...targetOfKey(key), nick, named: true, signer, ...(identity === undefined && { otherSigner }) };
+  } catch (cause) {
+    if (cause instanceof ConfigError) throw new SynodError('bad-key', cause.message, { cause });
+    throw cause;
+  }
+}

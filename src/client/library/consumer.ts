@@ -1,0 +1,191 @@
+/**
+ * Hands out the events behind a consumer's position, and moves that position together with the answers (ADR 44). An `advance` has all
+ * answers to the events that it moves over, and the log refuses it unless the consumer is at its start. So no order of copies, kills and
+ * repeats can lose or double an answer, and the rest of this file only saves work.
+ */
+import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
+import { numberedName } from '../../chat/names';
+import { Alarm, type Machine, settledWithin } from '../../lib/machine';
+import type { AckEvent, ErrorEvent } from '../session/events';
+import { refusalOf } from '../session/posts';
+import { badOption, commandOf, lineOf } from './arguments';
+import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
+import { errorOf, SynodError } from './error';
+import { EventQueue } from './event-queue';
+
+/** Events without answers move the position after this time, or when they are so many. */
+const LAZY_MS = 500;
+const MAX_UNCOMMITTED = 1000;
+/** A copy that stands by looks at the position this often, and takes over if it is the same so many times. */
+const LOOK_MS = 500;
+const STILL_LOOKS = 4;
+
+/** What a consumer needs of its chat. */
+export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
+  readonly machine: Machine;
+  readonly textBytes: number;
+  post(command: Command): Promise<AckEvent | ErrorEvent>;
+  /** Fills the queue with the events after a position. @returns a function that ends this */
+  read(after: number, queue: EventQueue): () => void;
+}
+
+export class Consumer {
+  private readonly queue = new EventQueue();
+  private readonly lazily: Alarm;
+  /** Where the consumer is if all that was sent is accepted. */
+  private position = 0;
+  /** The position of the last event whose handler has ended. */
+  private handled = 0;
+  /** The events that were handed out, and that the consumer is not known to have passed. */
+  private uncommitted: ChatEvent[] = [];
+  private isOvertaken = false;
+  private isStopped = false;
+  private wake: () => void = () => {};
+
+  constructor(
+    private readonly name: string,
+    private readonly source: ConsumerSource,
+    private readonly options: ConsumeOptions,
+  ) {
+    this.lazily = new Alarm(source.machine, () => void this.advance([]));
+  }
+
+  async *events(): AsyncGenerator<ChatEvent & Answers, void, undefined> {
+    let stopReading = () => {};
+    try {
+      await this.source.send({ type: 'add-consumer', name: this.name });
+      this.position = await this.lookUp();
+      if (!this.isStopped) stopReading = this.source.read(this.position, this.queue);
+      while (await this.queue.peek()) {
+        if (!this.isOvertaken) yield* this.handle();
+        if (this.isOvertaken) await this.standBy();
+      }
+    } catch (error) {
+      if (!this.isStopped) throw error;
+      // If the chat has failed, this throws why.
+      await this.queue.peek();
+    } finally {
+      this.stop();
+      stopReading();
+    }
+  }
+
+  /** Ends the loop. The answers of a handler that still runs are dropped. @param failure what the loop throws */
+  stop(failure?: SynodError): void {
+    if (this.isStopped) return;
+    this.isStopped = true;
+    void this.advance([]);
+    this.queue.end(failure);
+    this.wake();
+  }
+
+  private async *handle(): AsyncGenerator<ChatEvent & Answers, void, undefined> {
+    const event = this.queue.shift();
+    if (!event || event.position <= this.position) return;
+    this.uncommitted.push(event);
+    const gathered = new Gathered(event, this.source.textBytes);
+    try {
+      yield { ...event, ...gathered.methods };
+    } finally {
+      gathered.isClosed = true;
+    }
+    if (this.isStopped) return;
+    this.handled = event.position;
+    const isDue = gathered.answers.length > 0 || this.uncommitted.length >= MAX_UNCOMMITTED;
+    if (!isDue) this.lazily.within(LAZY_MS);
+    const error = isDue ? await this.advance(gathered.answers) : undefined;
+    if (error && error.code !== 'consumer-moved') {
+      // Only the position tells a refused answer from an `advance` that did not count.
+      if ((await this.lookUp()) < event.position) throw errorOf(error);
+      this.onPassed(event.position);
+      this.isOvertaken = false;
+      gathered.refusals.push(errorOf(error));
+    }
+    const { onRefused = warn } = this.options;
+    if (!this.isOvertaken) for (const refusal of gathered.refusals) onRefused(refusal, event);
+  }
+
+  /** Moves over all that was handled. It need not wait for the one before, as the commands of a session stay in order. */
+  private async advance(answers: readonly AnswerCommand[]): Promise<ErrorEvent | undefined> {
+    const { name: consumer, position: from, handled: to } = this;
+    this.lazily.clear();
+    if (to <= from || this.isOvertaken) return undefined;
+    this.position = to;
+    const outcome = await this.source.post({ type: 'advance', consumer, from, to, answers });
+    if (outcome.type === 'ack') return void this.onPassed(to);
+    this.isOvertaken = true;
+    return outcome;
+  }
+
+  private onPassed(position: number): void {
+    this.uncommitted = this.uncommitted.filter((event) => event.position > position);
+  }
+
+  /** Another copy has moved the consumer. Skips what that one handles, until it stands still before an event. */
+  private async standBy(): Promise<void> {
+    this.lazily.clear();
+    this.position = await this.lookUp();
+    // The other copy may not be as far as this one was.
+    this.queue.putBack(this.uncommitted.splice(0));
+    this.handled = 0;
+    for (let looks = 0; looks < STILL_LOOKS; ) {
+      const next = await this.queue.peek();
+      if (!next) return;
+      if (next.position <= this.position) {
+        this.queue.shift();
+        continue;
+      }
+      const stopped = new Promise<void>((resolve) => {
+        this.wake = resolve;
+      });
+      await settledWithin(LOOK_MS, stopped, this.source.machine);
+      const position = await this.lookUp();
+      looks = position > this.position ? 0 : looks + 1;
+      this.position = Math.max(position, this.position);
+    }
+    this.isOvertaken = false;
+  }
+
+  /** Where the consumer is, after all that was sent. */
+  private async lookUp(): Promise<number> {
+    const [found] = await this.source.query('consumers', this.name);
+    if (!found) throw new SynodError('no-such-consumer', `the consumer ${this.name} was removed`);
+    return found.position;
+  }
+}
+
+/** The answers to one event. One that cannot be sent counts as refused: if it threw, a message could stop the bot at each start. */
+class Gathered {
+  readonly answers: AnswerCommand[] = [];
+  readonly refusals: SynodError[] = [];
+  readonly methods: Answers;
+  isClosed = false;
+
+  constructor(
+    event: ChatEvent,
+    private readonly textBytes: number,
+  ) {
+    const target = event.type === 'message' ? event.index : event.target;
+    // By the time of the answer, somebody else may have the nick.
+    const lasting = (room: string) =>
+      room === event.room && event.conversation ? numberedName(event.conversation) : room;
+    this.methods = {
+      reply: (text, options) => this.add(lineOf(lasting(event.room), text, { ...options, ...(target && { target }) })),
+      post: (room, text, options) => this.add(lineOf(lasting(room), text, options)),
+      send: (command) => this.add(commandOf({ ...command, room: lasting(command?.room) })),
+    };
+  }
+
+  private add(command: Command): void {
+    if (this.isClosed) throw new SynodError('too-late', 'the loop has gone on; await your work before it does');
+    if (!ANSWERS.some((type) => type === command.type)) throw badOption('type', 'react, edit, delete or topic');
+    const answers = [...this.answers, command as AnswerCommand];
+    const refusal = refusalOf({ type: 'advance', consumer: 'any', from: 0, to: 0, answers }, this.textBytes);
+    if (refusal) this.refusals.push(errorOf(refusal));
+    else this.answers.push(command as AnswerCommand);
+  }
+}
+
+function warn({ code, message }: SynodError, { room }: ChatEvent): void {
+  process.emitWarning(`an answer to an event in ${room} was refused: ${message}`, { type: 'SynodWarning', code });
+}

@@ -1,0 +1,367 @@
+/** Makes a chat from a session. */
+
+import { hostname } from 'node:os';
+import { type Attachment, safeName } from '../../chat/attachments';
+import type { Command } from '../../chat/commands';
+import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
+import { isQueryKind, type QueryKind, type RowOf } from '../../chat/queries';
+import type { KeyTarget } from '../../config/keys/key-file';
+import type { Limits } from '../../config/limits';
+import { type Cancel, freshRandom, settledWithin, thisMachine } from '../../lib/machine';
+import type { Transport } from '../../protocol/transport/transport';
+import { createZeroMqTransport } from '../../protocol/transport/zeromq';
+import { ChatSession, type SessionHooks } from '../session/chat-session';
+import { Client, type ConnectOptions } from '../session/client';
+import { type ClientEvent, type ErrorEvent, isOtherLog, type UploadEvent } from '../session/events';
+import { DEFAULT_LEASE_MS, Lease } from '../session/lease';
+import { MAX_PAGE_LINES } from '../session/limits';
+import type { TransferError } from '../session/transfers';
+import { badOption, checkNumber, checkSignal, checkTexts, commandOf, lineOf } from './arguments';
+import type {
+  Answers,
+  Chat,
+  ChatCommand,
+  ChatEvent,
+  ConsumeOptions,
+  Found,
+  Lock,
+  LockOptions,
+  Message,
+  PostOptions,
+  UploadOptions,
+} from './chat';
+import { Consumer, type ConsumerSource } from './consumer';
+import { errorOf, SynodError } from './error';
+import { chatEventOf, EventQueue, MAX_UNREAD, MAX_UNREAD_BYTES, messageOf } from './event-queue';
+
+/** @internal */
+export interface OpenOptions
+  extends KeyTarget,
+    Pick<ConnectOptions, 'signer' | 'otherSigner' | 'code' | 'nick' | 'named'> {
+  readonly limits: Limits;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** How long `close` waits for the outcome of posts, and how long for the end of a session if there are none. Milliseconds. */
+const CLOSE_MS = 10_000;
+const GOODBYE_MS = 1000;
+
+const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the chat has ended' };
+
+/** @internal @throws SynodError when the session cannot be opened */
+export async function openChat(options: OpenOptions): Promise<Chat> {
+  const { limits, security } = options;
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+  const chat = new OpenChat(options, transport);
+  await chat.opened;
+  return chat;
+}
+
+class OpenChat implements Chat {
+  /** Rejects if the session cannot be opened. */
+  readonly opened: Promise<void>;
+  private readonly ended: Promise<void>;
+  private readonly session: ChatSession;
+  private state: 'opening' | 'open' | 'over' = 'opening';
+  private readonly unread = new EventQueue();
+  private readonly consumers = new Set<Consumer>();
+  /** The sessions with which consumers read, until they have ended. */
+  private readonly readers = new Set<ChatSession>();
+  private readonly leases = new Set<Lease>();
+  /** How many posts and questions have no answer. */
+  private awaited = 0;
+  /** How many loops iterate over the chat. */
+  private loops = 0;
+  private onOpened: () => void = () => {};
+  private onRefused: (why: SynodError) => void = () => {};
+  private readonly stopWaiting: Cancel;
+
+  constructor(
+    private readonly options: OpenOptions,
+    private readonly transport: Transport,
+  ) {
+    this.opened = new Promise((resolve, reject) => {
+      this.onOpened = resolve;
+      this.onRefused = reject;
+    });
+    const ready = () => (this.loops > 0 && this.awaited === 0 ? this.unread.untilRoom() : undefined);
+    this.session = this.open({ onEvent: (event) => this.onEvent(event), ready });
+    this.ended = this.session.ended.then((why) => this.onEnd(why));
+    this.stopWaiting = thisMachine.timers.after(options.timeoutMs, () => this.onUnreachable());
+    options.signal?.addEventListener('abort', this.onAbort);
+  }
+
+  get nick(): string {
+    return this.session.nick;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<ChatEvent, void, undefined> {
+    this.loops += 1;
+    try {
+      while (await this.unread.peek()) {
+        // Another loop may have taken it.
+        const event = this.unread.shift();
+        if (event) yield event;
+      }
+    } finally {
+      this.loops -= 1;
+      this.unread.readOn();
+    }
+  }
+
+  async *consume(name: string, options: ConsumeOptions = {}): AsyncGenerator<ChatEvent & Answers, void, undefined> {
+    const { onRefused } = options;
+    if (onRefused !== undefined && typeof onRefused !== 'function') throw badOption('onRefused', 'a function');
+    const source: ConsumerSource = {
+      machine: thisMachine,
+      textBytes: this.options.limits.client.textBytes,
+      post: (command) => this.outcomeOf(command),
+      send: (command) => this.send(command),
+      query: (what, about) => this.query(what, about),
+      read: (after, queue) => this.read(after, queue),
+    };
+    const consumer = new Consumer(name, source, options);
+    this.consumers.add(consumer);
+    try {
+      yield* consumer.events();
+    } finally {
+      this.consumers.delete(consumer);
+    }
+  }
+
+  async post(room: string, text: string, options?: PostOptions): Promise<Message> {
+    const line = lineOf(room, text, options);
+    let posted: Message | undefined;
+    await this.answer(() =>
+      this.session.say(line, (own) => {
+        posted = messageOf(own, this.session);
+        this.keep(posted);
+      }),
+    );
+    return posted as Message;
+  }
+
+  async send(given: ChatCommand): Promise<void> {
+    const command = commandOf(given);
+    await this.answer(() => this.session.post(command));
+  }
+
+  async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    const { room = '', why = '', leaseMs = DEFAULT_LEASE_MS, wait = true, signal } = options;
+    checkTexts({ name, room, why });
+    checkNumber('leaseMs', leaseMs, MIN_LEASE_MS, MAX_LEASE_MS);
+    checkSignal(signal);
+    const aborted = { type: 'error', code: 'aborted', message: `waiting for the lock ${name} was aborted` } as const;
+    const failure = ({ code, message }: ErrorEvent) =>
+      code === aborted.code ? new SynodError(code, message, { cause: signal?.reason }) : errorOf({ code, message });
+    if (signal?.aborted) throw failure(aborted);
+    const lost = new AbortController();
+    const onLost = (error: ErrorEvent) => {
+      this.leases.delete(lease);
+      lost.abort(errorOf(error));
+    };
+    const session: ConstructorParameters<typeof Lease>[0] = {
+      post: (command) => this.outcomeOf(command),
+      query: (what, about) => this.query(what, about).catch(() => undefined),
+    };
+    const lease = new Lease(session, thisMachine, { name, room, why, leaseMs, wait, onLost });
+    this.leases.add(lease);
+    const giveUp = () => lease.stop(aborted);
+    signal?.addEventListener('abort', giveUp);
+    const fence = await lease.granted;
+    signal?.removeEventListener('abort', giveUp);
+    if (typeof fence !== 'number') {
+      this.leases.delete(lease);
+      throw failure(fence);
+    }
+    const release = () => {
+      onLost({ type: 'error', code: 'no-claim', message: `the lock ${name} was released` });
+      return lease.release();
+    };
+    return { fence, signal: lost.signal, release };
+  }
+
+  async upload(
+    room: string,
+    name: string,
+    content: Blob | Uint8Array,
+    options: UploadOptions = {},
+  ): Promise<{ readonly position: number }> {
+    const { text, target, onProgress, signal } = options;
+    checkTexts({ room, name });
+    const blob =
+      content instanceof Blob ? content : ArrayBuffer.isView(content) && new Blob([content as Uint8Array<ArrayBuffer>]);
+    if (!blob) throw badOption('content', 'a Blob or a Uint8Array');
+    const read = async (offset: number, length: number) =>
+      new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
+    const file = { room, name: safeName(name), bytes: blob.size, read, text, target };
+    const onStep = ({ sent, isOver }: UploadEvent) => !isOver && queueMicrotask(() => onProgress?.(sent));
+    const { position } = await this.answer(() => this.session.upload(file, onStep, signal));
+    return { position };
+  }
+
+  async *download(file: Attachment): AsyncGenerator<Uint8Array> {
+    const parts = this.session.download(file);
+    const next = () =>
+      parts.next().catch(({ code, message }: TransferError): ErrorEvent => ({ type: 'error', code, message }));
+    for (let part = await this.answer(next); !part.done; part = await this.answer(next)) yield part.value;
+  }
+
+  async history(room: string, { before = 0, limit = 20 } = {}): Promise<readonly Message[]> {
+    checkTexts({ room });
+    const { lines } = await this.answer(() => this.session.ask({ type: 'history', room, ...pageOf(before, limit) }));
+    return lines.filter((line) => line.type === 'message').map((line) => messageOf(line, this.session));
+  }
+
+  async search(text: string, { before = 0, limit = 20 } = {}): Promise<Found> {
+    checkTexts({ text });
+    const question = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
+    const found = await this.answer(() => this.session.ask(question));
+    const messages = found.lines.map((line) => ({ ...messageOf(line, this.session), matches: line.matches }));
+    return { messages, before: found.before, isComplete: found.indexed === undefined };
+  }
+
+  async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
+    checkTexts({ name });
+    if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
+    const answer: ClientEvent = await this.answer(() => this.session.ask({ type: 'query', what, name }));
+    const { rows, markers } = answer as { readonly rows?: unknown; readonly markers?: unknown };
+    return (rows ?? markers) as readonly RowOf<What>[];
+  }
+
+  typing(room: string): void {
+    checkTexts({ room });
+    if (this.state === 'open') this.session.typing(room, true);
+  }
+
+  close(): Promise<void> {
+    if (this.state !== 'over') {
+      this.finish(undefined);
+      void goodbye(this.session);
+    }
+    return this.ended;
+  }
+
+  private open(hooks: SessionHooks, after?: number): ChatSession {
+    const { options, transport } = this;
+    const own = { device: hostname(), history: 0, limits: options.limits.client, after };
+    return new ChatSession((all) => new Client({ ...options, ...own, ...all, transport, machine: thisMachine }), hooks);
+  }
+
+  /** A consumer reads with a session of its own. That can stop reading while the other one waits for an outcome, however long the backlog is. */
+  private read(after: number, queue: EventQueue): () => void {
+    const onEvent = (happened: ClientEvent) => {
+      const event = chatEventOf(happened, this.session);
+      if (event) queue.add(event);
+      else this.endInOtherLog(happened);
+    };
+    const reader = this.open({ onEvent, ready: () => queue.untilRoom() }, after);
+    this.readers.add(reader);
+    void reader.ended.then((why) => {
+      this.readers.delete(reader);
+      queue.end(errorOf(why));
+    });
+    return () => void goodbye(reader);
+  }
+
+  private outcomeOf(command: Command): ReturnType<ChatSession['post']> {
+    return this.reading(() => this.session.post(command));
+  }
+
+  private async answer<Answer extends object>(
+    ask: () => Promise<Answer | ErrorEvent>,
+  ): Promise<Exclude<Answer, ErrorEvent>> {
+    const answer = this.state === 'open' ? await this.reading(ask) : CLOSED;
+    if ('type' in answer && answer.type === 'error') throw errorOf(answer as ErrorEvent);
+    return answer as Exclude<Answer, ErrorEvent>;
+  }
+
+  /** Reads from the cluster until the answer is there, however many events wait. */
+  private async reading<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+    const asked = ask();
+    this.awaited += 1;
+    this.unread.readOn();
+    const answer = await asked;
+    this.awaited -= 1;
+    return answer;
+  }
+
+  // ---- What happens -------------------------------------------------------------------------------------------------
+
+  private onEvent(happened: ClientEvent): void {
+    if (happened.type === 'welcome' && this.state === 'opening') {
+      this.state = 'open';
+      this.stopWaiting();
+      this.onOpened();
+    }
+    this.endInOtherLog(happened);
+    for (const lease of this.leases) lease.onEvent(happened);
+    const event = chatEventOf(happened, this.session);
+    if (event) this.keep(event);
+  }
+
+  private keep(event: ChatEvent): void {
+    this.unread.add(event);
+    // So many can wait if a post has no outcome, or if the program does not read.
+    if (this.unread.fill <= 1) return;
+    const most = `${MAX_UNREAD} events, or ${MAX_UNREAD_BYTES / 2 ** 20} MB,`;
+    this.unread.end(new SynodError('too-slow', `more than ${most} waited to be read`));
+  }
+
+  /** Positions, indexes and fencing numbers mean something else in another log, so the program has to begin anew. */
+  private endInOtherLog(event: ClientEvent): void {
+    if (event.type !== 'error' || !isOtherLog(event.code)) return;
+    const what = event.code === 'log-put-back' ? 'put back to an older copy of its log' : 'set up anew';
+    this.finish({ ...event, message: `the cluster was ${what}, and what you have read may be gone; connect again` });
+    this.session.drop();
+  }
+
+  private onUnreachable(): void {
+    const { endpoints, timeoutMs } = this.options;
+    const why = this.session.refusal || `none answered at ${endpoints.join(' or ')} in ${timeoutMs / 1000} s`;
+    this.refuse(new SynodError('unreachable', `no server reachable: ${why}`));
+  }
+
+  private readonly onAbort = (): void => {
+    if (this.state !== 'opening') return void this.close();
+    this.refuse(new SynodError('aborted', 'connecting was aborted', { cause: this.options.signal?.reason }));
+  };
+
+  private refuse(error: SynodError): void {
+    this.onRefused(error);
+    this.session.drop();
+  }
+
+  /** Ends loops and locks. @param failure undefined: the program has closed the chat */
+  private finish(failure: ErrorEvent | undefined): void {
+    if (this.state === 'over') return;
+    this.state = 'over';
+    const error = failure && errorOf(failure);
+    this.unread.end(error);
+    for (const consumer of this.consumers) consumer.stop(error);
+    for (const lease of this.leases) lease.stop(failure ?? CLOSED);
+    for (const reader of this.readers) void goodbye(reader);
+  }
+
+  /** The session is over, and each post has its outcome. */
+  private async onEnd(why: ErrorEvent): Promise<void> {
+    this.onRefused(errorOf(why));
+    this.finish(why);
+    this.stopWaiting();
+    this.options.signal?.removeEventListener('abort', this.onAbort);
+    await Promise.all(Array.from(this.readers, ({ ended }) => ended));
+    await this.transport.close(100);
+  }
+}
+
+async function goodbye(session: ChatSession): Promise<void> {
+  await settledWithin(session.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS, session.close());
+  session.drop();
+}
+
+function pageOf(before: number, limit: number): { readonly before: number; readonly limit: number } {
+  checkNumber('before', before, 0);
+  checkNumber('limit', limit, 1, MAX_PAGE_LINES);
+  return { before, limit };
+}

@@ -1,0 +1,152 @@
+/** A line of the log arrives. Its room is found once, changed, and put back once. Pure. */
+
+import { changesTarget } from '../../chat/kinds';
+import type { Level } from '../../chat/levels';
+import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import { counted } from '../../lib/format';
+import type { MessageEvent, RoomEvent } from '../session/events';
+import { CALL_PAUSE_MS, calls, isIgnored, isOfOthers } from '../text/relevance';
+import { inertLine } from '../text/sanitize';
+import { onTyping } from './attention';
+import { changeLines, changeTarget } from './changes';
+import { leaveRoom } from './drafts';
+import { andThen, type Effect, noEffects, type Updated } from './effects';
+import { fetchNewGap } from './fetch-messages';
+import { goOnAfterJoin } from './goto';
+import { askAbout, onEntered, showJoined } from './joining';
+import { appendNotice, lastLogLine } from './messages';
+import type { ChatModel } from './model';
+import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
+import {
+  changeRooms,
+  closeRoom,
+  findRoom,
+  notice,
+  renameRoom,
+  replaceRoom,
+  roomsOf,
+  roomToOpen,
+  viewerOf,
+} from './rooms';
+
+/** Anybody can start a conversation, so the number of open ones is limited. */
+const MAX_CONVERSATIONS = 100;
+/** The longest notification, in characters. It is only a hint, not the whole message. */
+const MAX_NOTIFICATION_CHARS = 120;
+
+export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
+  const before = withPresentName(earlier, event);
+  const model = { ...withoutNamesake(before, event), position: Math.max(before.position, event.position) };
+  const room = findRoom(model, event.room);
+  if (room) return addMessage(model, room, event);
+  const isDirect = isConversation(event.room);
+  // Somebody who is ignored cannot start a conversation.
+  if (isDirect && isIgnored(model.preferences.ignored, event.nick)) return noEffects(model);
+  const open = isDirect ? closeIdleConversation(model) : model;
+  return addMessage(open, roomToOpen(open, event.room), event);
+}
+
+function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
+  const viewer = viewerOf(before, room);
+  const { model: longer, effects } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
+  const stopped = before.typists.length > 0 ? onTyping(before, { ...event, on: false }) : before;
+  const changed = replaceRoom(stopped, room, longer);
+  const isOwnInvitation = event.invitation !== undefined && event.session === before.session;
+  const model = isOwnInvitation
+    ? notice(changed, `you invited ${event.room.slice(1)} to #${event.invitation}`)
+    : changed;
+  const notification = notificationOf(model, event, viewer, room.level);
+  if (notification) return { model: { ...model, notifiedAt: model.time }, effects: [...effects, notification] };
+  return { model, effects };
+}
+
+/** If a conversation begins, what is known under its name is about somebody who had the nick before, such as an earlier guest. */
+function withoutNamesake(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
+  if (index !== 1 || earlier || !isConversation(name)) return model;
+  const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
+  const room = findRoom(model, name);
+  if (!room) return unmarked;
+  const last = lastLogLine(room);
+  if (!last || last.index === 0 || last.position >= position) return model;
+  const text = `somebody else has the nick ${name.slice(1)} now`;
+  return replaceRoom(unmarked, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
+}
+
+/**
+ * Makes space for a new conversation if there are too many. Closes the oldest one that is not shown and has nothing unsent, if
+ * possible one without unread lines; otherwise tells the person which one was closed.
+ */
+function closeIdleConversation(model: ChatModel): ChatModel {
+  const all = roomsOf(model).filter((room) => isConversation(room.name));
+  const idle = all.filter((room) => room !== model.current && room.echoes.length === 0 && room.draft === '');
+  const oldest = idle.find(({ unread }) => unread === 0) ?? idle[0];
+  if (all.length < MAX_CONVERSATIONS || !oldest) return model;
+  const { unread, name } = oldest;
+  const without = closeRoom(model, name);
+  if (unread === 0) return without;
+  const many = counted(unread, 'unread line');
+  const partner = name.slice(1);
+  return notice(without, `too many conversations: closed ${name} with ${many}; /msg ${partner} opens it again`);
+}
+
+/** The notification for a new message that calls for this person; undefined if they see it arrive. */
+function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
+  const { preferences, notifiedAt, time } = model;
+  if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
+  if (!isOfOthers(viewer, event) || !calls(event, viewer, level)) return undefined;
+  // An absolute difference, because this machine's clock may have been set back.
+  if (Math.abs(time - notifiedAt) < CALL_PAUSE_MS) return undefined;
+  const short = (words: string) =>
+    [...inertLine(words.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
+  const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
+  return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
+}
+
+/** Something happened in a room. The person may have done it themselves, here or on another device. */
+export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
+  if (event.room === '') {
+    const nick = event.event === 'nick' ? event.text : before.nick;
+    return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
+  }
+  if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeLines(before, event));
+  if (event.again) return noEffects(showJoined(before, event) ?? before);
+  const isOwnDeed = event.nick === before.nick;
+  if (isOwnDeed && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
+  if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
+  const isDirect = isConversation(event.room);
+  const open = isDirect ? withPresentName(followNick(before, event), event) : before;
+  // A change of nick opens no conversation.
+  const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
+  const model = {
+    ...(room ? replaceRoom(open, room, afterRoomEvent(room, event, viewerOf(open, room))) : open),
+    nick: isOwnDeed && event.event === 'nick' ? event.text : open.nick,
+    position: Math.max(open.position, event.position),
+  };
+  if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
+  if (!isOwnDeed || event.event !== 'join') return noEffects(model);
+  const effects = askAbout(event.room);
+  // Lines from before the join may have opened the room already, but then its list of people is still empty.
+  if (room?.people.length) return { model, effects };
+  return andThen({ model: onEntered(model, event), effects }, (next) => goOnAfterJoin(next, event.room));
+}
+
+function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
+  const without = leaveRoom(model, room);
+  // A new room may get its name.
+  const readMarkers = without.readMarkers && new Map(without.readMarkers).set(fold(room), 0);
+  return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
+}
+
+/** Whoever catches up gets a conversation with the present nicks, of which several may be new. */
+function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
+  if (conversation === undefined || findRoom(model, room)) return model;
+  const known = roomsOf(model).find((one) => lastLogLine(one)?.conversation === conversation);
+  return known ? renameRoom(model, known.name, room) : model;
+}
+
+/** A conversation is named after the others, and one of them may have another nick now. */
+function followNick(model: ChatModel, { nick, text, room }: RoomEvent): ChatModel {
+  if (nick === model.nick || text === model.nick) return model;
+  const before = isGroup(room) ? nicksIn(room).map((one) => (one === text ? nick : one)) : [nick];
+  return renameRoom(model, conversationName(before), room);
+}

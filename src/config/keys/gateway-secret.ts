@@ -1,0 +1,70 @@
+/** The secret that all gateways of a cluster share, and the keys that follow from it. Servers know only the public half of one. */
+import { createECDH, hkdfSync, randomBytes } from 'node:crypto';
+import { existsSync, linkSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
+import { keyText, type Signer } from '../../lib/signer';
+import { fileProblem } from '../../lib/system-errors';
+import { ConfigError } from '../problems';
+import type { ClusterConfig } from '../schema';
+import { OWNER_ONLY, requireOwnerOnly, textOf } from './text-file';
+
+const SECRET_BYTES = 32;
+
+export function gatewaySecretFile({ keys }: Pick<ClusterConfig, 'keys'>): string {
+  return path.join(keys, 'irc.secret');
+}
+
+export function newGatewaySecret(): Uint8Array {
+  return randomBytes(SECRET_BYTES);
+}
+
+/** Several processes may try this at once, and none may find half a file. @returns false: there is one already @throws ConfigError */
+export function makeGatewaySecret(file: string, secret = newGatewaySecret()): boolean {
+  if (existsSync(file)) return false;
+  const next = `${file}.${randomBytes(4).toString('hex')}`;
+  try {
+    writeFileSync(next, `${Buffer.from(secret).toString('hex')}\n`, { mode: OWNER_ONLY, flag: 'wx', flush: true });
+    linkSync(next, file);
+    return true;
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw new ConfigError([fileProblem(file, 'cannot be written', cause)], { cause });
+  } finally {
+    if (existsSync(next)) rmSync(next);
+  }
+}
+
+/** @throws ConfigError */
+export function readGatewaySecret(file: string): Uint8Array {
+  const remedy = 'copy it from another gateway or a backup: passwords and pushes depend on it';
+  const [secret = ''] = textOf(file, remedy).split(/\r?\n/);
+  if (!/^[0-9a-f]{64}$/.test(secret))
+    throw new ConfigError([`${file}: not ${2 * SECRET_BYTES} hexadecimal digits; ${remedy}`]);
+  requireOwnerOnly(file);
+  return Buffer.from(secret, 'hex');
+}
+
+/** With this a gateway proves that it may send pushes. */
+export function gatewaySigner(secret: Uint8Array): Signer {
+  return signerOfKey(keyOfSeed(derived(secret, 'synod door')));
+}
+
+/** What the configuration has as `people.doorKey`. */
+export function gatewayKeyOf(secret: Uint8Array): string {
+  return keyText(gatewaySigner(secret).key);
+}
+
+/** The pair on P-256 with which gateways sign pushes (RFC 8292), in base64url. */
+export function vapidKeysOf(secret: Uint8Array): { readonly publicKey: string; readonly privateKey: string } {
+  const key = derived(secret, 'synod vapid');
+  // It has to be below the order of the curve.
+  key[0] = (key[0] as number) & 0x7f;
+  const curve = createECDH('prime256v1');
+  curve.setPrivateKey(key);
+  return { publicKey: curve.getPublicKey('base64url'), privateKey: key.toString('base64url') };
+}
+
+function derived(secret: Uint8Array, purpose: string): Buffer {
+  return Buffer.from(hkdfSync('sha256', secret, '', purpose, SECRET_BYTES));
+}

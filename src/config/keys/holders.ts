@@ -1,0 +1,56 @@
+/**
+ * The holders of keys: `balancer`, `server-2`, `client`. All clients share one key, which only lets them knock: who gets
+ * in is in the log.
+ */
+import path from 'node:path';
+import type { Domain } from '../../protocol/transport/security';
+import type { ClusterConfig } from '../schema';
+
+export type Role = 'balancer' | 'server' | 'client';
+
+/** All balancers share this key. */
+export const BALANCER = 'balancer';
+export const CLIENT = 'client';
+
+const HOLDER = /^(?:(balancer)|(server)-[1-9]\d{0,4}|(client))$/;
+export const HOLDERS = 'balancer, server-N or client';
+
+/** The role that may connect to the ports of each domain. */
+export const ADMITTED_ROLE: Readonly<Record<Domain, Role>> = { servers: 'server', clients: 'client' };
+
+export function serverHolder(id: number): string {
+  return `server-${id}`;
+}
+
+/** @returns undefined if this is not the name of a holder */
+export function roleOf(holder: string): Role | undefined {
+  const [, ...roles] = HOLDER.exec(holder) ?? [];
+  return roles.find((role) => role !== undefined) as Role | undefined;
+}
+
+/** Whether the holder may connect to the ports of a domain. Servers must belong to the cluster. */
+export function isAdmitted(config: ClusterConfig, holder: string, domain: string): boolean {
+  const role = roleOf(holder);
+  if (!Object.hasOwn(ADMITTED_ROLE, domain) || ADMITTED_ROLE[domain as Domain] !== role) return false;
+  return role !== 'server' || holdersOf(config).includes(holder);
+}
+
+/** The holders that run the cluster: the balancer and all servers. */
+export function partsOf({ servers }: ClusterConfig): readonly string[] {
+  return [BALANCER, ...servers.map(({ id }) => serverHolder(id))];
+}
+
+/** The holders to whom this one connects. It needs their public keys. */
+export function neededBy(config: ClusterConfig, holder: string): readonly string[] {
+  return roleOf(holder) === 'server' ? partsOf(config) : [BALANCER];
+}
+
+/** The holders for whom `synod init` creates keys. */
+export function holdersOf(config: ClusterConfig): readonly string[] {
+  return [...partsOf(config), CLIENT];
+}
+
+/** The file with the secret key of a holder. */
+export function keyFileOf({ keys }: Pick<ClusterConfig, 'keys'>, holder: string): string {
+  return path.join(keys, `${holder}.key`);
+}

@@ -1,0 +1,78 @@
+/**
+ * The link of an invitation. It leads a browser to the page, and has all that a terminal needs to reach the cluster:
+ *
+ *   https://chat.example.org/#join=CODE/nick=bob/cluster=team/at=node1:7400,node2:7408/key=KEYS
+ *
+ * KEYS are the balancers' public key and the clients' secret key, in base64url. A browser sends nothing after the `#` to anybody.
+ */
+
+import { createPrivateKey, createPublicKey } from 'node:crypto';
+import path from 'node:path';
+import { xdgFolder } from '../../lib/files';
+import { linkParts } from '../../lib/format';
+import { z85, z85Decoded } from '../../lib/z85';
+import { isAddress, isPageUrl, MAX_BALANCERS } from '../schema';
+import { CLIENT } from './holders';
+import type { KeyFile } from './key-file';
+
+/** Where `npm start` has its page. */
+export const DEFAULT_URL = 'http://localhost:6680';
+const KEY_BYTES = 32;
+/** An X25519 private key in PKCS#8 is its bytes behind these (RFC 8410). */
+const PKCS8_HEAD = Buffer.from('302e020100300506032b656e04220420', 'hex');
+
+export interface Invitation {
+  readonly code: string;
+  readonly nick: string | undefined;
+  readonly room: string | undefined;
+  /** Undefined: the link has no keys, as its cluster runs without. */
+  readonly key: KeyFile | undefined;
+}
+
+/** With a slash at its end: below a path, a browser would otherwise look for the page's files beside it. */
+export function pageAddress(url: string): string {
+  const address = new URL(url);
+  address.pathname = address.pathname.replace(/\/?$/, '/');
+  return address.href;
+}
+
+/** All of a link but what is about one person. `linkOf` in client/session/invitations.ts adds that. */
+export function wayInOf(url: string, endpoints: readonly string[], key: KeyFile | undefined): string {
+  if (!key?.balancer) return `${pageAddress(url)}#`;
+  const keys = Buffer.concat([key.balancer.publicKey, key.secretKey].map((one) => z85Decoded(one) as Uint8Array));
+  const at = endpoints.map((address) => address.slice('tcp://'.length).replace('[', '%5B').replace(']', '%5D'));
+  return `${pageAddress(url)}#cluster=${key.cluster}/at=${at.join(',')}/key=${keys.toString('base64url')}`;
+}
+
+/** @returns undefined: it is no such link, or a part of it is missing */
+export function parseInvitation(link: string): Invitation | undefined {
+  const [url = '', fragment = ''] = link.trim().split('#');
+  const parts = linkParts(fragment);
+  const [code, nick, room, cluster, at, key] = ['join', 'nick', 'room', 'cluster', 'at', 'key'].map(
+    (name) => parts.get(name) ?? undefined,
+  );
+  if (!code || !isPageUrl(url)) return undefined;
+  if (cluster === undefined) return { code, nick, room, key: undefined };
+  const [address = '', ...others] = (at ?? '').split(',').map((one) => `tcp://${one}`);
+  const keys = Buffer.from(key ?? '', 'base64url');
+  if (keys.length !== 2 * KEY_BYTES || others.length >= MAX_BALANCERS || ![address, ...others].every(isAddress))
+    return undefined;
+  const secret = keys.subarray(KEY_BYTES);
+  const balancer = { address, others, publicKey: z85(keys.subarray(0, KEY_BYTES)) };
+  return {
+    code,
+    nick,
+    room,
+    key: { cluster, holder: CLIENT, publicKey: publicKeyOf(secret), secretKey: z85(secret), balancer, url },
+  };
+}
+
+function publicKeyOf(secret: Uint8Array): string {
+  const key = createPrivateKey({ key: Buffer.concat([PKCS8_HEAD, secret]), format: 'der', type: 'pkcs8' });
+  return z85(createPublicKey(key).export({ format: 'der', type: 'spki' }).subarray(-KEY_BYTES));
+}
+
+/** Where the key of the last link that worked is kept. */
+export function joinedKeyFile(): string {
+  return path.join(xdgFolder(process.env, 'XDG_DATA_HOME', '.local/share'), 'synod', `${CLIENT}.key`);
+}

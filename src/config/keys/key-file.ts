@@ -1,0 +1,81 @@
+/** Key files. Each contains the secret key of one holder, and only its owner may read it. */
+import path from 'node:path';
+import * as z from 'zod';
+import { InvariantError } from '../../lib/assert';
+import { isZ85Key } from '../../lib/z85';
+import type { KeyPair, Security } from '../../protocol/transport/security';
+import { ConfigError } from '../problems';
+import { isAddress, isPageUrl, MAX_BALANCERS } from '../schema';
+import { CLIENT, roleOf } from './holders';
+import { OWNER_ONLY, parsed, requireOwnerOnly, textOf, writeWhole } from './text-file';
+
+const key = z.string().refine(isZ85Key);
+const others = z.array(z.string().refine(isAddress)).max(MAX_BALANCERS - 1);
+
+const schema = z.strictObject({
+  cluster: z.string(),
+  holder: z.string().refine((text) => roleOf(text) !== undefined),
+  publicKey: key,
+  secretKey: key,
+  /** Only for clients: the address of the first balancer, those of the others if there are any, and their public key. */
+  balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
+  /** Only for clients: where browsers reach the page. */
+  url: z.string().refine(isPageUrl).optional(),
+});
+
+/** The content of a key file: everything that its holder needs to connect. */
+export type KeyFile = z.output<typeof schema>;
+
+/** @throws ConfigError if the file is missing, is not a key file, or others may read it */
+export function readKeyFile(file: string): KeyFile {
+  const named = path.basename(file, '.key');
+  const holder = roleOf(named) === undefined ? CLIENT : named;
+  const remedy = `copy it from the host where it was created, or create a new one with synod keygen --for ${holder}`;
+  const content = parsed(file, textOf(file, remedy), schema, 'not a key file written by synod keygen', remedy);
+  requireOwnerOnly(file);
+  return content;
+}
+
+/** Replaces the file if it exists. */
+export function writeKeyFile(file: string, content: KeyFile): Promise<void> {
+  return writeWhole(file, content, OWNER_ONLY);
+}
+
+export function pairOf({ publicKey, secretKey }: KeyFile): KeyPair {
+  return { publicKey, secretKey };
+}
+
+// ---- clients that have a key file but no configuration --------------------------------------------------------------
+
+export interface KeyTarget {
+  /** The balancers' addresses for clients. */
+  readonly endpoints: readonly string[];
+  readonly cluster: string;
+  readonly security: Security;
+}
+
+/** @throws ConfigError if the file is not a client's key, or does not say where the balancer is */
+export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget {
+  const { balancer, cluster } = key;
+  if (!balancer)
+    throw new ConfigError([
+      `${file}: does not say where the balancer is; create a new one with synod keygen --for ${key.holder}`,
+    ]);
+  const security: Security = {
+    binding: () => {
+      throw new InvariantError('a client does not listen on a port');
+    },
+    connecting: () => ({ own: pairOf(key), theirs: balancer.publicKey }),
+    admits: () => false,
+    onChange: () => {},
+  };
+  return { endpoints: [balancer.address, ...(balancer.others ?? [])], cluster, security };
+}
+
+/** @throws ConfigError if it is not the key of a client */
+export function readClientKey(file: string): KeyFile {
+  const key = readKeyFile(file);
+  if (roleOf(key.holder) !== 'client')
+    throw new ConfigError([`${file}: found the key of ${key.holder}; a client's key is needed, such as client.key`]);
+  return key;
+}

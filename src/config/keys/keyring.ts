@@ -1,0 +1,149 @@
+/** The keys of one process. Its sockets ask here for each connection. */
+import { type BigIntStats, stat } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { invariant } from '../../lib/assert';
+import type { Logger } from '../../lib/log';
+import { DOMAINS, type Domain, type KeyPair, type Security } from '../../protocol/transport/security';
+import { ConfigError } from '../problems';
+import type { ClusterConfig } from '../schema';
+import { ADMITTED_ROLE, BALANCER, isAdmitted, partsOf, roleOf, serverHolder } from './holders';
+import { type PublicKeys, publicKeysFile, readPublicKeys } from './public-keys';
+
+/** How often to check whether the list of public keys has changed, milliseconds. */
+const CHECK_MS = 1000;
+
+/** The process that listens at an address, and the domain of those that connect to it. */
+interface Port {
+  readonly holder: string;
+  readonly domain: Domain;
+}
+
+export class Keyring implements Security {
+  private ports: ReadonlyMap<string, Port>;
+  private readonly onChanges: ((revoked: readonly Domain[]) => void)[] = [];
+  private checking: NodeJS.Timeout | undefined;
+  /** Identifies the version of the file that was read last. */
+  private lastRead = '';
+
+  /**
+   * @param known the public keys of all holders
+   * @param own this process's key pairs, for the domains in which it listens or connects
+   * @param needed holders that must be in each later version of the list as well
+   */
+  constructor(
+    private config: ClusterConfig,
+    private known: PublicKeys,
+    private readonly own: Readonly<Partial<Record<Domain, KeyPair>>>,
+    private needed: readonly string[] = partsOf(config),
+  ) {
+    this.ports = portsOf(config);
+  }
+
+  /** @returns undefined if nobody has this key */
+  holderOf(publicKey: string): string | undefined {
+    for (const [holder, key] of this.known) if (key === publicKey) return holder;
+    return undefined;
+  }
+
+  /**
+   * The configuration has other servers. One that is gone cannot connect again. Its open connections end when its key is removed.
+   * @throws ConfigError if one has no key; then nothing has changed
+   */
+  setServers(config: ClusterConfig): void {
+    const fresh = readPublicKeys(config);
+    // Only adds keys. `follow` sees to those that are gone or replaced.
+    this.known = new Map([...fresh, ...this.known]);
+    this.lastRead = '';
+    this.needed = partsOf(config);
+    this.config = config;
+    // A server that is just starting may still connect to one that is gone.
+    this.ports = new Map([...this.ports, ...portsOf(config)]);
+  }
+
+  binding(address: string): { readonly own: KeyPair; readonly domain: Domain } {
+    const { domain } = this.portAt(address);
+    return { own: this.pairFor(domain), domain };
+  }
+
+  connecting(address: string): { readonly own: KeyPair; readonly theirs: string } {
+    const { domain, holder } = this.portAt(address);
+    const theirs = this.known.get(holder);
+    invariant(theirs !== undefined, `the public key of ${holder} is not known`);
+    return { own: this.pairFor(domain), theirs };
+  }
+
+  admits(domain: string, publicKey: string): boolean {
+    const holder = this.holderOf(publicKey);
+    return holder !== undefined && isAdmitted(this.config, holder, domain);
+  }
+
+  onChange(act: (revoked: readonly Domain[]) => void): void {
+    this.onChanges.push(act);
+  }
+
+  /**
+   * Reads the list of public keys again whenever its file changes, until `unfollow`. If the new list cannot be used,
+   * logs a warning and keeps the old one.
+   */
+  follow(log: Pick<Logger, 'info' | 'warn'>): void {
+    this.checking = setInterval(() => this.check(log), CHECK_MS).unref();
+  }
+
+  unfollow(): void {
+    clearInterval(this.checking);
+  }
+
+  /** The first check always reads the file, because it may have changed since the constructor got its keys. */
+  private check(log: Pick<Logger, 'info' | 'warn'>): void {
+    stat(publicKeysFile(this.config), { bigint: true }, (_, found: BigIntStats | undefined) => {
+      const now = found ? `${found.dev} ${found.ino} ${found.size} ${found.mtimeNs} ${found.ctimeNs}` : 'none';
+      if (now === this.lastRead) return;
+      this.lastRead = now;
+      this.readAgain(log);
+    });
+  }
+
+  private readAgain(log: Pick<Logger, 'info' | 'warn'>): void {
+    const before = this.known;
+    try {
+      this.known = readPublicKeys(this.config, this.needed);
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error;
+      for (const problem of error.problems) log.warn(`${problem}; still using the earlier keys`);
+      return;
+    }
+    if (isDeepStrictEqual(before, this.known)) return;
+    log.info(`the keys in ${publicKeysFile(this.config)} have changed`);
+    const revoked = DOMAINS.filter((domain) =>
+      [...before].some(
+        ([holder, key]) =>
+          roleOf(holder) === ADMITTED_ROLE[domain] && this.known.get(holder) !== key && !this.admits(domain, key),
+      ),
+    );
+    for (const act of this.onChanges) act(revoked);
+  }
+
+  private portAt(address: string): Port {
+    const port = this.ports.get(address);
+    invariant(port !== undefined, `${address} is not an address in the configuration`);
+    return port;
+  }
+
+  private pairFor(domain: Domain): KeyPair {
+    const pair = this.own[domain];
+    invariant(pair !== undefined, `there is no key for the ports for ${domain}`);
+    return pair;
+  }
+}
+
+function portsOf({ balancers, servers }: ClusterConfig): ReadonlyMap<string, Port> {
+  return new Map<string, Port>([
+    ...balancers.flatMap((balancer) =>
+      DOMAINS.map((domain) => [balancer[domain], { holder: BALANCER, domain }] as const),
+    ),
+    ...servers.flatMap(({ id, pub, rep }) => {
+      const port: Port = { holder: serverHolder(id), domain: 'servers' };
+      return [[pub, port] as const, [rep, port] as const];
+    }),
+  ]);
+}

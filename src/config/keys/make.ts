@@ -1,0 +1,139 @@
+/** Creates and removes keys: all keys of a new cluster, or that of one holder. */
+import { existsSync, statSync } from 'node:fs';
+import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { BY_UMASK, makeFolder, syncDirectory } from '../../lib/directories';
+import { newKeyPair } from '../../protocol/transport/security';
+import { ConfigError } from '../problems';
+import type { ClusterConfig } from '../schema';
+import { BALANCER, CLIENT, HOLDERS, holdersOf, keyFileOf, roleOf } from './holders';
+import { type KeyFile, readKeyFile, writeKeyFile } from './key-file';
+import {
+  changeLock,
+  type PublicKeys,
+  publicKeysFile,
+  readPublicKeys,
+  withoutList,
+  writePublicKeys,
+} from './public-keys';
+
+/**
+ * Creates the keys of a new cluster. The folder appears complete or not at all, so that several processes which start
+ * together may all call this.
+ * @returns false: the cluster already has its keys
+ */
+export async function makeKeys(config: ClusterConfig): Promise<boolean> {
+  const held = statSync(config.keys, { throwIfNoEntry: false }) ? await readdir(config.keys) : [];
+  if (existsSync(publicKeysFile(config))) return false;
+  if (held.length > 0) throw new ConfigError([`${config.keys}: has no public.json; ${withoutList(config)}`]);
+  const parent = path.dirname(config.keys);
+  makeFolder(parent, BY_UMASK);
+  const unfinished = await mkdtemp(`${config.keys}.`);
+  try {
+    const made = { ...config, keys: unfinished };
+    const files = newKeyFiles(config, holdersOf(config));
+    for (const [holder, file] of files) await writeKeyFile(keyFileOf(made, holder), file);
+    await writePublicKeys(made, new Map(files.map(([holder, { publicKey }]) => [holder, publicKey])));
+    await rename(unfinished, config.keys);
+    await syncDirectory(parent);
+    return true;
+  } catch (error) {
+    await rm(unfinished, { recursive: true, force: true });
+    // Another process was faster.
+    if (existsSync(publicKeysFile(config))) return false;
+    throw error;
+  }
+}
+
+/**
+ * Creates a new key for one holder, and replaces an older one. Running processes read it from the list of public keys;
+ * only the holder itself has to be restarted.
+ * @throws ConfigError
+ */
+export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void> {
+  return locked(config, () => replaceKey(config, holder));
+}
+
+async function replaceKey(config: ClusterConfig, holder: string): Promise<void> {
+  const isServer = roleOf(holder) === 'server';
+  if (roleOf(holder) === undefined || (isServer && !holdersOf(config).includes(holder))) {
+    throw new ConfigError([`${holder}: not in ${config.file}, allowed: ${HOLDERS}`]);
+  }
+  // Other holders may not have a key yet. They get theirs after this one.
+  const known = readPublicKeys(config, roleOf(holder) === 'client' ? [BALANCER] : []);
+  const [[, file] = []] = newKeyFiles(config, [holder], known);
+  if (!file) return;
+  await writeKeyFile(keyFileOf(config, holder), file);
+  const keys = new Map([...known, [holder, file.publicKey]]);
+  await writePublicKeys(config, keys);
+  if (holder === BALANCER) await tellClients(config, keys);
+}
+
+/**
+ * Removes the key of a server that is no member any more.
+ * @throws ConfigError if there is none, or the cluster needs it
+ */
+export function removeKeyOf(config: ClusterConfig, holder: string): Promise<void> {
+  return locked(config, () => removeKey(config, holder));
+}
+
+async function removeKey(config: ClusterConfig, holder: string): Promise<void> {
+  const known = new Map(readPublicKeys(config, []));
+  const needed = holdersOf(config);
+  if (needed.includes(holder) || !known.delete(holder)) {
+    const others = [...known.keys()].filter((each) => !needed.includes(each));
+    const what = `cannot remove ${holder}, only ${others.join(', ') || 'servers that have left, and there are none'}`;
+    throw new ConfigError([`${publicKeysFile(config)}: ${what}`]);
+  }
+  await writePublicKeys(config, known);
+  await rm(keyFileOf(config, holder), { force: true });
+}
+
+/** Makes a change while nobody else changes the keys. @throws ConfigError if somebody does */
+async function locked(config: ClusterConfig, change: () => Promise<void>): Promise<void> {
+  const lock = changeLock(config);
+  try {
+    await writeFile(lock, String(process.pid), { flag: 'wx' });
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === 'ENOENT') readPublicKeys(config, []);
+    if (code !== 'EEXIST') throw cause;
+    throw new ConfigError([`${lock}: somebody else is changing the keys; if not, delete this file`], { cause });
+  }
+  try {
+    await change();
+  } finally {
+    await rm(lock, { force: true });
+  }
+}
+
+function newKeyFiles(
+  config: ClusterConfig,
+  holders: readonly string[],
+  known: PublicKeys = new Map(),
+): readonly (readonly [holder: string, file: KeyFile])[] {
+  const pairs = holders.map((holder) => ({ holder, pair: newKeyPair() }));
+  const balancerKey = pairs.find(({ holder }) => holder === BALANCER)?.pair.publicKey ?? known.get(BALANCER) ?? '';
+  const balancer = wayIn(config, balancerKey);
+  return pairs.map(({ holder, pair }) => {
+    const file = { cluster: config.cluster, holder, ...pair };
+    return [holder, roleOf(holder) === 'client' ? { ...file, balancer, url: config.url } : file];
+  });
+}
+
+/** What a client's key file says about the balancers. */
+function wayIn({ balancers: [first, ...rest] }: ClusterConfig, publicKey: string): KeyFile['balancer'] {
+  return { address: first.clients, ...(rest.length > 0 && { others: rest.map(({ clients }) => clients) }), publicKey };
+}
+
+/** Brings the clients' key file on this host up to date after the balancers or the page have moved. @throws ConfigError */
+export function updateAddresses(config: ClusterConfig): Promise<void> {
+  return locked(config, () => tellClients(config, readPublicKeys(config, [BALANCER])));
+}
+
+/** Writes the balancers' addresses and public key into the clients' key file, if this host has it. */
+async function tellClients(config: ClusterConfig, keys: PublicKeys): Promise<void> {
+  const balancer = wayIn(config, keys.get(BALANCER) ?? '');
+  const file = keyFileOf(config, CLIENT);
+  if (existsSync(file)) await writeKeyFile(file, { ...readKeyFile(file), balancer, url: config.url });
+}

@@ -1,0 +1,91 @@
+/**
+ * `public.json`: the list of public keys in a cluster, by holder. It is not secret, and the same on every host. Running
+ * processes read it again when it changes.
+ */
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { shellWord } from '../../lib/format';
+import { isZ85Key } from '../../lib/z85';
+import { ConfigError } from '../problems';
+import type { ClusterConfig } from '../schema';
+import { HOLDERS, partsOf, roleOf } from './holders';
+import { parsed, refuseWriters, textOf, writeWhole } from './text-file';
+
+const READABLE_FOR_ALL = 0o644;
+
+const schema = z.strictObject({
+  cluster: z.string(),
+  keys: z.record(z.string(), z.string().refine(isZ85Key)),
+});
+
+/** The key of each holder, in Z85. */
+export type PublicKeys = ReadonlyMap<string, string>;
+
+export function publicKeysFile({ keys }: ClusterConfig): string {
+  return path.join(keys, 'public.json');
+}
+
+/**
+ * This file exists while somebody changes the keys, so that two changes at the same time do not overwrite each other.
+ */
+export function changeLock({ keys }: ClusterConfig): string {
+  return path.join(keys, 'changing');
+}
+
+/** Whether somebody is changing the keys, so that the list may not match a key file. */
+export function keysAreChanging(config: ClusterConfig): boolean {
+  return existsSync(changeLock(config));
+}
+
+/**
+ * @param needed holders that must have a key. By default the balancer and all servers
+ * @throws ConfigError if one of them has none, or if two holders have the same key
+ */
+export function readPublicKeys(config: ClusterConfig, needed: readonly string[] = partsOf(config)): PublicKeys {
+  const file = publicKeysFile(config);
+  const text = textOf(file, `create the keys with: ${keygenCommand(config)}`);
+  // Whoever can change or replace the list can let anybody in.
+  refuseWriters(file);
+  const wrong = 'not a list of public keys written by synod keygen';
+  const { cluster, keys } = parsed(file, text, schema, wrong, withoutList(config));
+  if (cluster !== config.cluster) {
+    throw new ConfigError([
+      `${file}: these are the keys of cluster ${cluster}, but ${config.file} is for ${config.cluster}; correct "cluster" or "keys" there`,
+    ]);
+  }
+  const known = new Map(Object.entries(keys));
+  const problems = problemsOf(config, known, needed);
+  if (problems.length > 0) throw new ConfigError(problems.map((problem) => `${file}: ${problem}`));
+  return known;
+}
+
+/** What to do if there are keys, but their list is lost. */
+export function withoutList(config: ClusterConfig): string {
+  const anew = `move ${shellWord(config.keys)} away and give everybody new keys with: ${keygenCommand(config)}`;
+  return `copy it from another host of the cluster, or ${anew}`;
+}
+
+export function keygenCommand({ file }: ClusterConfig): string {
+  return `npx synod keygen --config ${shellWord(file)}`;
+}
+
+export function writePublicKeys(config: ClusterConfig, keys: PublicKeys): Promise<void> {
+  const content = { cluster: config.cluster, keys: Object.fromEntries(keys) };
+  return writeWhole(publicKeysFile(config), content, READABLE_FOR_ALL);
+}
+
+function problemsOf(config: ClusterConfig, known: PublicKeys, needed: readonly string[]): readonly string[] {
+  const missing = needed.filter((holder) => !known.has(holder));
+  const unknown = [...known.keys()].filter((holder) => roleOf(holder) === undefined);
+  const holders = [...known];
+  const shared = holders.filter(([, key], index) => holders.findIndex(([, other]) => other === key) < index);
+  return [
+    ...missing.map((holder) => `${holder} has no key; create one with: ${keygenCommand(config)} --for ${holder}`),
+    ...unknown.map((holder) => `found ${holder}, allowed: ${HOLDERS}; delete that line`),
+    ...shared.map(
+      ([holder]) =>
+        `${holder} has the same key as another holder; delete its line, then run: ${keygenCommand(config)} --for ${holder}`,
+    ),
+  ];
+}

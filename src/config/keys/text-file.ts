@@ -1,0 +1,119 @@
+/** Reads and writes the text files that contain keys, and checks who may read or change them. */
+
+import { randomBytes } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import { type FileHandle, open, rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+import type * as z from 'zod';
+import { syncDirectory } from '../../lib/directories';
+import { shellWord } from '../../lib/format';
+import { fileProblem } from '../../lib/system-errors';
+import { ConfigError } from '../problems';
+
+/** The mode of a file that only its owner may read. */
+export const OWNER_ONLY = 0o600;
+/** In a folder with this mode bit, only the owner of a file can delete or rename it. */
+const STICKY = 0o1000;
+
+/** @param remedy what to do if the file is missing @throws ConfigError instead of the system's error */
+export function textOf(file: string, remedy: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    const problem = code === 'ENOENT' ? `${file}: not found; ${remedy}` : fileProblem(file, 'cannot be read', cause);
+    throw new ConfigError([problem], { cause });
+  }
+}
+
+/**
+ * Does nothing if the file does not exist.
+ * @param bits the mode bits that must not be set
+ * @param what the problem if they are
+ * @param fix the argument of chmod that removes them
+ * @throws ConfigError with the chmod command to run
+ */
+function refuseMode(file: string, bits: number, what: string, fix: string): void {
+  const mode = statSync(file, { throwIfNoEntry: false })?.mode ?? 0;
+  if ((mode & bits) === 0) return;
+  const octal = `0${(mode & 0o777).toString(8)}`;
+  throw new ConfigError([`${file}: ${what} (mode ${octal}): chmod ${fix} ${shellWord(file)}`]);
+}
+
+/** @throws ConfigError if anybody but its owner may use a secret key, with the chmod command to run */
+export function requireOwnerOnly(file: string): void {
+  const owner = statSync(file, { throwIfNoEntry: false })?.uid;
+  const { bits, fix } = forbiddenFor(owner, process.getuid?.());
+  refuseMode(file, bits, 'other users may read this secret key', fix);
+}
+
+/**
+ * The mode bits that a secret key must not have. A file that root owns may be readable for its group, because
+ * Kubernetes mounts secrets that way. PostgreSQL has the same rule.
+ * @param owner the user id of the file's owner
+ * @param reader the user id of this process
+ */
+export function forbiddenFor(owner: number | undefined, reader: number | undefined): { bits: number; fix: string } {
+  return owner === 0 && reader !== 0 ? { bits: 0o037, fix: '640' } : { bits: 0o077, fix: '600' };
+}
+
+/** @throws ConfigError if anybody but its owner may change or replace a file */
+export function refuseWriters(file: string): void {
+  const folder = path.dirname(file);
+  // In a folder with the sticky bit, everybody may create files, but nobody can replace those of others. Kubernetes mounts
+  // secrets that way.
+  const isSticky = ((statSync(folder, { throwIfNoEntry: false })?.mode ?? 0) & STICKY) !== 0;
+  for (const each of isSticky ? [file] : [folder, file]) {
+    refuseMode(each, 0o022, 'other users may write to it', 'go-w');
+  }
+}
+
+/** Parses JSON. @throws ConfigError with the texts `wrong` and `remedy`. It does not quote the file, which may be secret */
+export function parsed<Schema extends z.ZodType>(
+  file: string,
+  text: string,
+  schema: Schema,
+  wrong: string,
+  remedy: string,
+): z.output<Schema> {
+  let content: unknown;
+  try {
+    content = JSON.parse(text);
+  } catch {
+    throw new ConfigError([`${file}: ${wrong}; ${remedy}`]);
+  }
+  const checked = schema.safeParse(content);
+  if (checked.success) return checked.data;
+  const [issue] = checked.error.issues;
+  const where = issue && issue.path.length > 0 ? `: see ${issue.path.join('.')}` : '';
+  throw new ConfigError([`${file}: ${wrong}${where}; ${remedy}`]);
+}
+
+/** Writes JSON. Readers see the old or the new content, never a part of it, even after a power failure. */
+export async function writeWhole(file: string, content: unknown, mode: number): Promise<void> {
+  const next = `${file}.${randomBytes(4).toString('hex')}`;
+  const opened = await open(next, 'wx', mode);
+  try {
+    await opened.chmod(mode);
+    if (process.getuid?.() === 0) await keepOwner(opened, file);
+    await opened.writeFile(`${JSON.stringify(content, null, 2)}\n`);
+    await opened.sync();
+    await rename(next, file);
+  } catch (error) {
+    await rm(next, { force: true });
+    throw error;
+  } finally {
+    await opened.close();
+  }
+  await syncDirectory(path.dirname(file));
+}
+
+/** What root writes must stay readable for the user of the servers: it gets the owner of the file before, or of the folder. */
+async function keepOwner(opened: FileHandle, file: string): Promise<void> {
+  const folder = statSync(path.dirname(file));
+  // Anybody may have put a file there.
+  if ((folder.mode & STICKY) !== 0) return;
+  const { uid, gid } = statSync(file, { throwIfNoEntry: false }) ?? folder;
+  // In containers and on network disks even root may lack this right.
+  await opened.chown(uid, gid).catch(() => {});
+}

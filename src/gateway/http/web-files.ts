@@ -1,0 +1,80 @@
+/** The files of the web app (src/web), which the build has bundled and compressed. */
+import { createHash } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type Context, Hono } from 'hono';
+import { ROOT } from '../../lib/version';
+
+const FOLDER = path.join(ROOT, 'dist/web');
+const TYPES: Readonly<Record<string, string>> = {
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.svg': 'image/svg+xml; charset=utf-8',
+  '.json': 'application/manifest+json; charset=utf-8',
+  '.png': 'image/png',
+};
+
+const CACHE_MS = 1000;
+
+let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
+
+export const pageFiles = new Hono()
+  .get('/', sendIndex)
+  .get('/version', async (context) => context.text(await version()))
+  .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));
+
+/** Changes with the page: its first script names all its other parts by their hashes. An open page compares it with its own. */
+async function version(): Promise<string> {
+  const files = await Promise.all(['main.js.br', 'style.css.br'].map(read));
+  return hashOf(Buffer.concat(files.filter((file) => file !== undefined)));
+}
+
+async function sendIndex(context: Context): Promise<Response> {
+  const index = await read('index.html');
+  if (!index) return context.notFound();
+  const content = Buffer.from(index.toString().replace('data-version=""', `data-version="${await version()}"`));
+  return send(context, content, { 'content-type': 'text/html; charset=utf-8' });
+}
+
+async function sendFile(context: Context, name: string): Promise<Response> {
+  const type = TYPES[path.extname(name)];
+  const accepted = type?.includes('charset') ? context.req.header('accept-encoding') : '';
+  const encoding = ['br', 'gzip'].find((one) => accepted?.includes(one));
+  const content = type && (await read(encoding ? `${name}.${encoding}` : name));
+  if (!content) return context.notFound();
+  return send(context, content, {
+    vary: 'accept-encoding',
+    'content-type': type,
+    ...(encoding && { 'content-encoding': encoding }),
+    ...(name.startsWith('part-') && { 'cache-control': 'max-age=31536000, immutable' }),
+  });
+}
+
+function send(context: Context, content: Buffer<ArrayBuffer>, headers: Readonly<Record<string, string>>): Response {
+  const etag = `"${hashOf(content)}"`;
+  if (context.req.header('if-none-match') === etag) return context.body(null, 304, { ...headers, etag });
+  return context.body(content, 200, { ...headers, etag });
+}
+
+/**
+ * Anybody may ask for these files, and reading them takes threads that a server in this process needs for its journal. So each is read
+ * at most once a second, which still notices an upgrade.
+ */
+async function read(name: string): Promise<Buffer<ArrayBuffer> | undefined> {
+  if (!cache) {
+    cache = { names: readdir(FOLDER).catch(() => []), files: new Map() };
+    setTimeout(() => (cache = undefined), CACHE_MS).unref();
+  }
+  const { names, files } = cache;
+  if (!(await names).includes(name)) return undefined;
+  if (!files.has(name))
+    files.set(
+      name,
+      readFile(path.join(FOLDER, name)).catch(() => undefined),
+    );
+  return files.get(name);
+}
+
+function hashOf(content: Buffer): string {
+  return createHash('sha256').update(content).digest('base64url');
+}

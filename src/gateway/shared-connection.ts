@@ -1,0 +1,207 @@
+/**
+ * The one connection from a gateway to a balancer (ADR 41). Each client of the gateway has a channel on it, which looks like a connection of
+ * its own. The link has one heartbeat for all. If anything gets lost on it, it begins again, and each client says hello again.
+ */
+import { type Balancers, connectBalancers, type SharedLink } from '../client/session/balancers';
+import type { ClientLimits } from '../client/session/limits';
+import type { Cancel } from '../lib/machine';
+import type { RefusalReason } from '../protocol/transport/security';
+import type { Dealer, Frames, OnLink } from '../protocol/transport/transport';
+import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
+import { decodeToClient, encodeClient } from '../protocol/wire/frames';
+
+const NOTHING = new Uint8Array(0);
+/** Less than the balancer accepts in a frame. */
+const BUNDLE_BYTES = 64 * 1024;
+/** So much may wait for a client that does not read, and for all of them. Then it reads later what it has missed. */
+const WAITING_BYTES = 1024 * 1024;
+const ALL_WAITING_BYTES = 64 * 1024 * 1024;
+/** So many messages of the balancer itself may always wait. A later one replaces what an earlier one says. */
+const LEAST_WAITING = 4;
+/** The memory that a waiting message takes besides its payload. */
+const MESSAGE_BYTES = 512;
+
+type OnFrames = Parameters<SharedLink['open']>[0];
+
+interface Channel {
+  readonly onFrames: OnFrames;
+  readonly onLink: OnLink;
+  /** What came while its client does not read; undefined: it reads. */
+  waiting: Frames[] | undefined;
+  bytes: number;
+  hasSpoken: boolean;
+}
+
+export class GatewayLink implements SharedLink {
+  private readonly channels = new Map<number, Channel>();
+  private lastChannel = 0;
+  private dealer: Dealer | undefined;
+  private stopBeating: Cancel = () => {};
+  private isConnected = false;
+  /** What the channels were told last. */
+  private state: Parameters<OnLink> = ['down'];
+  private id = 0;
+  /** The numbers of the last bundles. */
+  private sent = 0;
+  private received = 0;
+  private gathered: Parcel[] = [];
+  /** Silence is counted in beats, so that a pause of this process does not count. */
+  private silentBeats = 0;
+  private waitingBytes = 0;
+
+  constructor(private readonly balancers: Balancers & { readonly limits: ClientLimits }) {}
+
+  open(onFrames: OnFrames, onLink: OnLink): Dealer {
+    this.connect();
+    this.lastChannel = nextNumber(this.lastChannel);
+    const [number, { state }] = [this.lastChannel, this];
+    const channel: Channel = { onFrames, onLink, waiting: undefined, bytes: 0, hasSpoken: false };
+    const isOpen = () => this.channels.has(number);
+    this.channels.set(number, channel);
+    this.balancers.machine.timers.soon(() => isOpen() && state === this.state && onLink(...state));
+    return {
+      send: ([route = NOTHING, payload = NOTHING]) => {
+        channel.hasSpoken = true;
+        if (isOpen()) this.send(number, route, payload);
+      },
+      close: () => {
+        if (!this.channels.delete(number)) return;
+        this.dropWaiting(channel);
+        if (channel.hasSpoken) this.send(number, NOTHING, NOTHING);
+      },
+    };
+  }
+
+  close(): void {
+    this.stopBeating();
+    this.dealer?.close();
+  }
+
+  /** Whether a balancer answers. */
+  get isUp(): boolean {
+    return this.state[0] === 'up';
+  }
+
+  /** Connects to a balancer, unless it has done so. Opening a channel does that too. */
+  connect(): void {
+    if (this.dealer) return;
+    const { machine, limits } = this.balancers;
+    this.stopBeating = machine.timers.every(limits.pingMs, () => this.beat());
+    this.dealer = connectBalancers(
+      this.balancers,
+      (frames) => void this.onFrames(frames),
+      (state, refused) => this.onSocket(state === 'up', refused),
+    );
+  }
+
+  private onSocket(isConnected: boolean, refused?: RefusalReason): void {
+    this.isConnected = isConnected;
+    if (isConnected) this.begin();
+    else if (this.isUp || refused) this.tell('down', refused);
+  }
+
+  private begin(): void {
+    if (this.isUp) this.tell('down');
+    this.id = nextNumber(this.id);
+    this.sent = this.received = this.silentBeats = 0;
+    this.gathered = [];
+    this.sendBundle([]);
+    // The answer shows whether another balancer has to be looked for.
+    this.dealer?.send([encodeClient({ type: 'info-request' }), NOTHING]);
+    this.tell('up');
+  }
+
+  private tell(...state: Parameters<OnLink>): void {
+    this.state = state;
+    for (const channel of [...this.channels.values()]) {
+      this.dropWaiting(channel);
+      channel.onLink(...state);
+    }
+  }
+
+  private beat(): void {
+    if (!this.isConnected) return;
+    const { pingMs, silenceMs } = this.balancers.limits;
+    if (this.isUp && (this.silentBeats + 1) * pingMs >= silenceMs) this.tell('down');
+    this.silentBeats += 1;
+    this.sendBundle([]);
+  }
+
+  private send(channel: number, route: Uint8Array, payload: Uint8Array): void {
+    if (!this.isUp) return;
+    if (this.gathered.push({ routes: [{ channel, route }], payload }) === 1)
+      this.balancers.machine.timers.soon(() => this.flush());
+  }
+
+  private flush(): void {
+    if (this.gathered.length === 0) return;
+    for (const parcels of inGroups(this.gathered.splice(0), BUNDLE_BYTES)) this.sendBundle(parcels);
+  }
+
+  private sendBundle(parcels: readonly Parcel[]): void {
+    this.sent = nextNumber(this.sent);
+    this.dealer?.send(encodeBundle({ link: this.id, number: this.sent, parcels }));
+  }
+
+  /** Never waits, so a client that does not read holds up no other. */
+  private onFrames(frames: Frames): void {
+    this.silentBeats = 0;
+    const bundle = decodeBundle(frames);
+    const frame = !bundle && frames[0] ? decodeToClient(frames[0]) : undefined;
+    if (frame?.type === 'check')
+      this.dealer?.send([encodeClient({ type: 'ping', attachment: 0, token: frame.token }), NOTHING]);
+    if (bundle?.link !== this.id || !this.isConnected) return;
+    if (!this.isUp || bundle.number !== nextNumber(this.received)) return this.begin();
+    this.received = bundle.number;
+    for (const { routes, payload } of bundle.parcels) {
+      let copy: Uint8Array | undefined;
+      for (const { channel: number, route } of routes) {
+        const channel = this.channels.get(number);
+        if (channel?.waiting) {
+          // A view would keep the whole bundle in memory.
+          copy ??= Buffer.from(payload);
+          this.keep(channel, channel.waiting, [Buffer.from(route), copy]);
+        } else {
+          const busy = channel?.onFrames([route, payload]);
+          if (channel && busy) void this.readOn(channel, busy);
+        }
+      }
+    }
+  }
+
+  /** Of too much, the oldest payloads are dropped. The number of a later one shows the client that it has missed something. */
+  private keep(channel: Channel, waiting: Frames[], frames: Frames): void {
+    waiting.push(frames);
+    this.count(channel, frames, 1);
+    while (channel.bytes > (this.waitingBytes > ALL_WAITING_BYTES ? 0 : WAITING_BYTES)) {
+      const [first, last] = [waiting.findIndex(hasPayload), waiting.findLastIndex(hasPayload)];
+      if (first === last && waiting.length <= LEAST_WAITING) return;
+      const oldest = first < last ? first : waiting.findIndex((one) => !hasPayload(one));
+      this.count(channel, waiting.splice(oldest, 1)[0] as Frames, -1);
+    }
+  }
+
+  private count(channel: Channel, [, payload = NOTHING]: Frames, sign: 1 | -1): void {
+    channel.bytes += sign * (payload.length + MESSAGE_BYTES);
+    this.waitingBytes += sign * (payload.length + MESSAGE_BYTES);
+  }
+
+  private dropWaiting(channel: Channel): void {
+    for (const frames of channel.waiting?.splice(0) ?? []) this.count(channel, frames, -1);
+  }
+
+  private async readOn(channel: Channel, busy: Promise<void>): Promise<void> {
+    const waiting: Frames[] = [];
+    channel.waiting = waiting;
+    await busy;
+    for (let frames = waiting.shift(); frames; frames = waiting.shift()) {
+      this.count(channel, frames, -1);
+      await channel.onFrames(frames);
+    }
+    channel.waiting = undefined;
+  }
+}
+
+function hasPayload([, payload = NOTHING]: Frames): boolean {
+  return payload.length > 0;
+}

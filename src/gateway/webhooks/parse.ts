@@ -1,0 +1,129 @@
+/**
+ * Turns the body of a webhook into a message. Pure. A sender's `Content-Type` is often wrong, and `curl -d` calls everything a form. So
+ * mostly the body decides what it is: JSON, a URL-encoded form, or bare text.
+ */
+import { isLongerThan, shorten, utf8Length } from '../../chat/text';
+import { inertWithTabs } from '../../client/text/sanitize';
+import { decodeText, type Unreadable } from './charset';
+import { jsonText, WORD_KEYS } from './formats';
+import { beginningOf, fieldsOf, listOf } from './json';
+
+/** Replaces the end of a message that is too long. */
+const CUT = '\n[the rest was left out]';
+/** `[ERROR] x` and `{web1} is up` are not meant as JSON. */
+const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
+/** What is left of JSON when a shell has removed its quotes. */
+const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
+/** `curl -d 'payload={…}'` does not encode the JSON, which may contain `&`. */
+const RAW_PAYLOAD = /^(?:\w+=[^&\s]*&){0,16}payload(?:_json)?=(?=\{)/;
+/** The start of a multipart form whose sender has replaced its Content-Type, for example by that of JSON. */
+const MULTIPART = /^--\S+\r\ncontent-[\w-]+:/i;
+const FIELD_NAME = /(?:^|&)([\w.%+[\]-]{1,100})=/;
+const MAX_FIELDS = 1000;
+/** The media types with which a body may be bare text. */
+const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-urlencoded|octet-stream)|[^;]*json)/i;
+
+const EMPTY = badRequest('The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
+const BAD_JSON = badRequest(
+  'The body begins like JSON, but is none. Check its quotes and line breaks, or send bare text.',
+);
+const BAD_TYPE: Unreadable = {
+  code: 'unsupported-type',
+  message: 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.',
+};
+
+/**
+ * @param maxBytes the longest message; at least 64
+ * @returns a valid message, or why there is none
+ */
+export function readWebhook(body: Uint8Array, contentType: string, maxBytes: number): string | Unreadable {
+  const typed = decodeText(body, contentType);
+  if (typeof typed !== 'string') return typed;
+  const source = typed.trim();
+  const json = parsed(source.replace(RAW_PAYLOAD, ''));
+  const saysJson = /json/i.test(contentType);
+  if (typeof json === 'object' || (typeof json === 'string' && saysJson))
+    return messageOf(json, true, maxBytes) || EMPTY;
+  if (MEANT_AS_JSON.test(source) || (saysJson && UNQUOTED_JSON.test(source))) return BAD_JSON;
+  if (MULTIPART.test(source)) return BAD_TYPE;
+  const form = urlEncodedForm(source, contentType);
+  if (form) return 'fields' in form ? readForm(form.fields, false, maxBytes) : form;
+  return TEXT_TYPES.test(contentType) ? messageOf(typed, false, maxBytes) || EMPTY : BAD_TYPE;
+}
+
+/** The message in the fields of a form: those of its JSON in `payload` or `payload_json`, or else all. With files it may be ''. */
+export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
+  const payload = payloadOf(fields);
+  const json = payload === undefined ? fields : parsed(payload);
+  if (json === undefined) return BAD_JSON;
+  if (!hasFiles) return messageOf(json, true, maxBytes) || EMPTY;
+  // Senders for Discord list the files of the form as attachments with an `id`.
+  const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
+  return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
+}
+
+function payloadOf({ payload, payload_json }: Readonly<Record<string, string>>): string | undefined {
+  return payload_json ?? (payload?.trimStart().startsWith('{') ? payload : undefined);
+}
+
+/** @returns undefined: it is bare text, such as `load=7` or `a=b & c` */
+function urlEncodedForm(
+  source: string,
+  contentType: string,
+): { fields: Record<string, string> } | Unreadable | undefined {
+  const [before, ...parts] = source.split(FIELD_NAME, 2 * MAX_FIELDS + 2);
+  if (before !== '' || parts.length === 0) return undefined;
+  if (parts.length > 2 * MAX_FIELDS) return badRequest(`A form has at most ${MAX_FIELDS} fields.`);
+  const values = new Map<string, string>();
+  for (let at = 0; at < parts.length; at += 2) {
+    const [name = '', value = ''] = parts.slice(at, at + 2).map((part) => unescaped(part, contentType));
+    if (typeof name !== 'string' || typeof value !== 'string')
+      return (typeof name === 'string' ? value : name) as Unreadable;
+    values.set(name, values.has(name) ? `${values.get(name)}\n${value}` : value);
+  }
+  const fields = Object.fromEntries(values);
+  const isEncoded = !/\s/.test(source) && (parts.length > 2 || /%[\da-f]{2}/i.test(source));
+  const isForm = /x-www-form-urlencoded/i.test(contentType) && (isEncoded || WORD_KEYS.some((key) => values.has(key)));
+  return isForm || payloadOf(fields) !== undefined ? { fields } : undefined;
+}
+
+/** A value with a space or a character beyond ASCII was not encoded, as in `curl -d 'text=C++ is at 99%'`, and stays as it is. */
+function unescaped(value: string, contentType: string): string | Unreadable {
+  if (/[^!-~]/.test(value)) return value;
+  const latin1 = value
+    .replaceAll('+', ' ')
+    .replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return decodeText(Buffer.from(latin1, 'latin1'), contentType);
+}
+
+/** @returns '' if it has no words */
+function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
+  const { value, isCut } = beginningOf(content, WORD_KEYS);
+  const text = tidy(isJson ? jsonText(value) : (value as string));
+  return text && fitted(text, maxBytes, isCut);
+}
+
+function badRequest(message: string): Unreadable {
+  return { code: 'bad-request', message };
+}
+
+/** @returns undefined: it is no JSON */
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Without colours, and without blank lines at its ends. The first line keeps its indent, as that of a table needs it. */
+function tidy(text: string): string {
+  const harmless = inertWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
+  return harmless.slice(harmless.lastIndexOf('\n', harmless.search(/\S/)) + 1);
+}
+
+/** Cuts a text that has more than `maxBytes`, and marks that. @param isCut it was cut before, and needs the mark in any case */
+export function fitted(text: string, maxBytes: number, isCut = false): string {
+  if (!isCut && !isLongerThan(text, maxBytes)) return text;
+  return shorten(text, maxBytes - utf8Length(CUT)) + CUT;
+}

@@ -1,0 +1,110 @@
+/**
+ * Keys, and who may connect to whom. Every socket uses CURVE (https://rfc.zeromq.org/spec/26) with the key of its
+ * process. A bound port accepts only keys that are listed for it. A connecting socket accepts only the key that it
+ * expects at the address.
+ */
+import { type Context, curveKeyPair, Reply } from 'zeromq';
+import { z85 } from '../../lib/z85';
+import { receiveAll } from './sockets';
+
+/** A CURVE key pair, both in Z85. */
+export interface KeyPair {
+  readonly publicKey: string;
+  readonly secretKey: string;
+}
+
+/** Who may connect to a bound port. ZAP calls this a domain. */
+export const DOMAINS = ['servers', 'clients'] as const;
+export type Domain = (typeof DOMAINS)[number];
+
+/** The keys of one process. Sockets ask again for each connection, so the answers may change. */
+export interface Security {
+  /** The key pair and the domain for a port bound at this address. */
+  binding(address: string): { readonly own: KeyPair; readonly domain: Domain };
+  /** For a socket that connects to this address: its own key pair, and the public key that the other end must have. */
+  connecting(address: string): { readonly own: KeyPair; readonly theirs: string };
+  /** Whether this key may connect to the ports of a domain. */
+  admits(domain: string, publicKey: string): boolean;
+  /** Calls `act` whenever answers may have changed. It gets the domains for which a key was removed. */
+  onChange(act: (revoked: readonly Domain[]) => void): void;
+}
+
+/** Used instead of keys: no encryption, and anybody may connect. Only for the loopback interface. */
+export const INSECURE = 'insecure';
+
+/** Keys, or `INSECURE`. */
+export type SocketSecurity = Security | typeof INSECURE;
+
+export function newKeyPair(): KeyPair {
+  return curveKeyPair();
+}
+
+/** A host name has no address: there is no such name, or its lookup is slow or gets no answer. */
+export type NameTrouble = 'unknown name' | 'slow name';
+
+/**
+ * Why a connection was refused, or could not even be tried:
+ * - `key`: the bound side does not accept the key of the connecting side
+ * - `other key`: the connecting side expected another key
+ * - `mechanism`: only one side uses CURVE, or the other side does not speak ZMTP at all
+ * - `broken off`: the other end closed the connection during the handshake; a bound side does that in the first two
+ *   cases
+ */
+export type RefusalReason = 'key' | 'other key' | 'mechanism' | 'broken off' | NameTrouble;
+
+/** A connection that one side refused. */
+export interface Refusal {
+  /** The address of the socket. */
+  readonly address: string;
+  /** Whether the socket is bound to the address, or connects to it. */
+  readonly bound: boolean;
+  readonly why: RefusalReason;
+}
+
+export type OnRefusal = (refusal: Refusal) => void;
+
+// ---- ZAP ------------------------------------------------------------------------------------------------------------
+
+const ZAP_ADDRESS = 'inproc://zeromq.zap.01';
+const ZAP_VERSION = '1.0';
+const CURVE_KEY_BYTES = 32;
+
+/**
+ * Answers whether a key may connect. ZeroMQ asks this at each CURVE handshake on a bound socket, by a protocol called
+ * ZAP (https://rfc.zeromq.org/spec/27), at a fixed address within the context. Start this before any socket is bound.
+ * Without an answer nobody can connect.
+ */
+export class ZapHandler {
+  private readonly socket: Reply;
+
+  private constructor(
+    context: Context,
+    private readonly security: Security,
+  ) {
+    // Else ZeroMQ may put an answer off, and it fails if the socket is closed meanwhile.
+    this.socket = new Reply({ context, linger: 0, sendTimeout: 0 });
+  }
+
+  static async start(context: Context, security: Security): Promise<ZapHandler> {
+    const handler = new ZapHandler(context, security);
+    await handler.socket.bind(ZAP_ADDRESS);
+    void receiveAll(handler.socket, (frames) => handler.answer(frames));
+    return handler;
+  }
+
+  close(): void {
+    this.socket.close();
+  }
+
+  private async answer(frames: readonly Uint8Array[]): Promise<void> {
+    const [version, request, domain, , , mechanism, key] = frames;
+    const known = text(version) === ZAP_VERSION && text(mechanism) === 'CURVE' && key?.length === CURVE_KEY_BYTES;
+    const admitted = known && this.security.admits(text(domain), z85(key));
+    const status = admitted ? ['200', 'OK'] : ['400', 'not admitted'];
+    await this.socket.send([ZAP_VERSION, request as Buffer, ...status, '', '']);
+  }
+}
+
+function text(frame: Uint8Array | undefined): string {
+  return Buffer.from(frame ?? []).toString('latin1');
+}

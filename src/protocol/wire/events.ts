@@ -1,0 +1,132 @@
+/**
+ * How events are sent and stored. Consecutive lines of one speaker in the same room and round are one run: it has the common
+ * fields once, and one text for each line. So a hundred lines in a row need little more space than their texts. No feature is known
+ * here: a kind is a number, and its details are a text.
+ */
+
+import type { ChatEvent } from '../../chat/events';
+import { SessionId } from '../../chat/ids';
+import { EventKind, LINES } from '../../chat/kinds';
+import { Texts, textsTo } from '../../chat/text';
+import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
+
+/** Events in one run, at most. */
+export const MAX_RUN = 256 * 1024;
+
+/** The first number of a run, which goes up by one with each event. It is small enough that the last one is still exact. */
+export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
+
+const EventTexts = textsTo(MAX_RUN);
+const NOT_LINES = 'several events that are not lines in one run';
+
+/** An event as one reader sees it. The room of a conversation is `@` + the other person's nick. */
+export type WireEvent = ChatEvent;
+
+/** Most runs have none of these. In a row, 0 or '' stands for none. */
+const maybeCount = converted(
+  count,
+  (value) => value || undefined,
+  (value) => value ?? 0,
+);
+const maybeText = converted(
+  text,
+  (value) => value || undefined,
+  (value) => value ?? '',
+);
+
+/**
+ * Consecutive events that share all fields but their text. `seq`, `position` and `index` are those of the first event, and go
+ * up by one.
+ */
+const WireRun = checked(
+  record({
+    kind: EventKind,
+    room: text,
+    session: SessionId,
+    nick: text,
+    round: count,
+    time: count,
+    seq: runStart,
+    position: runStart,
+    index: runStart,
+    texts: EventTexts,
+    author: count,
+    target: maybeCount,
+    details: maybeText,
+    conversation: maybeCount,
+    nickNow: maybeText,
+  }),
+  ({ kind, texts }) => texts.count === 1 || LINES.has(kind),
+  NOT_LINES,
+);
+export type WireRun = Of<typeof WireRun>;
+
+/** Gives the same result as `WireRun.read` in a quarter less time: clients read very many runs. */
+function readRun(row: readonly unknown[], at: number, name: string): WireRun {
+  const kind = EventKind.read(row, at, 'kind');
+  const texts = EventTexts.read(row, at + 9, 'texts');
+  if (texts.count > 1 && !LINES.has(kind)) throw new SchemaError(`${name}: ${NOT_LINES}`);
+  return {
+    kind,
+    room: text.read(row, at + 1, 'room'),
+    session: SessionId.read(row, at + 2, 'session'),
+    nick: text.read(row, at + 3, 'nick'),
+    round: count.read(row, at + 4, 'round'),
+    time: count.read(row, at + 5, 'time'),
+    seq: runStart.read(row, at + 6, 'seq'),
+    position: runStart.read(row, at + 7, 'position'),
+    index: runStart.read(row, at + 8, 'index'),
+    texts,
+    author: count.read(row, at + 11, 'author'),
+    target: count.read(row, at + 12, 'target') || undefined,
+    details: text.read(row, at + 13, 'details') || undefined,
+    conversation: count.read(row, at + 14, 'conversation') || undefined,
+    nickNow: text.read(row, at + 15, 'nickNow') || undefined,
+  };
+}
+
+/** A list of runs. Writing it joins runs that continue each other. */
+export const WireRuns = converted(listOf({ ...WireRun, read: readRun }), (runs) => runs, joined);
+
+/** Joins runs that continue each other. */
+function joined(runs: readonly WireRun[]): readonly WireRun[] {
+  const longer: WireRun[] = [];
+  let parts: Texts[] = [];
+  const end = () => {
+    const last = longer.at(-1);
+    if (last && parts.length > 1) longer[longer.length - 1] = { ...last, texts: Texts.concat(parts) };
+  };
+  let last: WireRun | undefined;
+  for (const run of runs) {
+    if (last && continues(last, run)) parts.push(run.texts);
+    else {
+      end();
+      longer.push(run);
+      parts = [run.texts];
+    }
+    last = run;
+  }
+  end();
+  return longer;
+}
+
+function continues(last: WireRun, next: WireRun): boolean {
+  const { count: length } = last.texts;
+  return (
+    LINES.has(next.kind) &&
+    next.position === last.position + length &&
+    next.index === last.index + length &&
+    next.seq === last.seq + length &&
+    next.session === last.session &&
+    next.room === last.room &&
+    next.round === last.round &&
+    next.kind === last.kind &&
+    next.nick === last.nick &&
+    next.author === last.author &&
+    next.target === last.target &&
+    next.details === last.details &&
+    next.conversation === last.conversation &&
+    next.nickNow === last.nickNow &&
+    next.time === last.time
+  );
+}

@@ -1,0 +1,61 @@
+/**
+ * How a client proves which device it runs on. Each device has an Ed25519 key (RFC 8032). The server gives each attachment a
+ * nonce. The client signs the nonce together with the balancer's public key, the cluster's name and the session's id. So the
+ * signature is useless on another attachment, for another session or in another cluster. A false cluster gains nothing by
+ * taking the real one's name and passing on its nonce.
+ */
+
+import { sha256 } from '#crypto';
+import type { SessionId } from '../../chat/ids';
+import { isSignature } from '../../lib/signer';
+
+export const SALT_BYTES = 16;
+export const NONCE_BYTES = 32;
+
+/** All signed bytes begin with this text. Whatever else the key signs does not, so those signatures are never valid here. */
+const CONTEXT = 'synod open 1\0';
+const ENCODER = new TextEncoder();
+
+/**
+ * A session's id: the first 64 bits, in hexadecimal, of the SHA-256 of the device's key and a salt that the client chose. The
+ * id is no secret: only the owner of the key can open the session, and nobody else can create a session with the same id.
+ */
+export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
+  return sha256(Uint8Array.of(...key, ...salt)).slice(0, 16);
+}
+
+/** What the log has of the code with which a device joins a person. Upper and lower case are the same, as are signs between them. */
+export function hashOfCode(code: string): string {
+  const plain = code.toUpperCase().replace(/[^0-9A-Z]/g, '');
+  return plain && sha256(ENCODER.encode(`synod device ${plain}`)).slice(0, 32);
+}
+
+/** What the key's owner signs to open a session on an attachment. */
+export interface Proven {
+  readonly nonce: Uint8Array;
+  /** The public key of the balancer that the client reached, in Z85; '' where nobody has keys. */
+  readonly balancer: string;
+  readonly cluster: string;
+  readonly session: SessionId;
+}
+
+/** The device's signature of these values. */
+export function proofOf<Signature>(signer: { sign(bytes: Uint8Array): Signature }, proven: Proven): Signature {
+  return signer.sign(signedBytes(proven));
+}
+
+/** Whether the signature is that of the key's owner. */
+export function isProof(key: Uint8Array, signature: Uint8Array, proven: Proven): boolean {
+  return isSignature(key, signedBytes(proven), signature);
+}
+
+/** Each part has a fixed length or is preceded by its length, so different values never give the same bytes. */
+function signedBytes({ nonce, balancer, cluster, session }: Proven): Uint8Array {
+  return Uint8Array.of(...ENCODER.encode(CONTEXT), ...nonce, ...[balancer, cluster, session].flatMap(withLength));
+}
+
+/** The text in UTF-8, at most 255 bytes, preceded by its length in one byte. */
+function withLength(text: string): readonly number[] {
+  const bytes = ENCODER.encode(text);
+  return [bytes.length, ...bytes];
+}

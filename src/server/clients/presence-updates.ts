@@ -1,0 +1,83 @@
+/**
+ * Tells who came, went, or changed their nick or away text: to themselves, to those who share a room or conversation with them, and to
+ * those who watch them. Such news is no event of the log. It is gathered for a moment, and sent as one message for each room.
+ */
+import type { PersonKey } from '../../chat/ids';
+import { fold } from '../../chat/names';
+import { listenersOf } from '../../chat/rooms';
+import { addTo } from '../../lib/multimap';
+import type { Presence } from '../../protocol/wire/client';
+import type { ServerParts } from '../parts';
+import { type AttachedClient, address } from './assigned';
+
+const EVERY_MS = 300;
+/** People in one edition. The others wait for the next one. */
+const MOST_AT_ONCE = 1000;
+
+interface Change {
+  /** The nick that others know. */
+  readonly before: string;
+  /** The log's position at the latest change. */
+  readonly position: number;
+}
+
+export class PresenceNews {
+  private readonly changed = new Map<PersonKey, Change>();
+  private dueMs = 0;
+  private edition = 0;
+
+  constructor(private readonly parts: ServerParts) {}
+
+  onChanged(people: ReadonlyMap<PersonKey, string>): void {
+    const { position } = this.parts.chat;
+    for (const [person, nick] of people)
+      this.changed.set(person, { before: this.changed.get(person)?.before ?? nick, position });
+  }
+
+  tick(nowMs: number): void {
+    if (this.changed.size === 0 || nowMs < this.dueMs) return;
+    this.dueMs = nowMs + EVERY_MS;
+    this.edition += 1;
+    const { chat, clients } = this.parts;
+    const byRoom = new Map<string, Set<Presence>>();
+    const byNick = new Map<string, Set<Presence>>();
+    for (const [key, { before, position }] of [...this.changed].slice(0, MOST_AT_ONCE)) {
+      this.changed.delete(key);
+      const news = this.presenceOf(key, before);
+      if (!news) continue;
+      // A room that they have joined since knows that they are here.
+      const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(([, from]) => from <= position || news.away !== '');
+      for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, news);
+      for (const nick of [before, news.nick]) addTo(byNick, fold(nick), news);
+      if (rooms.length === 0) this.tell([...clients.ofPerson(key)], [news]);
+    }
+    for (const [key, news] of byRoom) {
+      const room = chat.roomsByKey.get(key);
+      if (room)
+        this.tell(
+          listenersOf(room).flatMap((person) => [...clients.ofPerson(person)]),
+          [...news],
+        );
+    }
+    for (const client of clients.all()) {
+      const news = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
+      if (news.length > 0) this.tell([client], [...new Set(news)]);
+    }
+  }
+
+  private presenceOf(key: PersonKey, before: string): Presence | undefined {
+    const { chat } = this.parts;
+    const person = chat.people.get(key);
+    if (person)
+      return { before, nick: person.nick, person: person.number, online: chat.isOnline(key), away: person.away };
+    // They were forgotten. Somebody else may have the nick now.
+    return chat.nicks.holderOf(before) ? undefined : { before, nick: before, person: 0, online: false, away: '' };
+  }
+
+  private tell(clients: readonly AttachedClient[], people: readonly Presence[]): void {
+    const { chat, send } = this.parts;
+    const to = clients.filter(({ live }) => live).map(address);
+    const message = { type: 'presence', position: chat.position, edition: this.edition, people } as const;
+    if (to.length > 0) send({ type: 'toClients', to, message });
+  }
+}

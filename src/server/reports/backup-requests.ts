@@ -1,0 +1,47 @@
+/** Answers `synod backup`. It asks what a server asks that lacks files and rounds, but has no id, and Paxos never hears of it. */
+import type { QuestionId } from '../../paxos/effects';
+import type { Answer } from '../../paxos/messages';
+import type { Replica } from '../../paxos/replica';
+import type { PeerEnvelope } from '../../protocol/wire/peer';
+import type { ServerParts } from '../parts';
+import type { FileSender } from '../peers/file-sender';
+
+/** The id under which a backup asks. */
+export const BACKUP = 0;
+const TYPES = ['FindSnapshot', 'FetchPiece', 'RequestValue', 'Forward'] as const;
+
+export type BackupQuestion = Extract<PeerEnvelope['message'], { readonly type: (typeof TYPES)[number] }>;
+
+export function isOfBackup(envelope: PeerEnvelope): envelope is PeerEnvelope & { readonly message: BackupQuestion } {
+  return envelope.from === BACKUP && TYPES.some((type) => type === envelope.message.type);
+}
+
+export function answerBackup(
+  parts: ServerParts,
+  replica: Pick<Replica, 'committedValues'>,
+  files: FileSender,
+  asked: BackupQuestion,
+  question: QuestionId,
+): void {
+  const reply = (message: Answer) => parts.send({ type: 'reply', to: BACKUP, question, message });
+  switch (asked.type) {
+    case 'FindSnapshot':
+      return files.onFindSnapshot(BACKUP, question);
+    case 'FetchPiece':
+      return files.onFetchPiece(BACKUP, asked, question);
+    case 'Forward':
+      parts.propose(asked.commands);
+      return reply({ type: 'Taken', serial: asked.serial });
+    case 'RequestValue': {
+      const { from } = asked;
+      const { first, committed } = parts.view();
+      const { pageRounds, pageBytes } = parts.options.limits.paxos;
+      let bytes = 0;
+      const values = replica.committedValues(from, from < first ? 0 : pageRounds).filter(({ value }, at) => {
+        bytes += value.length;
+        return at === 0 || bytes <= pageBytes;
+      });
+      return reply({ type: 'Values', from, values, committed, first });
+    }
+  }
+}

@@ -1,0 +1,63 @@
+/** Checks whether the stores of several servers agree: one birth, one value for each round, one state at each round. */
+import { areOtherLogs } from '../../chat/log-id';
+import { compareBallots } from '../../paxos/ballot';
+import type { Examined, HeldValue } from './examine';
+
+export interface ExaminedServer extends Examined {
+  readonly id: number;
+}
+
+/** @returns the differences, one per line */
+export function disagreements(servers: readonly ExaminedServer[]): readonly string[] {
+  return servers.flatMap((one, at) => servers.slice(at + 1).flatMap((other) => between(one, other)));
+}
+
+/**
+ * How far `disagreements` could compare: for each server the last round that it has in common with another one. A
+ * server is missing if it has nothing in common with any.
+ */
+export function comparedThrough(servers: readonly ExaminedServer[]): ReadonlyMap<number, number> {
+  const through = new Map<number, number>();
+  for (const one of servers) {
+    const last = Math.max(...servers.filter((other) => other !== one).map((other) => lastInCommon(one, other)));
+    if (last >= 0) through.set(one.id, last);
+  }
+  return through;
+}
+
+/** A snapshot counts for all rounds before it. Returns −1 if the two have nothing in common. */
+function lastInCommon(one: ExaminedServer, other: ExaminedServer): number {
+  let last = -1;
+  for (const [round, { committed }] of one.values) {
+    if (committed && other.values.get(round)?.committed) last = Math.max(last, round);
+  }
+  for (const round of one.snapshots.keys()) if (other.snapshots.has(round)) last = Math.max(last, round - 1);
+  return last;
+}
+
+function between(one: ExaminedServer, other: ExaminedServer): readonly string[] {
+  const problems: string[] = [];
+  const pair = `servers ${one.id} and ${other.id}`;
+  if (areOtherLogs(one.birth, other.birth)) {
+    problems.push(`${pair} have different logs: their birth ids differ`);
+  }
+  for (const [round, value] of one.values) {
+    const held = other.values.get(round);
+    if (held && held.digest !== value.digest && mustAgree(value, held)) {
+      problems.push(`${pair} have different values for round ${round}`);
+    }
+  }
+  for (const [round, digest] of one.snapshots) {
+    if ((other.snapshots.get(round) ?? digest) !== digest) {
+      problems.push(`${pair} have different snapshots at round ${round}`);
+    }
+  }
+  return problems;
+}
+
+/** A ballot has only one value for a round. Once a value is chosen, all higher ballots have it too. */
+function mustAgree(one: HeldValue, other: HeldValue): boolean {
+  const order = compareBallots(one.ballot, other.ballot);
+  if (order === 0 || (one.committed && other.committed)) return true;
+  return order > 0 ? other.committed : one.committed;
+}

@@ -1,0 +1,174 @@
+/**
+ * Checks a store while no server uses it: whether it is complete and undamaged. Also collects what can be compared with
+ * the stores of other servers.
+ */
+import { keyOfFile } from '../../chat/attachments';
+import { Digest } from '../../chat/digest';
+import { Files } from '../../chat/features/uploads';
+import { type Ballot, NO_BALLOT } from '../../paxos/ballot';
+import type { StoredState } from '../../paxos/effects';
+import { HistoryError } from '../history/bytes';
+import { checkHistory, type HistoryCheck } from '../history/check';
+import type { Hole } from '../history/damage';
+import { type Storage, StorageError } from '../journal/storage';
+import { finish } from '../journal/work';
+import type { Snapshot } from './snapshot-file';
+import { openStored } from './stored';
+
+/** A value that the store has for a round. */
+export interface HeldValue {
+  readonly ballot: Ballot;
+  readonly digest: string;
+  /** Whether the store says that this value was chosen. */
+  readonly committed: boolean;
+}
+
+/** Lines that cannot be read. */
+export interface LostLines extends Pick<Hole, 'from' | 'to'> {
+  /** The room's name. */
+  readonly room: string;
+  /** When something happened before and after them that is still there, milliseconds since the epoch; 0: nothing did. */
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  /** The line is there, and a part of its file is lost. */
+  readonly isFile?: true;
+}
+
+export interface Examined {
+  readonly summary: string;
+  /** What is wrong, one problem per line. */
+  readonly problems: readonly string[];
+  /** What is missing because of that. */
+  readonly lost: readonly LostLines[];
+  /** By round. */
+  readonly values: ReadonlyMap<number, HeldValue>;
+  /** The names of the snapshots that must be equal on all servers, by round. */
+  readonly snapshots: ReadonlyMap<number, string>;
+  /** '' if the store has no snapshot. */
+  readonly birth: string;
+}
+
+export const NOTHING_EXAMINED: Examined = {
+  summary: 'nothing was written yet',
+  problems: [],
+  lost: [],
+  values: new Map(),
+  snapshots: new Map(),
+  birth: '',
+};
+
+/** @throws StorageError if the store cannot be read at all */
+export async function examine(storage: Storage): Promise<Examined> {
+  const { log, damage } = await loadLog(storage);
+  if (!log) return NOTHING_EXAMINED;
+  const problems = damage === undefined ? [...holesIn(log)] : [damage];
+  const snapshots = new Map<number, string>();
+  let latest: Snapshot | undefined;
+  const files = await storage.list('snapshots');
+  for (const file of files) {
+    const opened = await openStored(storage, file);
+    if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
+    else {
+      latest = opened;
+      // Until an upgrade from 0.2.0 is complete, snapshots depend on when each server was upgraded.
+      if (!opened.chat.isLegacy) snapshots.set(opened.round, file.name);
+    }
+  }
+  const round = latest?.round ?? 0;
+  if (log.first > round) problems.push(`the log begins at round ${log.first}, the last snapshot ends at ${round}`);
+  const history = latest && (await historyOf(latest, storage));
+  problems.push(...(history?.problems ?? []));
+  const { committed: end } = log.state;
+  const committed = end > log.first ? `rounds ${log.first} to ${end - 1}` : 'no rounds';
+  // The name of a snapshot is the same on all servers, so people can compare them by eye.
+  const last = latest ? `, the last is ${latest.file.name}` : '';
+  return {
+    summary: `${committed}; ${files.length} snapshots${last}; ${history?.summary ?? 'no snapshot yet'}`,
+    problems,
+    lost: history?.lost ?? [],
+    values: heldIn(log),
+    snapshots,
+    birth: latest?.chat.birth ?? '',
+  };
+}
+
+/** What a server without peers has before it promises anything. */
+const NO_LOG: StoredState = {
+  state: {
+    promised: NO_BALLOT,
+    committed: 0,
+    incarnation: 0,
+    standing: 'new',
+    vector: [0],
+    spoken: [{ ballot: NO_BALLOT, votes: 0 }],
+  },
+  first: 0,
+  accepted: [],
+};
+
+/** What the store has of the log; undefined: nothing was written yet. If the journal is damaged, all that can be read. */
+export async function loadLog(storage: Storage): Promise<{ log: StoredState | undefined; damage: string | undefined }> {
+  try {
+    return { log: await storage.load(), damage: undefined };
+  } catch (error) {
+    if (!(error instanceof StorageError && error.code === 'corrupt')) throw error;
+    return { log: (await storage.loadRest()) ?? NO_LOG, damage: error.message };
+  }
+}
+
+function heldIn({ accepted, state }: StoredState): ReadonlyMap<number, HeldValue> {
+  return new Map(
+    accepted.map(({ round, ballot, value }) => {
+      return [round, { ballot, digest: new Digest().bytes(value).hex(), committed: round < state.committed }];
+    }),
+  );
+}
+
+/** Checks that each committed round that was not cut off has its value. */
+function holesIn({ first, accepted, state }: StoredState): readonly string[] {
+  const rounds = new Set(accepted.map(({ round }) => round));
+  const problems: string[] = [];
+  for (let round = first; round < state.committed; round += 1) {
+    if (!rounds.has(round)) problems.push(`round ${round} is committed, but its value is missing`);
+  }
+  return problems;
+}
+
+async function historyOf(
+  snapshot: Snapshot,
+  storage: Storage,
+): Promise<Pick<Examined, 'summary' | 'problems' | 'lost'>> {
+  try {
+    const check = await checkVolumes(snapshot, storage);
+    const megabytes = (check.bytes / 1e6).toFixed(1);
+    const lost = check.lost > 0 ? `; ${check.lost} lines were lost before` : '';
+    const summary = `history of ${check.events} events in ${snapshot.volumes.length} volumes, ${megabytes} MB${lost}`;
+    const damaged = check.damaged.map(({ name }) => `${name} is missing or damaged`);
+    return { summary, problems: [...damaged, ...check.problems], lost: lostLinesOf(snapshot, check) };
+  } catch (error) {
+    if (!(error instanceof HistoryError)) throw error;
+    return { summary: 'a history that cannot be read', problems: [error.message], lost: [] };
+  }
+}
+
+/** Checks the volumes that a snapshot names. @throws HistoryError */
+export function checkVolumes({ chat, volumes }: Snapshot, storage: Storage): Promise<HistoryCheck> {
+  const rooms = [...chat.roomsByKey.values()].map((room) => ({ ...room, room: room.key }));
+  const stored = chat.table(Files).rows();
+  const files = stored.map(({ number, pieces: lines, after }) => {
+    const floor = { position: after, index: 0, time: 0 };
+    return { room: keyOfFile(number), lines, lastPosition: chat.position, lastTime: chat.time, floor };
+  });
+  return finish(checkHistory(volumes, [...rooms, ...files]), storage);
+}
+
+export function lostLinesOf({ chat }: Snapshot, { holes }: HistoryCheck): readonly LostLines[] {
+  const stored = chat.table(Files).rows();
+  const files = new Map(stored.map((file) => [keyOfFile(file.number), file]));
+  return holes.map(({ room, from, to, after, before }) => {
+    const file = files.get(room);
+    const times = { sinceMs: after.time, untilMs: before.time };
+    if (file) return { room: chat.nameOf(file.room), from: file.line, to: file.line, ...times, isFile: true };
+    return { room: chat.nameOf(room), from, to, ...times };
+  });
+}

@@ -1,0 +1,62 @@
+/** Loads and checks what a server has in its store when it starts. */
+import type { StoredState } from '../../paxos/effects';
+import type { Bad } from '../../protocol/wire/msgpack';
+import { type KeptFile, type Storage, StorageError } from '../journal/storage';
+import { finish } from '../journal/work';
+import { openSnapshot, type Snapshot } from './snapshot-file';
+
+export interface StoredServer {
+  /** What Paxos must not forget; undefined if nothing was stored. */
+  readonly log: StoredState | undefined;
+  /** The latest snapshot that can be used. */
+  readonly snapshot: Snapshot | undefined;
+  /** The volumes in its list that are not there. */
+  readonly missing: readonly KeptFile[];
+  /** The mark of the last erasure that the store has finished (`Storage.erase`). */
+  readonly erased?: string;
+}
+
+/** The store of a server that starts for the first time, or that lost its memory. */
+export const NOTHING_STORED: StoredServer = { log: undefined, snapshot: undefined, missing: [] };
+
+/** @throws StorageError if something is damaged that the server cannot do without */
+export async function loadStored(storage: Storage): Promise<StoredServer> {
+  const log = await storage.load();
+  if (!log) return NOTHING_STORED;
+  const erased = await storage.erased();
+  const files = new Set(await storage.names('history'));
+  let damage = 'there is none';
+  const lacking: StoredServer[] = [];
+  for (const file of (await storage.list('snapshots')).toReversed()) {
+    const snapshot = await openStored(storage, file);
+    if ('bad' in snapshot) {
+      damage = `${file.name}: ${snapshot.bad}`;
+      continue;
+    }
+    if (snapshot.round < log.first) break;
+    const missing = snapshot.volumes.filter(({ name }) => !files.has(name));
+    if (missing.length === 0) return { log, snapshot, missing, erased };
+    lacking.push({ log, snapshot, missing, erased });
+  }
+  if (log.first === 0) return { log, snapshot: undefined, missing: [] };
+  // A newer snapshot may have come from a peer, without all of its segments yet. So it counts only if it lacks nothing that
+  // the older one has. The log leads from the older one to the same state.
+  if (lacking.length > 0) return lacking.reduceRight((older, newer) => (lacksMore(newer, older) ? older : newer));
+  const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
+  throw new StorageError('corrupt', what);
+}
+
+function lacksMore(one: StoredServer, other: StoredServer): boolean {
+  const lacked = new Set(other.missing.map(({ name }) => name));
+  return one.missing.some(({ name }) => !lacked.has(name));
+}
+
+/** Opens a snapshot in the store. */
+export async function openStored(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
+  try {
+    return await finish(openSnapshot(file), storage);
+  } catch (error) {
+    if (error instanceof StorageError && error.code === 'damaged-file') return { bad: 'it is damaged' };
+    throw error;
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * A block: events of one room, one after the other.
+ *
+ *   block: room text · lines before · lines · position · reach · length · run …
+ *   run:   author · [session id, nick, person] · kind · [target, details] · skipped · rounds · time · sequence · count · length … · texts
+ *
+ * `reach` leads from the block's first position to its last. A run has its author in full where that is new in the block, and
+ * its numbers as the difference to what would come next. `kind` is twice the kind's number, and one more if target and details follow.
+ */
+
+import { areUtf8 } from '#utf8';
+import type { EventRun } from '../../chat/events';
+import { BINARY, kindOfNumber, LINES, numberOfKind } from '../../chat/kinds';
+import { Texts } from '../../chat/text';
+import { invariant } from '../../lib/assert';
+import { ByteReader, ByteWriter, HistoryError } from './bytes';
+
+/** A page is read in whole blocks: larger ones take less space, smaller ones less time to read. */
+export const BLOCK_EVENTS = 128;
+/** A block with so many bytes is full, too. */
+export const BLOCK_BYTES = 32 * 1024;
+/** What the numbers of a run take at most, besides a length for each text; and those of a block. */
+const NUMBERS_BYTES = 80;
+/** What a length takes at most, and a UTF-16 unit. */
+const UNIT_BYTES = 3;
+const FIRST_BYTES = 256;
+/** Texts of at least this size are not copied: the log keeps them in memory until their volume is written. */
+const MIN_VIEW_BYTES = 4096;
+
+export interface Block {
+  readonly room: string;
+  /** How many lines the room has before the block, … */
+  readonly linesBefore: number;
+  /** … and with it. */
+  readonly lines: number;
+  /** Of the first event. */
+  readonly position: number;
+  /** Of the last event. */
+  readonly last: number;
+  /** Its runs, in one or more pieces. */
+  readonly pieces: readonly Uint8Array[];
+  /** The total size of the pieces. */
+  readonly bytes: number;
+}
+
+interface Author {
+  readonly number: number;
+  readonly session: string;
+  readonly nick: string;
+  readonly person: number;
+  /** The sequence that comes next. */
+  seq: number;
+}
+
+// ---- Writing -------------------------------------------------------------------------------------------------------
+
+/** Puts the events of a room together in blocks while they happen, which is faster than to do it for many at once later. */
+export class BlockWriter {
+  private readonly writer = new ByteWriter(FIRST_BYTES);
+  private readonly authors = new Map<string, Author>();
+  /** The finished pieces of this block, and their size. The writer has the rest. */
+  private pieces: Uint8Array[] = [];
+  private bytes = 0;
+  private room = '';
+  private start = 0;
+  private linesBefore = 0;
+  private known = 0;
+  private events = 0;
+  private lines = 0;
+  private position = 0;
+  private round = 0;
+  private time = 0;
+
+  /** What was added since the last full block; undefined: nothing. */
+  get block(): Block | undefined {
+    return this.events > 0 ? this.blockOf(this.writer.view()) : undefined;
+  }
+
+  /** @returns the block, if it is full now; what comes is in another one */
+  add(run: EventRun): Block | undefined {
+    const { kind, room, texts, position, index, round, time } = run;
+    const isLine = LINES.has(kind);
+    const linesBefore = isLine ? index - 1 : index;
+    if (this.events === 0) {
+      this.room = room;
+      this.start = this.position = position;
+      this.linesBefore = this.lines = linesBefore;
+    }
+    invariant(linesBefore === this.lines && position >= this.position, `${room}: position ${position} is out of order`);
+    const { writer } = this;
+    const author = this.authorOf(run);
+    const { target = 0, details = '' } = run;
+    const hasMore = target > 0 || details !== '';
+    const isCopied = texts.bytes.length < MIN_VIEW_BYTES;
+    writer.reserve(NUMBERS_BYTES + UNIT_BYTES * (texts.count + details.length) + (isCopied ? texts.bytes.length : 0));
+    writer.number(2 * numberOfKind(kind) + (hasMore ? 1 : 0));
+    if (hasMore) {
+      writer.number(target);
+      writer.text(details);
+    }
+    writer.number(position - this.position);
+    writer.number(round - this.round);
+    writer.signed(time - this.time);
+    writer.signed(run.seq - author.seq);
+    writer.number(texts.count);
+    for (let at = 0; at < texts.count; at += 1) writer.number(texts.lengthOf(at));
+    if (isCopied) writer.raw(texts.bytes);
+    else {
+      this.bytes += writer.length + texts.bytes.length;
+      this.pieces.push(writer.take(), texts.bytes);
+    }
+    author.seq = run.seq + texts.count;
+    this.position = position + texts.count;
+    this.round = round;
+    this.time = time;
+    if (isLine) this.lines += texts.count;
+    this.events += texts.count;
+    if (this.events < BLOCK_EVENTS && this.bytes + writer.length < BLOCK_BYTES) return undefined;
+    const block = this.blockOf(writer.take());
+    this.authors.clear();
+    this.pieces = [];
+    this.bytes = this.known = this.events = this.round = this.time = 0;
+    return block;
+  }
+
+  private blockOf(rest: Uint8Array): Block {
+    const { room, linesBefore, lines, start, position } = this;
+    const [pieces, bytes] = [[...this.pieces, rest], this.bytes + rest.length];
+    return { room, linesBefore, lines, position: start, last: position - 1, pieces, bytes };
+  }
+
+  /** Writes who the author is. */
+  private authorOf({ session, nick, author: person }: EventRun): Author {
+    const { writer, authors } = this;
+    const known = authors.get(session);
+    const isKnown = known?.nick === nick && known.person === person;
+    const author = isKnown ? known : { number: this.known, session, nick, person, seq: 0 };
+    writer.reserve(NUMBERS_BYTES);
+    writer.number(author.number);
+    if (isKnown) return author;
+    this.known += 1;
+    authors.set(session, author);
+    writer.reserve(NUMBERS_BYTES + UNIT_BYTES * nick.length);
+    writer.id(session);
+    writer.text(nick);
+    writer.number(person);
+    return author;
+  }
+}
+
+/** @param runs of one room, in order */
+export function blocksOfRuns(runs: readonly EventRun[]): Block[] {
+  const writer = new BlockWriter();
+  const full = runs.flatMap((run) => writer.add(run) ?? []);
+  const { block } = writer;
+  return block ? [...full, block] : full;
+}
+
+/** Blocks as `blocksIn` reads them, in a buffer that is allocated once. */
+export function encodeBlocks(blocks: readonly Block[]): Uint8Array {
+  const writer = new ByteWriter(blocks.reduce((sum, block) => sum + maxBytesOf(block), 0));
+  for (const block of blocks) writeBlock(block, writer);
+  return writer.view();
+}
+
+function maxBytesOf({ room, bytes }: Block): number {
+  return NUMBERS_BYTES + UNIT_BYTES * room.length + bytes;
+}
+
+export function writeBlock(block: Block, writer: ByteWriter): void {
+  const { room, bytes } = block;
+  writer.reserve(maxBytesOf(block));
+  writer.text(room);
+  writer.number(block.linesBefore);
+  writer.number(block.lines - block.linesBefore);
+  writer.number(block.position);
+  writer.number(block.last - block.position);
+  writer.number(bytes);
+  for (const piece of block.pieces) writer.raw(piece);
+}
+
+// ---- Reading -------------------------------------------------------------------------------------------------------
+
+/** The blocks of a chunk. @throws HistoryError */
+export function blocksIn(chunk: Uint8Array): readonly Block[] {
+  const blocks: Block[] = [];
+  for (const reader = new ByteReader(chunk); !reader.isAtEnd; ) blocks.push(readBlock(reader));
+  return blocks;
+}
+
+/** @throws HistoryError */
+export function readBlock(reader: ByteReader): Block {
+  const room = reader.text();
+  const linesBefore = reader.number();
+  const lines = linesBefore + reader.number();
+  const position = reader.number();
+  const last = position + reader.number();
+  const bytes = reader.number();
+  return { room, linesBefore, lines, position, last, pieces: [reader.raw(bytes)], bytes };
+}
+
+/** What happened in a block. Its texts are views of it. @throws HistoryError */
+export function runsOf(block: Block): readonly EventRun[] {
+  const { room, pieces } = block;
+  const content = pieces.length === 1 ? (pieces[0] as Uint8Array) : Buffer.concat(pieces);
+  const authors: Author[] = [];
+  const runs: EventRun[] = [];
+  let { position, linesBefore: lines } = block;
+  let [round, time] = [0, 0];
+  for (const reader = new ByteReader(content); !reader.isAtEnd; ) {
+    const number = reader.number();
+    if (number === authors.length) {
+      authors.push({ number, session: reader.id(), nick: reader.text(), person: reader.number(), seq: 0 });
+    }
+    const author = authors[number];
+    const code = reader.number();
+    const kind = kindOfNumber(Math.floor(code / 2));
+    if (!author || !kind) throw new HistoryError('an unknown kind or author');
+    const target = (code % 2 === 1 && reader.number()) || undefined;
+    const details = (code % 2 === 1 && reader.text()) || undefined;
+    position += reader.number();
+    round += reader.number();
+    time += reader.signed();
+    const seq = author.seq + reader.signed();
+    const texts = readTexts(reader, BINARY.has(kind));
+    const isLine = LINES.has(kind);
+    if (seq < 0 || time < 0 || (texts.count > 1 && !isLine)) throw new HistoryError('a run that cannot be');
+    const { session, nick, person } = author;
+    const index = isLine ? lines + 1 : lines;
+    runs.push({ kind, position, round, time, room, index, session, nick, author: person, seq, texts, target, details });
+    author.seq = seq + texts.count;
+    position += texts.count;
+    if (isLine) lines += texts.count;
+  }
+  if (position !== block.last + 1 || lines !== block.lines) throw new HistoryError('a block of a wrong reach');
+  return runs;
+}
+
+function readTexts(reader: ByteReader, isBinary: boolean): Texts {
+  const ends: number[] = [];
+  let end = 0;
+  for (let count = reader.number(); count > 0; count -= 1) {
+    end += reader.number();
+    ends.push(end);
+  }
+  const bytes = reader.raw(end);
+  if (ends.length === 0 || !(isBinary || areUtf8(bytes, ends))) throw new HistoryError('a text that is none');
+  return new Texts(bytes, ends);
+}

@@ -1,0 +1,291 @@
+/**
+ * Files that never change, on a disk. A file is a sequence of chunks, each `CRC-32 u32 · content`, and then the length
+ * of the last one, u32. The checksum covers the kind and the number of the file as well. Its name has a number and the
+ * first half of the SHA-256 of all its bytes. It gets that name when it is complete and durable. Until then it is
+ * `new-…`, or, if a peer sends it, its name and `.part`.
+ */
+import { createHash, type Hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { errorCode } from '../../lib/files';
+import { type Disk, type DiskFile, using } from './disk';
+import { failure, systemFailure } from './failures';
+import { CHUNK_EXTRA_BYTES, type FileKind, isDamagedFile, type KeptFile } from './storage';
+
+export const KINDS: readonly FileKind[] = ['history', 'snapshots'];
+
+const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
+const UNNAMED = /\/new-\d+$/;
+const HASH_DIGITS = 32;
+const PART = '.part';
+/** A write is small, so that posts do not wait for it. It is larger only while the log grows fast. */
+const MIN_WRITE_BYTES = 32 * 1024;
+const MAX_WRITE_BYTES = 4 * 1024 * 1024;
+/** Files have to grow faster than the log. If they fell behind, their content would fill the memory. */
+const FILE_BYTES_PER_LOG_BYTE = 4;
+/** A file is synced each time that it has grown by this much, because the journal's syncs wait for those of files. */
+const SYNC_BYTES = 1024 * 1024;
+const HASHED_AT_ONCE = 256 * 1024;
+/** The length of the last chunk. */
+const TRAILER_BYTES = 4;
+
+export class KeptFiles {
+  /** The size of all values that were written to the log. */
+  protected logBytes = 0;
+  private made = 0;
+  /** The paths of files that are being made. */
+  private readonly making = new Set<string>();
+  /** What came so far of files that peers send, if their pieces came in order. So they need not be read again for their hash. */
+  private readonly received = new Map<string, { readonly hash: Hash; bytes: number }>();
+  /** The last call of `complete` for each file, while it is under way. */
+  private readonly completing = new Map<string, Promise<boolean>>();
+  /** What is being done with files. */
+  private readonly running = new Set<Promise<unknown>>();
+  private isStopping = false;
+
+  /** @param place what errors call the data folder */
+  constructor(
+    protected readonly disk: Disk,
+    protected readonly place: string,
+  ) {}
+
+  async names(kind: FileKind): Promise<readonly string[]> {
+    return (await this.during(this.disk.list(kind))).map((name) => `${kind}/${name}`).filter((name) => NAME.test(name));
+  }
+
+  async list(kind: FileKind): Promise<readonly KeptFile[]> {
+    const names = await this.names(kind);
+    const files: KeptFile[] = [];
+    for (const name of names) files.push({ name, bytes: await this.reading(name, (file) => file.size()) });
+    return files;
+  }
+
+  keep(kind: FileKind, start: number, chunks: Iterable<Uint8Array>): Promise<KeptFile> {
+    this.made += 1;
+    const path = `${kind}/new-${this.made}`;
+    const begin = `${kind}/${String(start).padStart(15, '0')}`;
+    this.making.add(path);
+    return this.writing(async () => {
+      // A killed process may have left one.
+      await this.disk.remove(path);
+      const { hash, bytes } = await using(await this.disk.open(path, true), (file) =>
+        writeContent(file, this.writesOf(chunks, sumOf(begin))),
+      );
+      const name = `${begin}-${hash}`;
+      await this.disk.rename(path, name);
+      await this.disk.syncFolder(kind);
+      return { name, bytes };
+    }).finally(() => this.making.delete(path));
+  }
+
+  read(name: string, offset: number, lengths: readonly number[]): Promise<readonly Uint8Array[]> {
+    return this.reading(name, (file) => readChunks(name, file, offset, lengths));
+  }
+
+  readLast(name: string): Promise<Uint8Array> {
+    return this.reading(name, async (file) => {
+      const end = (await file.size()) - TRAILER_BYTES;
+      const length = end < CHUNK_EXTRA_BYTES ? end : (await file.read(end, TRAILER_BYTES)).readUInt32BE();
+      const offset = end - length - CHUNK_EXTRA_BYTES;
+      if (offset < 0) throw new DamagedChunk();
+      return (await readChunks(name, file, offset, [length]))[0] as Uint8Array;
+    });
+  }
+
+  readPiece(name: string, offset: number, length: number): Promise<Uint8Array> {
+    return this.reading(name, (file) => file.read(offset, length));
+  }
+
+  hasItsHash(name: string): Promise<boolean> {
+    const compare = async (file: DiskFile) => name.endsWith(await hashOf(file, await file.size()));
+    return this.reading(name, compare).catch((error) => (isDamagedFile(error) ? false : Promise.reject(error)));
+  }
+
+  receive(name: string, offset: number, piece: Uint8Array): Promise<void> {
+    return this.writing(async () => {
+      const path = this.checked(name) + PART;
+      this.hashPiece(name, offset, piece);
+      const open = () => this.disk.open(path, false);
+      // Another piece may come at the same time.
+      const file = await open().catch(() => this.disk.open(path, true).catch(open));
+      await using(file, async () => {
+        await file.write(offset, [piece]);
+        const syncs = (bytes: number) => Math.floor(bytes / SYNC_BYTES);
+        if (syncs(offset) < syncs(offset + piece.length)) await file.sync();
+      });
+    });
+  }
+
+  complete(file: KeptFile): Promise<boolean> {
+    // A transfer that was given up may still be completing the file. Only one of two could rename it.
+    const before = this.completing.get(file.name);
+    const done = before ? before.then(() => this.completeNow(file)) : this.completeNow(file);
+    this.completing.set(file.name, done);
+    const forget = () => this.completing.get(file.name) === done && this.completing.delete(file.name);
+    done.then(forget, forget);
+    return done;
+  }
+
+  private completeNow({ name, bytes }: KeptFile): Promise<boolean> {
+    return this.writing(async () => {
+      const kind = kindOf(this.checked(name));
+      const received = this.received.get(name);
+      this.received.delete(name);
+      const names = (await this.disk.list(kind)).map((each) => `${kind}/${each}`);
+      const path = [name + PART, name].find((each) => names.includes(each));
+      if (path === undefined) return false;
+      // A file with its name is durable, unless `keep` has only just named it. A server that restores asks for all volumes.
+      const isDurable = path === name && this.making.size === 0;
+      const isWhole = await using(await this.disk.open(path, false), async (file) => {
+        if ((await file.size()) !== bytes) return false;
+        const isKnown = path !== name && received?.bytes === bytes;
+        const hash = isKnown ? hashText(received.hash) : await hashOf(file, bytes);
+        if (!name.endsWith(hash)) return false;
+        if (!isDurable) await file.sync();
+        return true;
+      });
+      if (isWhole && isDurable) return true;
+      if (path !== name) await (isWhole ? this.disk.rename(path, name) : this.disk.remove(path));
+      await this.disk.syncFolder(kind);
+      return isWhole;
+    });
+  }
+
+  removeOthers(kind: FileKind, names: ReadonlySet<string>): Promise<void> {
+    return this.writing(async () => {
+      for (const path of (await this.disk.list(kind)).map((name) => `${kind}/${name}`)) {
+        const name = path.endsWith(PART) ? path.slice(0, -PART.length) : path;
+        const isLeftOver = UNNAMED.test(path) && !this.making.has(path);
+        if (!isLeftOver && (!NAME.test(name) || names.has(name))) continue;
+        this.received.delete(name);
+        await this.disk.remove(path);
+      }
+    });
+  }
+
+  /** Resolves once nothing here touches the disk any more. Files that are being written stay unfinished. */
+  protected async stop(): Promise<void> {
+    this.isStopping = true;
+    await Promise.allSettled(this.running);
+  }
+
+  private hashPiece(name: string, offset: number, piece: Uint8Array): void {
+    if (offset === 0) this.received.set(name, { hash: createHash('sha256'), bytes: 0 });
+    const received = this.received.get(name);
+    if (received?.bytes !== offset) return void this.received.delete(name);
+    received.hash.update(piece);
+    received.bytes += piece.length;
+  }
+
+  /** The bytes of a file with these chunks, one write at a time. All writes share one buffer, so use each before the next. */
+  private *writesOf(chunks: Iterable<Uint8Array>, sum: number): Iterable<Buffer> {
+    let [buffer, length, last] = [Buffer.allocUnsafe(2 * MIN_WRITE_BYTES), 0, 0];
+    let logBytesBefore = this.logBytes;
+    for (const chunk of chunks) {
+      if (this.isStopping) throw new Error('the storage is closed');
+      const needed = length + CHUNK_EXTRA_BYTES + chunk.length + TRAILER_BYTES;
+      if (needed > buffer.length) buffer = Buffer.concat([buffer.subarray(0, length)], 2 * needed);
+      length = buffer.writeUInt32BE(crc32(chunk, sum), length);
+      buffer.set(chunk, length);
+      last = chunk.length;
+      length += last;
+      const dueBytes = FILE_BYTES_PER_LOG_BYTE * (this.logBytes - logBytesBefore);
+      if (length < Math.min(Math.max(dueBytes, MIN_WRITE_BYTES), MAX_WRITE_BYTES)) continue;
+      logBytesBefore = this.logBytes;
+      yield buffer.subarray(0, length);
+      length = 0;
+    }
+    yield buffer.subarray(0, buffer.writeUInt32BE(last, length));
+  }
+
+  private async during<Result>(work: Promise<Result>): Promise<Result> {
+    this.running.add(work);
+    try {
+      return await work;
+    } finally {
+      this.running.delete(work);
+    }
+  }
+
+  private async reading<Result>(name: string, read: (file: DiskFile) => Promise<Result>): Promise<Result> {
+    try {
+      return await this.during(this.disk.open(this.checked(name), false).then((file) => using(file, read)));
+    } catch (cause) {
+      const isDamaged = cause instanceof DamagedChunk || ['ENOENT', 'EIO'].includes(errorCode(cause));
+      const path = `${this.place}/${name}`;
+      if (isDamaged) throw failure('damaged-file', path, 'is missing or damaged', cause, name);
+      throw systemFailure(path, 'cannot be read', cause);
+    }
+  }
+
+  protected async writing<Result>(write: () => Promise<Result>): Promise<Result> {
+    try {
+      return await this.during(write());
+    } catch (cause) {
+      throw systemFailure(this.place, 'a write failed', cause, 'failed');
+    }
+  }
+
+  /** Names come from peers as well. */
+  private checked(name: string): string {
+    if (NAME.test(name)) return name;
+    throw failure('damaged-file', `${this.place}/${name}`, 'is not the name of a file', undefined, name);
+  }
+}
+
+class DamagedChunk extends Error {}
+
+/** What the checksums in a file go on from: a file that lies where another one belongs is damaged. */
+function sumOf(name: string): number {
+  return crc32(name.replace(/-.*/, ''));
+}
+
+async function readChunks(
+  name: string,
+  file: DiskFile,
+  offset: number,
+  lengths: readonly number[],
+): Promise<Uint8Array[]> {
+  const size = lengths.reduce((sum, length) => sum + CHUNK_EXTRA_BYTES + length, 0);
+  const bytes = await file.read(offset, size);
+  if (bytes.length < size) throw new DamagedChunk();
+  const sum = sumOf(name);
+  let end = 0;
+  return lengths.map((length) => {
+    const start = end;
+    end += CHUNK_EXTRA_BYTES + length;
+    const content = bytes.subarray(start + CHUNK_EXTRA_BYTES, end);
+    if (bytes.readUInt32BE(start) !== crc32(content, sum)) throw new DamagedChunk();
+    return content;
+  });
+}
+
+function kindOf(name: string): FileKind {
+  return name.slice(0, name.indexOf('/')) as FileKind;
+}
+
+/** Writes a file, and syncs it. @returns the hash in its name, and its size */
+async function writeContent(file: DiskFile, writes: Iterable<Buffer>): Promise<{ hash: string; bytes: number }> {
+  const hash = createHash('sha256');
+  let [bytes, synced] = [0, 0];
+  for (const content of writes) {
+    hash.update(content);
+    await file.write(bytes, [content]);
+    bytes += content.length;
+    if (bytes - synced < SYNC_BYTES) continue;
+    await file.sync();
+    synced = bytes;
+  }
+  await file.sync();
+  return { hash: hashText(hash), bytes };
+}
+
+async function hashOf(file: DiskFile, bytes: number): Promise<string> {
+  const hash = createHash('sha256');
+  for (let at = 0; at < bytes; at += HASHED_AT_ONCE) hash.update(await file.read(at, HASHED_AT_ONCE));
+  return hashText(hash);
+}
+
+/** The hash as names have it. */
+function hashText(hash: Hash): string {
+  return hash.digest('hex').slice(0, HASH_DIGITS);
+}

@@ -1,0 +1,109 @@
+/** A real folder as a `Disk`. */
+import fs from 'node:fs';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { makeFolder, syncDirectory } from '../../lib/directories';
+import { errorCode } from '../../lib/files';
+import type { Disk, DiskFile } from './disk';
+
+// These take less time than the file handles of `node:fs/promises`.
+const open = promisify(fs.open);
+const close = promisify(fs.close);
+const stat = promisify(fs.fstat);
+const read = promisify(fs.read);
+const writev = promisify(fs.writev);
+const datasync = promisify(fs.fdatasync);
+
+export class FolderDisk implements Disk {
+  /** @param flags how files that exist are opened */
+  constructor(
+    private readonly folder: string,
+    private readonly flags: 'r+' | 'r' = 'r+',
+  ) {}
+
+  async list(folder: string): Promise<readonly string[]> {
+    try {
+      return (await fs.promises.readdir(this.at(folder))).sort();
+    } catch (error) {
+      if (errorCode(error) === 'ENOENT') return [];
+      throw error;
+    }
+  }
+
+  async makeFolder(folder: string): Promise<void> {
+    makeFolder(this.at(folder));
+  }
+
+  async open(name: string, create: boolean): Promise<DiskFile> {
+    return new FolderFile(this.at(name), await open(this.at(name), create ? 'wx+' : this.flags, 0o600));
+  }
+
+  rename(from: string, to: string): Promise<void> {
+    return fs.promises.rename(this.at(from), this.at(to));
+  }
+
+  remove(name: string): Promise<void> {
+    return fs.promises.rm(this.at(name), { force: true, recursive: true });
+  }
+
+  syncFolder(folder: string): Promise<void> {
+    return syncDirectory(this.at(folder));
+  }
+
+  private at(name: string): string {
+    return path.join(this.folder, name);
+  }
+}
+
+class FolderFile implements DiskFile {
+  /** The same file, opened so that each write is a sync as well: one call of the system instead of two. */
+  private durable: number | undefined;
+
+  constructor(
+    private readonly path: string,
+    private readonly file: number,
+  ) {}
+
+  async size(): Promise<number> {
+    return (await stat(this.file)).size;
+  }
+
+  async read(offset: number, length: number): Promise<Buffer> {
+    const bytes = Buffer.allocUnsafe(length);
+    let done = 0;
+    while (done < length) {
+      const { bytesRead } = await read(this.file, bytes, done, length - done, offset + done);
+      if (bytesRead === 0) break;
+      done += bytesRead;
+    }
+    return bytes.subarray(0, done);
+  }
+
+  write(offset: number, pieces: readonly Uint8Array[]): Promise<void> {
+    return writeAll(this.file, offset, pieces);
+  }
+
+  async writeDurably(offset: number, pieces: readonly Uint8Array[]): Promise<void> {
+    this.durable ??= await open(this.path, fs.constants.O_WRONLY | fs.constants.O_DSYNC);
+    await writeAll(this.durable, offset, pieces);
+  }
+
+  sync(): Promise<void> {
+    return datasync(this.file);
+  }
+
+  async close(): Promise<void> {
+    await close(this.file);
+    if (this.durable !== undefined) await close(this.durable);
+  }
+}
+
+async function writeAll(file: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
+  const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+  let { bytesWritten: done } = await writev(file, pieces, offset);
+  // The disk is nearly full, or this is more than the system takes at once.
+  while (done < length) {
+    const rest = Buffer.concat(pieces).subarray(done);
+    done += (await writev(file, [rest], offset + done)).bytesWritten;
+  }
+}

@@ -1,0 +1,373 @@
+/**
+ * What Paxos must not forget, in files that are only appended to. Each write is one frame:
+ *
+ *   frame   seed u32 · CRC-32 u32 · number u48 · length of the facts u32 · length of the values u32 · facts · values
+ *   value   round f64 · counter of the ballot f64 · its server u16 · length u32 · bytes
+ *
+ * The facts (`Facts`, a row in JSON) are the whole state as it is then. So only the last frame's are read. Numbers are
+ * big-endian.
+ *
+ * A file whose rounds were all cut off is used again under a new name, because a sync takes half as long where a file was
+ * written before. The checksum covers the file's name and whose journal it is, so what is left of an earlier use does not
+ * count. Nobody can guess the seed of a file, so no posted text can look like a frame. After an erasure no old file is left
+ * (`rewrite`).
+ *
+ * A frame at the end that cannot be read was not finished, and nobody was told of it: unless a later one can be read, or
+ * the witness (last-write-marker.ts) knows of it. Then the journal is damaged.
+ */
+import { crc32 } from 'node:zlib';
+import { invariant } from '../../lib/assert';
+import { count, fromRow, listOf, type Of, optional, record, text, toRow } from '../../lib/schema';
+import { Ballot, ServerId } from '../../paxos/ballot';
+import type { DurableWrite, StoredState } from '../../paxos/effects';
+import { type AcceptedValue, CrashVector, Spoken, Standing } from '../../paxos/messages';
+import type { Disk, DiskFile } from './disk';
+import { failure } from './failures';
+import { Witness } from './last-write-marker';
+import type { StorageError, StorageIdentity } from './storage';
+
+export const JOURNAL = 'journal';
+const NAME = /^\d{9}$/;
+const HEAD_BYTES = 22;
+const SEED_BYTES = 4;
+const VALUE_HEAD_BYTES = 22;
+/** The checksum covers what comes from here on. */
+const CHECKED_FROM = 8;
+/** A new file grows in steps, so that most frames lie where it was written before. */
+const STEP = Buffer.alloc(256 * 1024);
+/** So many files wait for their next use; others are removed. */
+const MOST_FREE = 4;
+
+const Facts = record({
+  state: record({
+    promised: Ballot,
+    committed: count,
+    incarnation: count,
+    standing: Standing,
+    vector: CrashVector,
+    spoken: listOf(Spoken),
+  }),
+  /** The lowest round that was not cut off. */
+  first: count,
+  /** The first frame that is still needed. */
+  oldest: count,
+  /** Part of the state. */
+  members: optional(record({ generation: count, servers: listOf(ServerId), disk: text })),
+});
+type Facts = Of<typeof Facts>;
+
+export interface StorageOptions {
+  readonly identity: StorageIdentity;
+  /** What errors call the data folder. */
+  readonly place: string;
+  /** The size of a file of the journal. A larger write gets a file of its own. */
+  readonly journalFileBytes: number;
+  /** Bytes that nobody can guess. */
+  randomBytes(length: number): Uint8Array;
+}
+
+/** A file of the journal. */
+interface Part {
+  readonly name: string;
+  readonly seed: Buffer;
+  /** The checksum that those of all its frames go on from. */
+  readonly sum: number;
+  /** The number of its first frame; 0: it has none. */
+  first: number;
+  /** The highest round in it; -1: none. */
+  highest: number;
+  /** Where the next frame belongs. */
+  end: number;
+  size: number;
+}
+
+export class Journal {
+  private facts: Omit<Facts, 'state'> & Partial<Facts> = { first: 0, oldest: 0 };
+  private number = 0;
+  /** The files that are needed, the oldest first. The last one is written to. */
+  private parts: Part[] = [];
+  private file: DiskFile | undefined;
+  /** Files that are not needed. */
+  private free: Part[] = [];
+  private highestName = 0;
+  private witness: Witness | undefined;
+  /** Rounds that were not committed at the last `rewrite`. Their values may be old ones, with a text that was erased. */
+  private doubtful = new Set<number>();
+
+  constructor(
+    private readonly disk: Disk,
+    private readonly options: StorageOptions,
+  ) {}
+
+  /** Makes a journal that is empty. @throws the system's errors */
+  static async create(disk: Disk): Promise<void> {
+    for (const name of await disk.list(JOURNAL)) await disk.remove(`${JOURNAL}/${name}`);
+    await (await Witness.create(disk)).close();
+    // Otherwise the folder could be called ready, and have lost the witness.
+    await disk.syncFolder('');
+  }
+
+  /** The lowest round that was not cut off. */
+  get first(): number {
+    return this.facts.first;
+  }
+
+  /** @throws StorageError `corrupt`, and the system's errors */
+  async load(): Promise<StoredState | undefined> {
+    const witness = await Witness.open(this.disk);
+    if (!witness) throw this.damage('the number of the last write is missing or damaged');
+    this.witness = witness;
+    const found = await this.readAll();
+    const newest = found.findLast(({ last }) => last);
+    const last = newest?.last;
+    const lost = witness.number - (last?.number ?? 0);
+    if (lost > 0) throw this.damage(`the last ${lost} writes of ${witness.number} are missing`);
+    const facts = newest && factsOf(newest);
+    const needed = found.filter(({ part }) => facts && part.first >= facts.oldest);
+    this.free = found.filter((one) => !needed.includes(one)).map(({ part }) => part);
+    if (!newest || !last || !facts) return undefined;
+    let next = facts.oldest;
+    for (const { part, last: end, isTorn } of needed) {
+      if (part.first !== next || isTorn) throw this.damage(`write ${next} or a later one is damaged`);
+      next = (end as Frame).number + 1;
+    }
+    [this.parts, this.facts, this.number] = [needed.map(({ part }) => part), facts, last.number];
+    this.file = await this.disk.open(`${JOURNAL}/${newest.part.name}`, false);
+    // Its process may have ended before this was on the disk, or because the disk failed. From now on it counts.
+    await this.file.writeDurably(last.at, [newest.bytes.subarray(last.at, last.end)]);
+    witness.note(this.number);
+    return storedIn(needed, facts);
+  }
+
+  /**
+   * What can still be read of a damaged journal. There may be gaps. The next write begins a new journal, so it has to have
+   * all that is to stay. @throws the system's errors
+   */
+  async loadRest(): Promise<StoredState | undefined> {
+    const found = await this.readAll();
+    const newest = found.findLast(({ last }) => last);
+    this.number = Math.max(this.witness?.number ?? 0, newest?.last?.number ?? 0);
+    return newest && storedIn(found, factsOf(newest));
+  }
+
+  /** Writes one durable frame. @throws the system's errors */
+  async write(writes: readonly DurableWrite[]): Promise<void> {
+    const accepted = writes.flatMap((write) => write.accepted ?? []);
+    const values = accepted.flatMap((value) => [headOf(value), value.value]);
+    const newest = writes.findLast((write) => write.state)?.state;
+    const state = newest ?? this.facts.state;
+    const { members } = newest ?? this.facts;
+    invariant(state, 'nothing is accepted before there is a state');
+    const first = Math.max(this.facts.first, ...writes.map(({ cut = 0 }) => cut));
+    const number = this.number + 1;
+    const current = this.parts.at(-1);
+    // The facts are small, and where exactly a file ends does not matter.
+    const isFull = !current || current.end + lengthOf(values) > this.options.journalFileBytes;
+    const part = isFull ? await this.nextPart(number) : current;
+    const needed = this.parts.findIndex((one) => one === part || one.highest >= first);
+    const facts = { state, members, first, oldest: (this.parts[needed] as Part).first };
+    const pieces = frameOf(part, number, facts, values);
+    const end = part.end + lengthOf(pieces);
+    if (end > part.size) {
+      part.size = Math.max(end, Math.min(end + STEP.length, this.options.journalFileBytes));
+      pieces.push(STEP.subarray(0, part.size - end));
+    }
+    await (this.file as DiskFile).writeDurably(part.end, pieces);
+    part.end = end;
+    part.highest = Math.max(part.highest, highestOf(accepted));
+    [this.facts, this.number] = [facts, number];
+    this.free.push(...this.parts.splice(0, needed));
+    this.witness ??= await Witness.create(this.disk);
+    this.witness.note(number);
+    // From here on it is known that there is such a file, also after a loss of power.
+    if (isFull) await this.witness.sync();
+    if (this.doubtful.size > 0 && accepted.some(({ round }) => this.doubtful.has(round))) await this.rewrite();
+  }
+
+  /**
+   * Begins a new file with the values that count, and deletes all other files. So nothing is left of values that were cut off or
+   * replaced. @throws StorageError `corrupt`, and the system's errors
+   */
+  async rewrite(): Promise<void> {
+    const { state, ...facts } = this.facts;
+    invariant(state, 'a journal without a state has nothing to erase');
+    const found: FoundPart[] = [];
+    for (const part of this.parts) {
+      const read = await this.read(part.name);
+      if (read.isTorn || read.part.first !== part.first || read.part.end !== part.end)
+        throw this.damage(`write ${part.first} or a later one is damaged`);
+      found.push(read);
+    }
+    const { accepted } = storedIn(found, { ...facts, state });
+    const old = [...this.free, ...this.parts];
+    [this.parts, this.free, this.doubtful] = [[], [], new Set()];
+    await this.write([{ accepted }]);
+    for (const { name } of old) await this.disk.remove(`${JOURNAL}/${name}`);
+    await this.disk.syncFolder(JOURNAL);
+    this.doubtful = new Set(accepted.map(({ round }) => round).filter((round) => round >= state.committed));
+  }
+
+  async close(): Promise<void> {
+    await this.file?.close();
+    await this.witness?.close();
+  }
+
+  /** Goes on in the next file: one that is not needed any more, or a new one. */
+  private async nextPart(number: number): Promise<Part> {
+    this.highestName += 1;
+    const name = String(this.highestName).padStart(9, '0');
+    const path = `${JOURNAL}/${name}`;
+    const isLarge = ({ size }: Part) => size > 2 * this.options.journalFileBytes;
+    const old = this.free.find((part) => !isLarge(part));
+    const others = this.free.filter((part) => part !== old);
+    this.free = others.filter((part) => !isLarge(part)).slice(-MOST_FREE);
+    for (const part of others) if (!this.free.includes(part)) await this.disk.remove(`${JOURNAL}/${part.name}`);
+    if (old) await this.disk.rename(`${JOURNAL}/${old.name}`, path);
+    const file = await this.disk.open(path, !old);
+    await this.disk.syncFolder(JOURNAL);
+    await this.file?.close();
+    this.file = file;
+    const seed = Buffer.from(this.options.randomBytes(SEED_BYTES));
+    const part = {
+      name,
+      seed,
+      sum: this.sumOf(name, seed),
+      first: number,
+      highest: -1,
+      end: 0,
+      size: await file.size(),
+    };
+    this.parts.push(part);
+    return part;
+  }
+
+  private damage(what: string): StorageError {
+    return failure('corrupt', this.options.place, what);
+  }
+
+  private async readAll(): Promise<readonly FoundPart[]> {
+    const found: FoundPart[] = [];
+    for (const name of await this.disk.list(JOURNAL)) if (NAME.test(name)) found.push(await this.read(name));
+    this.highestName = Number(found.at(-1)?.part.name ?? 0);
+    return found;
+  }
+
+  private async read(name: string): Promise<FoundPart> {
+    const file = await this.disk.open(`${JOURNAL}/${name}`, false);
+    const bytes = await file.read(0, await file.size()).finally(() => file.close());
+    const seed = Buffer.from(bytes.subarray(0, SEED_BYTES));
+    const sum = this.sumOf(name, seed);
+    const values: AcceptedValue[] = [];
+    let [first, end, isTorn] = [0, 0, false];
+    let last: Frame | undefined;
+    for (let frame = nextFrame(bytes, 0, seed, sum); frame; frame = nextFrame(bytes, end, seed, sum)) {
+      addValues(bytes, frame, values);
+      first ||= frame.number;
+      isTorn ||= frame.at > end;
+      end = frame.end;
+      last = frame;
+    }
+    const part = { name, seed, sum, first, highest: highestOf(values), end, size: bytes.length };
+    return { part, bytes, last, values, isTorn };
+  }
+
+  private sumOf(name: string, seed: Buffer): number {
+    return crc32(seed, crc32(`${JSON.stringify(this.options.identity)} ${name}`));
+  }
+}
+
+/** Where a frame is, and its facts and values in it. */
+interface Frame {
+  readonly number: number;
+  readonly at: number;
+  readonly valuesAt: number;
+  readonly end: number;
+}
+
+/** A file as it was found, with its content, which is large. */
+interface FoundPart {
+  readonly part: Part;
+  readonly bytes: Buffer;
+  readonly last: Frame | undefined;
+  readonly values: readonly AcceptedValue[];
+  /** Between its frames is something that is none. */
+  readonly isTorn: boolean;
+}
+
+function lengthOf(pieces: readonly Uint8Array[]): number {
+  return pieces.reduce((sum, piece) => sum + piece.length, 0);
+}
+
+function highestOf(values: readonly AcceptedValue[]): number {
+  return values.reduce((highest, { round }) => Math.max(highest, round), -1);
+}
+
+function headOf({ round, ballot, value }: AcceptedValue): Buffer {
+  const head = Buffer.allocUnsafe(VALUE_HEAD_BYTES);
+  head.writeDoubleBE(round, 0);
+  head.writeDoubleBE(ballot.counter, 8);
+  head.writeUInt16BE(ballot.server, 16);
+  head.writeUInt32BE(value.length, 18);
+  return head;
+}
+
+/** A frame in pieces, so that no value is copied. */
+function frameOf({ seed, sum }: Part, number: number, facts: Facts, values: readonly Uint8Array[]): Uint8Array[] {
+  const row = Buffer.from(JSON.stringify(toRow(Facts, facts)));
+  const head = Buffer.allocUnsafe(HEAD_BYTES);
+  head.set(seed);
+  head.writeUIntBE(number, 8, 6);
+  head.writeUInt32BE(row.length, 14);
+  head.writeUInt32BE(lengthOf(values), 18);
+  // The CRC-32 of node forgets what came before an empty array whose memory has no address.
+  const checked = [head.subarray(CHECKED_FROM), row, ...values.filter(({ length }) => length > 0)];
+  head.writeUInt32BE(
+    checked.reduce((crc, piece) => crc32(piece, crc), sum),
+    4,
+  );
+  return [head, row, ...values];
+}
+
+/** @returns undefined if no frame is there, or a damaged one */
+function frameAt(bytes: Buffer, at: number, seed: Buffer, sum: number): Frame | undefined {
+  if (at + HEAD_BYTES > bytes.length || seed.compare(bytes, at, at + SEED_BYTES) !== 0) return undefined;
+  const valuesAt = at + HEAD_BYTES + bytes.readUInt32BE(at + 14);
+  const end = valuesAt + bytes.readUInt32BE(at + 18);
+  if (end > bytes.length) return undefined;
+  if (bytes.readUInt32BE(at + 4) !== crc32(bytes.subarray(at + CHECKED_FROM, end), sum)) return undefined;
+  return { number: bytes.readUIntBE(at + 8, 6), at, valuesAt, end };
+}
+
+/** The first whole frame from a place on. */
+function nextFrame(bytes: Buffer, place: number, seed: Buffer, sum: number): Frame | undefined {
+  // An empty file has an empty seed, which is found everywhere.
+  if (seed.length === 0) return undefined;
+  for (let at = bytes.indexOf(seed, place); at !== -1; at = bytes.indexOf(seed, at + 1)) {
+    const frame = frameAt(bytes, at, seed, sum);
+    if (frame) return frame;
+  }
+  return undefined;
+}
+
+/** Those of the last frame in a file that has one. */
+function factsOf({ bytes, last }: FoundPart): Facts {
+  const { at, valuesAt } = last as Frame;
+  return fromRow(Facts, JSON.parse(bytes.toString('utf8', at + HEAD_BYTES, valuesAt)), 'journal');
+}
+
+function storedIn(parts: readonly FoundPart[], { state, first, members }: Facts): StoredState {
+  const latest = new Map(parts.flatMap(({ values }) => values.map((value) => [value.round, value])));
+  const accepted = [...latest.values()].filter(({ round }) => round >= first).sort((a, b) => a.round - b.round);
+  return { state: { ...state, ...(members && { members }) }, first, accepted };
+}
+
+/** The values are views of the bytes that were read. */
+function addValues(bytes: Buffer, { valuesAt, end }: Frame, values: AcceptedValue[]): void {
+  for (let at = valuesAt; at < end; ) {
+    const ballot = { counter: bytes.readDoubleBE(at + 8), server: bytes.readUInt16BE(at + 16) };
+    const [start, length] = [at + VALUE_HEAD_BYTES, bytes.readUInt32BE(at + 18)];
+    const value = new Uint8Array(bytes.buffer, bytes.byteOffset + start, length);
+    values.push({ round: bytes.readDoubleBE(at), ballot, value });
+    at = start + length;
+  }
+}

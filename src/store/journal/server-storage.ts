@@ -1,0 +1,234 @@
+/** The storage of a server: its journal, and files that never change, on any disk. */
+import fs from 'node:fs';
+import path from 'node:path';
+import { tryLock } from 'fs-native-extensions';
+import { invariant } from '../../lib/assert';
+import { BY_UMASK, makeFolder } from '../../lib/directories';
+import { thisMachine } from '../../lib/machine';
+import type { Round } from '../../paxos/ballot';
+import type { DurableWrite, StoredState } from '../../paxos/effects';
+import type { Disk } from './disk';
+import { failure, systemFailure } from './failures';
+import { KeptFiles, KINDS } from './files';
+import { erasedIn, examineFolder, isOfServer, LOCK, noteErased, ownerOf, raiseFormat, writeOwner } from './folder';
+import { FolderDisk } from './folder-disk';
+import { JOURNAL, Journal, type StorageOptions } from './journal';
+import { MemoryDisk } from './memory-disk';
+import { eraseAside } from './set-aside';
+import { type Storage, type StorageIdentity, valueBytesOf } from './storage';
+
+const JOURNAL_FILE_BYTES = 4 * 1024 * 1024;
+
+/** Opens a data folder, or makes it. No other process can open it until this one closes it or ends. @throws StorageError */
+export async function openStorage(folder: string, identity: StorageIdentity): Promise<Storage> {
+  const disk = new FolderDisk(folder);
+  // Somebody else's folder stays as it is.
+  await examineFolder(disk, folder, identity);
+  const lock = lockFolder(folder);
+  const unlock = () => fs.closeSync(lock);
+  try {
+    return await openDisk(disk, optionsFor(folder, identity), unlock);
+  } catch (error) {
+    unlock();
+    throw error;
+  }
+}
+
+/**
+ * Fills a data folder, in place of what it has. Until that is done the folder says so, and no server starts from a part of it.
+ * @param fill writes to the journal after all files
+ * @throws StorageError
+ */
+export async function createStorage<Result>(
+  folder: string,
+  identity: StorageIdentity,
+  fill: (storage: Storage) => Promise<Result>,
+): Promise<Result> {
+  const disk = new FolderDisk(folder);
+  const lock = lockFolder(folder);
+  const journal = new Journal(disk, optionsFor(folder, identity));
+  const storage = new ServerStorage(disk, folder, journal, () => fs.closeSync(lock));
+  try {
+    await writeOwner(disk, folder, identity, 'restoring');
+    for (const name of [JOURNAL, ...KINDS]) await disk.makeFolder(name);
+    for (const kind of KINDS) for (const name of await disk.list(kind)) await disk.remove(`${kind}/${name}`);
+    for (const kind of KINDS) await disk.syncFolder(kind);
+    await Journal.create(disk);
+    await storage.load();
+    const result = await fill(storage);
+    await writeOwner(disk, folder, identity, 'ready');
+    return result;
+  } catch (cause) {
+    throw systemFailure(folder, 'cannot be written', cause);
+  } finally {
+    await storage.close();
+  }
+}
+
+/** Whether the data folder is empty, not there, or left from `createStorage` that did not finish. @throws StorageError */
+export async function isFree(folder: string): Promise<boolean> {
+  const disk = new FolderDisk(folder);
+  const entries = await disk.list('').catch((cause) => {
+    throw systemFailure(folder, 'cannot be read', cause);
+  });
+  return !entries.some(isOfServer) || (await ownerOf(disk))?.state === 'restoring';
+}
+
+/**
+ * Opens a folder that has only files that never change, for one process that writes or any number that read. Reading needs no
+ * permission to write. @throws StorageError
+ */
+export async function openFiles(folder: string, mode: 'read' | 'write'): Promise<Storage> {
+  const disk = new FolderDisk(folder, mode === 'read' ? 'r' : 'r+');
+  // A copy of the folder may lack the lock.
+  if (mode === 'read' && !fs.existsSync(path.join(folder, LOCK))) return new ServerStorage(disk, folder);
+  const lock = lockFolder(folder, mode === 'read');
+  try {
+    if (mode === 'write') for (const kind of KINDS) await disk.makeFolder(kind);
+    return new ServerStorage(disk, folder, undefined, () => fs.closeSync(lock));
+  } catch (cause) {
+    fs.closeSync(lock);
+    throw systemFailure(folder, 'cannot be written', cause);
+  }
+}
+
+/**
+ * Writes whose data a folder has, if that is missing or damaged, and its journal shows that it is this server: the checksums
+ * in it are right only for its owner.
+ * @returns whether it did @throws StorageError
+ */
+export async function restoreOwner(folder: string, identity: StorageIdentity): Promise<boolean> {
+  const disk = new FolderDisk(folder);
+  if (await ownerOf(disk)) return false;
+  if (!(await new Journal(disk, optionsFor(folder, identity)).loadRest())) return false;
+  await writeOwner(disk, folder, identity, 'ready');
+  return true;
+}
+
+function optionsFor(place: string, identity: StorageIdentity): StorageOptions {
+  return { identity, place, journalFileBytes: JOURNAL_FILE_BYTES, randomBytes: thisMachine.randomBytes };
+}
+
+/** Storage in memory, and without a journal: a server that uses it comes back without its memory. */
+export function memoryStorage(disk: Disk = new MemoryDisk()): Storage {
+  return new ServerStorage(disk, 'memory');
+}
+
+/** Opens what a server has on any disk. @throws StorageError */
+export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: () => void): Promise<Storage> {
+  const { identity, place } = options;
+  const state = await examineFolder(disk, place, identity);
+  try {
+    if (state === 'new') await writeOwner(disk, place, identity, 'creating');
+    // Any of them may have got lost.
+    for (const folder of [JOURNAL, ...KINDS]) await disk.makeFolder(folder);
+    if (state !== 'ready') {
+      await Journal.create(disk);
+      await writeOwner(disk, place, identity, 'ready');
+    }
+    // The last process may have been killed before "ready", or the name of a file, was durable. This one relies on them.
+    for (const folder of ['', JOURNAL, ...KINDS]) await disk.syncFolder(folder);
+    return new ServerStorage(disk, place, new Journal(disk, options), onClosed);
+  } catch (error) {
+    throw systemFailure(place, 'cannot be read', error);
+  }
+}
+
+class ServerStorage extends KeptFiles implements Storage {
+  private phase: 'unread' | 'idle' | 'writing' | 'failed' | 'closed' = 'unread';
+  /** The last call of the journal. Each waits for the one before, and none follows one that failed. */
+  private turn: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    disk: Disk,
+    place: string,
+    private readonly journal?: Journal,
+    private readonly onClosed = () => {},
+  ) {
+    super(disk, place);
+  }
+
+  load(): Promise<StoredState | undefined> {
+    return this.loading(this.journal?.load());
+  }
+
+  loadRest(): Promise<StoredState | undefined> {
+    return this.loading(this.journal?.loadRest());
+  }
+
+  async write(writes: readonly DurableWrite[]): Promise<void> {
+    invariant(this.phase === 'idle', `a storage that is ${this.phase} is not written to`);
+    this.phase = 'writing';
+    for (const write of writes) this.logBytes += valueBytesOf(write);
+    try {
+      await this.inTurn((journal) => journal.write(writes));
+    } catch (cause) {
+      this.phase = 'failed';
+      throw systemFailure(this.place, 'a write failed', cause, 'failed');
+    }
+    if (this.phase === 'writing') this.phase = 'idle';
+  }
+
+  erase(below: Round, mark: string): Promise<boolean> {
+    const { disk, journal } = this;
+    return this.writing(async () => {
+      if (!journal) return true;
+      if (journal.first < below) return false;
+      await this.inTurn(() => journal.rewrite());
+      await eraseAside(disk, mark);
+      for (const folder of ['', ...KINDS]) await disk.syncFolder(folder);
+      await noteErased(disk, mark);
+      return true;
+    });
+  }
+
+  erased(): Promise<string> {
+    return erasedIn(this.disk);
+  }
+
+  async raiseFormat(): Promise<void> {
+    // Storage in memory has no owner.
+    if (this.journal) await this.writing(() => raiseFormat(this.disk, this.place));
+  }
+
+  async close(): Promise<void> {
+    if (this.phase === 'closed') return;
+    this.phase = 'closed';
+    try {
+      await this.stop();
+      await this.journal?.close();
+    } catch (cause) {
+      throw systemFailure(this.place, 'cannot be closed', cause);
+    } finally {
+      this.onClosed();
+    }
+  }
+
+  private inTurn(call: (journal: Journal) => Promise<void>): Promise<unknown> {
+    const { journal } = this;
+    if (journal) this.turn = this.turn.then(() => call(journal));
+    return this.turn;
+  }
+
+  private async loading(stored?: Promise<StoredState | undefined>): Promise<StoredState | undefined> {
+    try {
+      await stored;
+      this.phase = 'idle';
+      return stored;
+    } catch (error) {
+      throw systemFailure(this.place, 'cannot be read', error);
+    }
+  }
+}
+
+function lockFolder(folder: string, shared = false): number {
+  try {
+    if (!shared) makeFolder(folder, BY_UMASK);
+    const lock = fs.openSync(path.join(folder, LOCK), shared ? 'r' : 'a', 0o600);
+    if (tryLock(lock, { shared })) return lock;
+    fs.closeSync(lock);
+  } catch (cause) {
+    throw systemFailure(folder, 'cannot be made or read', cause);
+  }
+  throw failure('locked', folder, 'another process has it open');
+}

@@ -1,0 +1,343 @@
+/**
+ * The index of the search, in SQLite (ADR 40). It has no texts, only their words and places.
+ *
+ *   lines        one row for each line, by its position
+ *   words_FIRST  FTS5: the words of the lines from that position on, and a mark for room, author, file and link
+ *   parts        one row for each such table
+ *
+ * FTS5 only notes that a row is deleted. Its words go when its table is written again, which is why these tables are small.
+ */
+import { mkdirSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
+import { Digest } from '../../chat/digest';
+import { Erasure, type StoredErasure } from '../../chat/erasure';
+import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/events';
+import { decodeDetails, LINES, SEARCHED } from '../../chat/kinds';
+import { fold } from '../../chat/names';
+import { withoutErased } from '../../chat/scrub';
+import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
+import { blocksIn, runsOf } from '../history/block';
+import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Place, type Progress } from './tasks';
+
+/** An index of another version is built again. */
+const VERSION = 1;
+const FILE = 'index.db';
+/** A search that has taken this long answers with what it has, so that others get their turn. Milliseconds. */
+const TURN_MS = 200;
+const LINK = /https?:\/\/\S/i;
+
+// With `secure_delete`, what is deleted is overwritten. This library has no shared memory, which the WAL needs unless it is exclusive.
+const SETTINGS = `
+  PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+  PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000;
+  CREATE TEMP TABLE gone (position INTEGER PRIMARY KEY)`;
+const TABLES = `
+  CREATE TABLE progress (birth TEXT, position INTEGER, epoch TEXT, erased INTEGER);
+  CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
+  CREATE TABLE lines (position INTEGER PRIMARY KEY, room, line, author, nick, time, file);
+  CREATE INDEX lines_of_room ON lines (room, line);
+  CREATE TABLE parts (first INTEGER PRIMARY KEY, size, earliest, latest);
+  INSERT INTO progress VALUES ('', 0, '', 0);
+  PRAGMA user_version = ${VERSION}`;
+
+export interface DatabaseOptions {
+  /** undefined: it is in memory. */
+  readonly folder: string | undefined;
+  /** A table of words is full with about so many characters. */
+  readonly partSize: number;
+  /** The monotonic clock. */
+  readonly nowMs: () => number;
+}
+
+/** `nick`: a hash of it. `file`: its name. */
+interface Row {
+  readonly position: number;
+  readonly room: number;
+  readonly author: number;
+  readonly nick: number;
+  readonly file: string | null;
+}
+
+/** `earliest`, `latest`: the times of its lines. */
+interface Part {
+  readonly first: number;
+  size: number;
+  earliest: number;
+  latest: number;
+}
+
+export class IndexDatabase {
+  private opened: Opened | undefined;
+
+  constructor(private readonly options: DatabaseOptions) {}
+
+  /** Never throws. Whatever goes wrong, the index is deleted: the history has all of it. */
+  run(task: IndexTask): IndexResult {
+    try {
+      if (task.type === 'clear') this.delete();
+      this.opened ??= new Opened(this.options);
+      const found = this.opened.run(task);
+      return { progress: this.opened.progress, isChecked: this.opened.unchecked.length === 0, ...(found && { found }) };
+    } catch (error) {
+      attempt(() => this.delete());
+      return {
+        progress: NO_PROGRESS,
+        isChecked: true,
+        failure: error instanceof Error ? error.message : String(error),
+      };
+    }
+  }
+
+  close(): void {
+    attempt(() => this.opened?.close());
+    this.opened = undefined;
+  }
+
+  private delete(): void {
+    this.close();
+    if (this.options.folder !== undefined) rmSync(this.options.folder, { recursive: true, force: true });
+  }
+}
+
+/** For what is done after a failure, and may fail as well. */
+function attempt(act: () => void): void {
+  try {
+    act();
+  } catch {
+    // The next task finds out what is left.
+  }
+}
+
+class Opened {
+  progress: Progress;
+  /** The tables that were there before, and are not checked yet. */
+  readonly unchecked: string[];
+  private readonly db: Database;
+  private readonly statements = new Map<string, Statement>();
+  private readonly rooms: Map<string, number>;
+  /** By position. */
+  private readonly parts: Part[];
+
+  constructor(private readonly options: DatabaseOptions) {
+    this.db = new Database(options.folder === undefined ? ':memory:' : fileIn(options.folder));
+    try {
+      this.db.exec(SETTINGS);
+      const version = this.db.get('PRAGMA user_version')?.user_version;
+      if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
+      else if (version !== VERSION) throw new Error('it is of another version');
+      this.progress = this.rows<Progress>('SELECT * FROM progress')[0] ?? NO_PROGRESS;
+      this.rooms = new Map(
+        this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
+      );
+      this.parts = this.rows<Part>('SELECT * FROM parts ORDER BY first');
+      this.unchecked = this.parts.length === 0 ? [] : ['rooms', 'lines', ...this.parts.map(tableOf)];
+    } catch (error) {
+      attempt(() => this.close());
+      throw error;
+    }
+  }
+
+  run(task: IndexTask): IndexResult['found'] {
+    switch (task.type) {
+      case 'look':
+        return;
+      case 'check':
+        return void this.check();
+      case 'clear':
+        return void this.change(task.progress, () => {});
+      case 'add':
+        return void this.change({ position: task.position, epoch: task.epoch }, () => this.add(task));
+      case 'erase':
+        this.change({ erased: task.round }, () => this.erase(task.erasure));
+        return void this.db.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+      case 'find':
+        return this.find(task);
+    }
+  }
+
+  close(): void {
+    for (const statement of this.statements.values()) attempt(() => statement.finalize());
+    this.db.close();
+  }
+
+  private check(): void {
+    const table = this.unchecked.pop();
+    const verdict = table === undefined ? 'ok' : this.db.get(`PRAGMA quick_check(${table})`)?.quick_check;
+    if (verdict !== 'ok') throw new Error(`its table ${table} is damaged`);
+  }
+
+  /** One transaction. */
+  private change(more: Partial<Progress>, act: () => void): void {
+    const { birth, position, epoch, erased } = { ...this.progress, ...more };
+    this.db.exec('BEGIN');
+    act();
+    this.execute('UPDATE progress SET birth = ?, position = ?, epoch = ?, erased = ?', birth, position, epoch, erased);
+    this.db.exec('COMMIT');
+    this.progress = { birth, position, epoch, erased };
+  }
+
+  // ---- Adding -------------------------------------------------------------------------------------------------------
+
+  /** By position: FTS5 is slow if a row has a lower number than the one before. So edits come last. */
+  private add({ blocks, position: through, erasures }: Extract<IndexTask, { type: 'add' }>): void {
+    const after = this.progress.position;
+    const runs = blocksIn(blocks).flatMap((block) =>
+      runsOf(block).filter((run) => SEARCHED.has(run.kind) && lastPositionOf(run) > after && run.position <= through),
+    );
+    const kept = withoutErased(
+      runs,
+      erasures.map((stored) => new Erasure(stored)),
+    );
+    const events = eventsOf(kept)
+      .filter(({ position }) => position > after && position <= through)
+      .sort((a, b) => a.position - b.position);
+    const { length } = this.parts;
+    for (const event of events)
+      if (LINES.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost') this.addLine(event);
+    for (const event of events) if (event.kind === 'edit') this.edit(event);
+    for (const { first, size, earliest, latest } of this.parts.slice(Math.max(0, length - 1)))
+      this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', first, size, earliest, latest);
+  }
+
+  private addLine({ kind, position, room: key, index, author, nick, time, text, details }: ChatEvent): void {
+    const { file }: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
+    const row = { position, room: this.idOf(key), author, nick: hashOf(nick), file: file?.name ?? null };
+    this.execute(
+      'INSERT INTO lines VALUES (?, ?, ?, ?, ?, ?, ?)',
+      position,
+      row.room,
+      index,
+      author,
+      row.nick,
+      time,
+      row.file,
+    );
+    const part = this.partFor(position, time);
+    const words = indexed(row, text);
+    this.execute(`INSERT INTO ${tableOf(part)} (rowid, words) VALUES (?, ?)`, position, words);
+    part.size += words.length;
+    part.earliest = Math.min(part.earliest, time);
+    part.latest = Math.max(part.latest, time);
+  }
+
+  private edit({ room, target = 0, text }: ChatEvent): void {
+    const [row] = this.rows<Row>('SELECT * FROM lines WHERE room = ? AND line = ?', this.idOf(room), target);
+    const part = row && this.parts.findLast(({ first }) => first <= row.position);
+    if (part) this.execute(`UPDATE ${tableOf(part)} SET words = ? WHERE rowid = ?`, indexed(row, text), row.position);
+  }
+
+  private idOf(key: string): number {
+    let id = this.rooms.get(key);
+    if (id === undefined) {
+      id = this.rooms.size + 1;
+      this.rooms.set(key, id);
+      this.execute('INSERT INTO rooms VALUES (?, ?)', id, key);
+    }
+    return id;
+  }
+
+  private partFor(position: number, time: number): Part {
+    const last = this.parts.at(-1);
+    if (last && last.size < this.options.partSize) return last;
+    const part = { first: position, size: 0, earliest: time, latest: time };
+    this.db.exec(`CREATE VIRTUAL TABLE ${tableOf(part)}
+      USING fts5(words, content = '', contentless_delete = 1, tokenize = "ascii tokenchars '#@=!'")`);
+    this.parts.push(part);
+    return part;
+  }
+
+  // ---- Erasing ------------------------------------------------------------------------------------------------------
+
+  private erase({ lines, floors, authors }: StoredErasure): void {
+    const note = (where: string, ...values: number[]) =>
+      this.execute(`INSERT OR IGNORE INTO gone SELECT position FROM lines WHERE ${where}`, ...values);
+    for (const { position } of lines) note('position = ?', position);
+    for (const { room, to } of floors) note('room = ? AND line <= ?', this.rooms.get(room) ?? 0, to.index);
+    for (const { author, through } of authors) note('author = ? AND position <= ?', author, through);
+    this.parts.forEach((part, at) => {
+      const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
+      const own = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
+      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${own})`, part.first, end) > 0)
+        this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
+    });
+    this.db.exec('DELETE FROM lines WHERE position IN gone; DELETE FROM gone');
+  }
+
+  // ---- Finding ------------------------------------------------------------------------------------------------------
+
+  private find(task: Find): IndexResult['found'] {
+    const { since, before, limit } = task;
+    const until = task.until || Number.MAX_SAFE_INTEGER;
+    const keys = new Map(task.rooms.flatMap((key) => (this.rooms.has(key) ? [[this.idOf(key), key] as const] : [])));
+    const [rooms, match] = [JSON.stringify([...keys.keys()]), matchOf(task, [...keys.keys()])];
+    const endMs = this.options.nowMs() + TURN_MS;
+    const places: Place[] = [];
+    for (const part of keys.size === 0 ? [] : this.parts.toReversed()) {
+      if (part.first >= before || part.latest < since || part.earliest >= until) continue;
+      const table = tableOf(part);
+      const rows = this.rows<Place & { id: number }>(
+        `SELECT position, room AS id, line FROM ${table} CROSS JOIN lines ON position = ${table}.rowid
+         WHERE ${table} MATCH ? AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?
+           AND +room IN (SELECT value FROM json_each(?))
+         ORDER BY ${table}.rowid DESC LIMIT ?`,
+        ...[match, before, since, until, rooms, limit - places.length],
+      );
+      places.push(...rows.map(({ position, id, line }) => ({ position, room: keys.get(id) as string, line })));
+      if (places.length === limit) return { places, before: places.at(-1)?.position ?? 0 };
+      if (part !== this.parts[0] && this.options.nowMs() > endMs) return { places, before: part.first };
+    }
+    return { places, before: 0 };
+  }
+
+  // ---- SQL ----------------------------------------------------------------------------------------------------------
+
+  /** @returns how many rows it has changed */
+  private execute(sql: string, ...values: JSValue[]): number {
+    return this.statement(sql).run(values).changes;
+  }
+
+  private rows<Found>(sql: string, ...values: JSValue[]): Found[] {
+    return this.statement(sql).all(values) as Found[];
+  }
+
+  private statement(sql: string): Statement {
+    const statement = this.statements.get(sql) ?? this.db.prepare(sql);
+    this.statements.set(sql, statement);
+    return statement;
+  }
+}
+
+function fileIn(folder: string): string {
+  const file = path.join(folder, FILE);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  // The library's lock is a folder, which a killed process leaves behind. The lock of the data folder keeps others out.
+  rmSync(`${file}.lock`, { recursive: true, force: true });
+  return file;
+}
+
+function tableOf({ first }: Part): string {
+  return `words_${first}`;
+}
+
+function hashOf(nick: string): number {
+  return new Digest().text(fold(nick)).firstWord >>> 1;
+}
+
+/** What FTS5 gets of a line. No word begins as a mark does. */
+function indexed({ room, author, nick, file }: Row, text: string): string {
+  const marks = `! #${room} =${author} @${nick}${file === null ? '' : ' !file'}${LINK.test(text) ? ' !link' : ''}`;
+  return `${wordsOf(searchedText(text, file ?? undefined)).join(' ')} ${marks}`;
+}
+
+/** A query of FTS5. Words have no quotation marks. */
+function matchOf({ text, from, author, hasFile, hasLink }: Find, rooms: readonly number[]): string {
+  const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join(' ')}"${isPrefix ? '*' : ''}`);
+  const byNick = `"@${hashOf(from)}"`;
+  // Lines of an import may have a nick and no person.
+  if (from !== '') all.push(author === 0 ? byNick : `("=${author}" OR (${byNick} AND "=0"))`);
+  if (rooms.length === 1) all.push(`"#${rooms[0]}"`);
+  if (hasFile) all.push('"!file"');
+  if (hasLink) all.push('"!link"');
+  return all.join(' AND ') || '"!"';
+}

@@ -1,0 +1,78 @@
+/** Runs the index in a thread of its own, so that no post waits for it. */
+
+import path from 'node:path';
+import { setFlagsFromString } from 'node:v8';
+import { Worker } from 'node:worker_threads';
+import { systemTimers, type Timers } from '../../lib/machine';
+import { type IndexResult, NO_PROGRESS, type SearchIndex } from './tasks';
+
+const WORKER = path.join(__dirname, `worker${path.extname(__filename)}`);
+/** Without a build, the thread has to compile its source as bin.js does. */
+const FROM_SOURCE = `require(${JSON.stringify(WORKER.endsWith('.ts') && require.resolve('ts-node'))})
+  .register({ swc: true, project: ${JSON.stringify(path.join(__dirname, '../../../tsconfig.json'))} });
+require(${JSON.stringify(WORKER)});`;
+const LIMITS = { maxOldGenerationSizeMb: 512 };
+/** An idle thread ends after this time, which frees 13 MB. The next task then waits about 0.2 s for a new one. */
+const IDLE_MS = 30_000;
+
+/**
+ * A thread starts when there is a task: at first, after a rest, and after a failure.
+ * @param folder undefined: the index is in memory, so its thread has to stay
+ */
+export function indexInThread(folder: string | undefined, timers: Timers = systemTimers): SearchIndex {
+  let thread: SearchIndex | undefined;
+  /** Two threads must not have the file open. */
+  let ended = Promise.resolve();
+  let [tasks, cancelRest] = [0, () => {}];
+  const end = () => {
+    cancelRest();
+    if (thread) ended = thread.close();
+    thread = undefined;
+    return ended;
+  };
+  return {
+    run: async (task) => {
+      cancelRest();
+      tasks += 1;
+      await ended;
+      thread ??= startThread(folder, () => (thread = undefined));
+      const result = await thread.run(task);
+      tasks -= 1;
+      if (tasks === 0 && thread && folder !== undefined) cancelRest = timers.after(IDLE_MS, end);
+      return result;
+    },
+    close: () => ended.then(end),
+  };
+}
+
+function startThread(folder: string | undefined, onExit: () => void): SearchIndex {
+  // To optimize SQLite's WebAssembly, V8 takes 45 MB that it never gives back.
+  setFlagsFromString('--liftoff-only');
+  // For new threads only. The flag that the server was started with would win over `resourceLimits`.
+  setFlagsFromString('--max-semi-space-size=1');
+  const isSource = WORKER.endsWith('.ts');
+  const waiting: ((result: IndexResult) => void)[] = [];
+  let failure = 'its thread has ended';
+  const worker = new Worker(isSource ? FROM_SOURCE : WORKER, {
+    eval: isSource,
+    workerData: folder,
+    resourceLimits: LIMITS,
+  })
+    .on('message', (result) => waiting.shift()?.(result))
+    .on('error', (error) => {
+      failure = error.message;
+    })
+    .on('exit', () => {
+      onExit();
+      for (const resolve of waiting.splice(0)) resolve({ progress: NO_PROGRESS, isChecked: true, failure });
+    });
+  return {
+    run: (task) =>
+      new Promise((resolve) => {
+        waiting.push(resolve);
+        worker.postMessage(task);
+      }),
+    // As after a crash: the next thread rolls back what was not committed.
+    close: async () => void (await worker.terminate()),
+  };
+}

@@ -1,0 +1,465 @@
+/** The loop of the page: events go through the client's model, whose effects are carried out here. `view/` draws the result. */
+
+import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
+import { JOIN_FIRST } from '../client/commands/actions';
+import { helpLines } from '../client/commands/input';
+import { changeList } from '../client/model/changes';
+import { draftsOf } from '../client/model/drafts';
+import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
+import { goToPlace } from '../client/model/goto';
+import { logLineBefore, type NoticeLine } from '../client/model/messages';
+import type { ChatModel } from '../client/model/model';
+import { onEvent } from '../client/model/on-event';
+import { onPreferenceSet, withPreferences } from '../client/model/preferences';
+import type { VisibleMessages } from '../client/model/read-markers';
+import { errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
+import { run } from '../client/model/run-command';
+import { afterChange, onFocus, onTick, opening } from '../client/model/update';
+import { Client } from '../client/session/client';
+import {
+  type AnswerEvent,
+  type ClientEvent,
+  type ErrorEvent,
+  type RoomEvent,
+  UNCONFIRMED,
+} from '../client/session/events';
+import type { DeviceKey } from '../client/session/identity';
+import { Requests } from '../client/session/requests';
+import type { Outbox } from '../client/session/saved-session';
+import { folded } from '../client/text/folding';
+import { calls, isOfOthers } from '../client/text/relevance';
+import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
+import type { Greeting } from '../gateway/http/web-connection';
+import { linkParts } from '../lib/format';
+import { systemClock } from '../lib/machine';
+import type { Sheet } from './dialogs/dialog';
+import { toSend } from './files';
+import { isPutOut, LastSeenStore } from './last-seen-store';
+import { Navigation } from './navigation';
+import { sentence } from './sentence';
+import { GatewaySocket } from './socket';
+import { load, save } from './storage';
+import { Threads } from './threads';
+import { Toasts } from './toasts';
+import { Writing } from './writing';
+
+export interface ChatParts {
+  readonly greeting: Greeting;
+  readonly socket: GatewaySocket;
+  readonly signer: DeviceKey;
+  /** The last one is new. */
+  readonly outboxes: readonly Outbox[];
+  readonly onChange: () => void;
+}
+
+export interface Banner {
+  readonly text: string;
+  readonly action?: { readonly label: string; readonly act: () => void };
+}
+
+const NO_INVITATION = 'You need an invitation. Ask somebody in the chat for a link.';
+/** What to say if the chat does not let this browser in. */
+const REFUSALS: Readonly<Record<string, string>> = {
+  'bad-nick': NO_INVITATION,
+  'not-invited': NO_INVITATION,
+  'bad-code': 'This link was used already, was taken back, or is too old. Ask for a new one.',
+  'other-person':
+    'This link is for somebody else than the person who uses this browser. It still works in another one.',
+};
+/** How many lines a screen reader may be behind. */
+const MAX_SPOKEN = 20;
+const HISTORY_LINES = 50;
+const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
+
+export class Chat {
+  model: ChatModel;
+  /** Why the session has ended; '' while it has not. */
+  ending = '';
+  /** The latest lines for a screen reader, each with a number. */
+  spoken: readonly (readonly [number, string])[] = [];
+  /** The person has asked for a room that does not exist, and has to say what they meant. */
+  missingRoom: AnswerEvent<'similar'> | undefined;
+  /** What stands between the person and the chat, or what they should know about it. */
+  banner: Banner | undefined;
+  /** How many lines of the room the browser showed when it was last scrolled. */
+  visibleLines = 1;
+  readonly toasts = new Toasts(() => this.redraw());
+  readonly navigation = new Navigation(
+    (room) => this.showAgain(room),
+    () => this.redraw(),
+  );
+  readonly threads = new Threads(this);
+  readonly writing = new Writing(this);
+  /** For sheets. Its outcomes go past the model, so they leave no line and no toast. */
+  readonly requests: Requests = new Requests(() => this.client, 'sheet ');
+  private readonly client: Client;
+  /** Outboxes of closed tabs. Each gets a client that sends its posts and ends. */
+  private readonly others: readonly Outbox[];
+  private readonly lastSeen = new LastSeenStore(this);
+  private isCovered = false;
+  private lastError = '';
+  private savedDrafts = '';
+  private uploads = 0;
+  /** Pictures are read one after the other. */
+  private reading = Promise.resolve();
+
+  constructor(private readonly parts: ChatParts) {
+    const link = linkParts(location.hash.slice(1));
+    const code = link.get('join') ?? '';
+    // Only an invitation leads into a room. Otherwise any site could make its visitors join one.
+    const room = code === '' ? null : link.get('room');
+    const how = {
+      nick: '',
+      room: (code === '' ? load<string>('room') : room) ?? DEFAULT_ROOM,
+      isDefaultRoom: room === null,
+      greeting: [],
+      preferences: savedPreferences(),
+      preferenceNames: ['joins', 'notify', 'highlights', 'ignored'] as const,
+      drafts: load<[]>('drafts') ?? [],
+      textBytes: parts.greeting.limits.textBytes,
+    };
+    const { model, effects } = opening(how, systemClock.wallMs());
+    this.model = { ...model, notices: [] };
+    // Only a new session can use a code.
+    const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
+    this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
+    this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
+    for (const effect of effects) this.carryOut(effect);
+    this.listen();
+    // With a code, this browser may be somebody else's from now on.
+    if (code === '') this.lastSeen.showUntilOnline();
+  }
+
+  setBanner(banner: Banner | undefined): void {
+    if (banner === this.banner) return;
+    this.banner = banner;
+    this.parts.onChange();
+  }
+
+  /** Changes the model. */
+  act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
+    const before = this.model;
+    const changed = change({ ...this.model, time: systemClock.wallMs() });
+    const { model, effects } = andThen('effects' in changed ? changed : noEffects(changed), (next) =>
+      afterChange(this.model, next, this.visibleMessages, cause),
+    );
+    this.model = { ...model, notices: [] };
+    const { name, lines, draft, draftId } = model.current;
+    if (name !== before.current.name && draftId !== before.current.draftId) this.onOtherRoom(before, cause);
+    if (draft !== before.current.draft || draftId !== before.current.draftId) this.writing.showAtOnce();
+    const last = name === before.current.name && lines.at(-1) !== before.current.lines.at(-1) && lines.at(-1);
+    if (last && last.type === 'failed') this.speak(this.inWords(last.reason));
+    this.tell(model.notices ?? [], cause);
+    for (const effect of effects) this.carryOut(effect, cause);
+    this.redraw();
+  }
+
+  /** Something has changed that the model does not have. */
+  redraw(): void {
+    this.parts.onChange();
+  }
+
+  private onOtherRoom({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
+    this.threads.shown = undefined;
+    const wasOnlyAssumed = connecting && cause;
+    this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
+    const { name } = this.model.current;
+    if (name === NO_ROOM || isConversation(name)) this.navigation.closeAll(({ type }) => type === 'members');
+  }
+
+  /** A list that the person has asked for, or a secret, stays until it is closed. */
+  private tell(notices: readonly NoticeLine[], cause: ClientEvent | undefined): void {
+    if (notices.length === 0) return;
+    const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
+    const isError = notices.some((one) => one.isError);
+    const isList = lines.length > 1 && !isError && !(cause?.type === 'answer' && cause.what === 'absent');
+    if (isList || cause?.type === 'invited') this.navigation.open({ type: 'text', text: lines.join('\n') });
+    else this.toasts.add(lines.map((line) => this.inWords(line)).join('\n'), isError);
+  }
+
+  /** A notice of the servers or the model as a sentence. Only somebody who has typed a command is told of commands. */
+  inWords(notice: string): string {
+    return sentence(notice, this.writing.hasTypedCommand);
+  }
+
+  private readonly visibleMessages: VisibleMessages = ({ current: { lines } }, { below }) => {
+    const indexAbove = (count: number) => logLineBefore(lines, lines.length - count)?.index ?? 0;
+    return [indexAbove(below + this.visibleLines) + 1, indexAbove(below)];
+  };
+
+  /** Shows a room or a conversation. Joins the room if need be. @param create whether to make it */
+  open(room: string, create = false): void {
+    this.missingRoom = undefined;
+    this.navigation.uncover();
+    const isOpen = isConversation(room) || findRoom(this.model, room);
+    this.act((model) =>
+      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room, create } }),
+    );
+  }
+
+  private showAgain(room: string): boolean {
+    this.act((model) => showRoom(model, room));
+    return findRoom(this.model, room) !== undefined;
+  }
+
+  /** Opens a sheet over the one that is open, to which Back returns. @param sheet undefined: closes them all */
+  show(sheet: Sheet | undefined): void {
+    if (sheet) this.navigation.open({ type: 'sheet', sheet });
+    else this.navigation.closeAll(({ type }) => type === 'sheet');
+  }
+
+  toast(text: string, kind?: 'error'): void {
+    this.toasts.add(text, kind === 'error');
+  }
+
+  /** Sends files to the room that is shown, in their order. */
+  send(files: readonly File[]): void {
+    const { name: room } = this.model.current;
+    if (room === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
+    for (const file of files) {
+      this.uploads += 1;
+      const id = `upload ${this.uploads}`;
+      this.reading = this.reading.then(async () => this.client.transfers.upload({ ...(await toSend(file)), room }, id));
+    }
+  }
+
+  forgetMissingRoom(): void {
+    this.missingRoom = undefined;
+    this.redraw();
+  }
+
+  /** On a narrow screen other panes cover the lines. Then nobody reads them. */
+  setCovered(isCovered: boolean): void {
+    if (isCovered === this.isCovered) return;
+    this.isCovered = isCovered;
+    this.onLook();
+  }
+
+  /**
+   * Changes a preference. The others are about terminals.
+   * @param isQuiet whether to leave it to the caller to say what became of it
+   * @returns what is wrong; '' for nothing
+   */
+  async prefer(key: string, text: string, isQuiet = false): Promise<string> {
+    let result: Preferences | { problem: string } = {
+      problem: 'a browser has only highlights, ignored, joins (on, off) and notify (desktop, off)',
+    };
+    const { preferences } = this.model;
+    if (key === 'ignored' || key === 'highlights') result = { ...preferences, [key]: text.match(/[^\s,]+/g) ?? [] };
+    if (/^(joins (on|off)|notify (desktop|off))$/.test(`${key} ${text}`)) result = { ...preferences, [key]: text };
+    if (text === '-' && Object.hasOwn(DEFAULTS, key))
+      result = { ...preferences, [key]: DEFAULTS[key as keyof Preferences] };
+    if (key === 'notify' && text === 'desktop' && (await window.Notification?.requestPermission()) !== 'granted') {
+      result = {
+        problem:
+          'allow notifications in the settings of this browser; on a phone, add this page to the home screen first',
+      };
+    }
+    if (!('problem' in result)) save('preferences', result);
+    if (!isQuiet) this.act((model) => onPreferenceSet(model, key, result));
+    else if (!('problem' in result)) this.act((model) => withPreferences(model, result));
+    return 'problem' in result ? result.problem : '';
+  }
+
+  private connect(
+    transport: GatewaySocket,
+    outbox: Outbox,
+    code: string,
+    onEvent: (event: ClientEvent) => void,
+  ): Client {
+    const {
+      greeting: { cluster, limits },
+      signer,
+    } = this.parts;
+    const { machine } = transport;
+    return new Client({
+      endpoints: [location.host],
+      cluster,
+      nick: '',
+      signer,
+      device: deviceName(navigator.userAgent),
+      code,
+      wayIn: () => `${new URL('.', location.href)}${transport.wayIn}`,
+      history: HISTORY_LINES,
+      limits,
+      transport,
+      transportHasHeartbeat: true,
+      machine,
+      outbox,
+      onEvent,
+    });
+  }
+
+  private readonly onLook = () => {
+    this.act((model) => onFocus(model, !this.isCovered && !document.hidden && document.hasFocus()));
+    this.saveDrafts();
+  };
+
+  private listen(): void {
+    for (const type of ['focus', 'blur', 'visibilitychange', 'pagehide']) addEventListener(type, this.onLook);
+    addEventListener(
+      'storage',
+      ({ key }) => key === 'preferences' && this.act((model) => ({ ...model, preferences: savedPreferences() })),
+    );
+    addEventListener('beforeunload', (event) => {
+      const isUnsaved = this.client.unconfirmedLines > 0 && this.client.savedIn === '';
+      if (isUnsaved || this.model.uploads.length > 0) event.preventDefault();
+    });
+    addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
+    addEventListener('drop', (event) => this.takeFiles(event, event.dataTransfer));
+    addEventListener('paste', (event) => this.takeFiles(event, event.clipboardData));
+    addEventListener('hashchange', () => this.followLink());
+    setInterval(() => {
+      if (!this.ending) this.act((model) => onTick(model, this.client.nextTryMs));
+      this.saveDrafts();
+    }, 1000);
+    this.onLook();
+  }
+
+  private takeFiles(event: Event, data: DataTransfer | null): void {
+    // Office programs put a picture of a text beside it.
+    const isText = event.type === 'paste' && data?.types.includes('text/html') && data.getData('text/plain') !== '';
+    if (!data || data.files.length === 0 || isText || this.ending) return;
+    event.preventDefault();
+    this.send([...data.files]);
+  }
+
+  private followLink(): void {
+    const link = location.hash.slice(1);
+    if (link === '' || link.startsWith('join=')) return;
+    this.navigation.forgetLink();
+    if (!link.startsWith('synod://')) return;
+    this.navigation.lookAway(this.model.current.name);
+    this.act((model) => goToPlace(model, link));
+  }
+
+  /** Only what has changed here, so that a tab in the background overwrites nothing. */
+  private saveDrafts(): void {
+    const { name } = this.model.current;
+    const drafts = draftsOf(this.model);
+    const text = JSON.stringify([drafts, name]);
+    if (text === this.savedDrafts) return;
+    this.savedDrafts = text;
+    save('drafts', drafts);
+    if (!isConversation(name)) save('room', name || undefined);
+  }
+
+  private onEvent(event: ClientEvent): void {
+    const id = this.requests.idOf(event);
+    if (id !== undefined) return this.requests.settle(id, event);
+    this.lastSeen.onEvent(event);
+    const { model: before } = this;
+    // A failover that lost nothing is not worth a line.
+    if (event.type === 'seam' && event.lost + event.doubled === 0) return;
+    this.act((model) => {
+      if (event.type === 'answer' && event.what === 'similar') {
+        this.missingRoom = event;
+        return model;
+      }
+      return event.type === 'thread' ? model : onEvent(model, event);
+    }, event);
+    this.threads.onEvent(event);
+    this.writing.onEvent(event);
+    if (before.connecting && !this.model.connecting) this.onFirstOnline();
+    if (event.type === 'presence' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
+    if (isPutOut(event)) withPush((push) => push.closeAll());
+    if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
+      const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
+      if (event.room === before.current.name) this.speak(said);
+      else if (calls(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
+        this.speak(`in ${roomLabel(event.room)}, ${said}`);
+    }
+    if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);
+    if (event.type !== 'ended') return;
+    this.ending = event.status === 0 ? 'You have closed the chat. You stay in your rooms.' : this.lastError;
+    this.client.dispose();
+  }
+
+  /** A line was deleted. What was read aloud may have it, and so may a notification or the viewer of pictures. */
+  private forgetCopies(event: RoomEvent): void {
+    this.navigation.closeAll((layer) => 'line' in layer && changeList([layer.line], event)[0]?.deleted === true);
+    this.spoken = this.spoken.map(([number]) => [number, '']);
+    withPush((push) => push.closeDeleted(event));
+  }
+
+  private onFirstOnline(): void {
+    if (location.hash.startsWith('#join=')) {
+      this.navigation.forgetLink();
+      void navigator.storage?.persist?.();
+    }
+    this.followLink();
+    withPush((push) => push.start(this, (on) => this.client.active(on)));
+    void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
+    for (const outbox of this.others) {
+      const client = this.connect(new GatewaySocket(), outbox, '', (event) => {
+        if (event.type === 'ended') client.dispose();
+        if (event.type === 'error') this.act((model) => notice(model, `a post from a closed tab: ${event.message}`));
+      });
+      client.close();
+    }
+  }
+
+  async copy(text: string): Promise<void> {
+    try {
+      await navigator.clipboard.writeText(text);
+      this.toast('Copied.');
+    } catch {
+      this.toast('This browser does not let the page copy. Select the text instead.', 'error');
+    }
+  }
+
+  private speak(text: string): void {
+    this.spoken = [...this.spoken.slice(1 - MAX_SPOKEN), [(this.spoken.at(-1)?.[0] ?? 0) + 1, text]];
+  }
+
+  private carryOut(effect: Effect, cause?: ClientEvent): void {
+    passToSession(this.client, effect);
+    switch (effect.type) {
+      case 'set-preference':
+        return void this.prefer(effect.key, effect.text);
+      case 'notify':
+        return withPush((push) => cause?.type === 'message' && push.showLine(this, cause));
+      case 'help':
+        return this.act((model) => notice(model, helpLines(effect.operators ? 'operators' : '', 'window').join('\n')));
+      case 'copy':
+        return void this.copy(effect.text);
+      case 'found':
+        return this.navigation.open({ type: 'search' });
+      case 'upload':
+        return chooseFiles();
+      case 'save':
+        return Object.assign(document.createElement('a'), {
+          href: effect.file.url,
+          download: effect.file.name,
+        }).click();
+      case 'open-link':
+        return void open(effect.address, '_blank', 'noreferrer');
+    }
+  }
+}
+
+/** It is no part of the first load. */
+function withPush(act: (push: typeof import('./push')) => unknown): void {
+  import('./push').then(act).catch(() => {});
+}
+
+function endingOf({ code, message }: ErrorEvent): string {
+  if (code !== 'device-removed') return sentence(message);
+  return `${sentence(message.split('; ')[0] ?? '')} It needs a new link, from another device of yours or from an operator.`;
+}
+
+export function chooseFiles(): void {
+  document.querySelector<HTMLElement>('[type=file]')?.click();
+}
+
+/** `Firefox on Android`. Each browser claims to be the later ones of its list, too. */
+function deviceName(agent: string): string {
+  const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
+  const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';
+  const system = first(['Android', 'iPhone', 'iPad', 'Mac', 'Windows', 'Linux']);
+  return `${{ Edg: 'Edge', FxiOS: 'Firefox', CriOS: 'Chrome' }[browser] ?? browser}${system ? ` on ${system}` : ''}`;
+}
+
+function savedPreferences(): Preferences {
+  return { ...DEFAULTS, ...load<object>('preferences') };
+}

@@ -1,0 +1,94 @@
+/** The cluster itself: how its servers are, and what its operators did. */
+
+import { useState } from 'preact/hooks';
+import { AUDIT_ROOM } from '../../chat/names';
+import { clusterHealth, votes } from '../../client/text/cluster';
+import { clockOf, dateOf } from '../../client/text/dates';
+import { counted, formatDuration } from '../../lib/format';
+import { Avatar } from '../view/avatar';
+import { facts, refusalWords } from './format';
+import { Entry, Group, Missing, Portrait, Tile } from './layout';
+import { useAnswer, useScene } from './queries';
+
+const AUDIT_LINES = 50;
+
+export function Servers() {
+  const scene = useScene();
+  const cluster = useAnswer(scene, { type: 'cluster' }, true);
+  // Without a server, the last answer says nothing about now.
+  if (cluster?.type !== 'cluster' || scene.chat.model.link.server === 0)
+    return <Missing refusal={cluster?.type === 'error' ? refusalWords(cluster.message) : undefined} />;
+  const { servers, server: own, leader } = cluster;
+  const up = servers.filter(votes).length;
+  const health = up <= servers.length / 2 ? 'ill' : up < servers.length || leader === 0 ? 'weak' : 'well';
+  const [title = '', ...rest] = clusterHealth(cluster)
+    .split('; ')
+    .map((part) => part.charAt(0).toUpperCase() + part.slice(1));
+  return (
+    <>
+      <Portrait
+        picture={<Tile icon={health === 'well' ? 'check' : 'alert'} health={health} />}
+        title={title}
+        detail={facts(...rest)}
+      />
+      <Group hint="Nobody sees a message before most of the servers have it on disk.">
+        {servers.map((server) => {
+          const { id, state, clients, lag, silentMs } = server;
+          return (
+            <Entry
+              key={id}
+              picture={<Tile icon="server" health={votes(server) ? 'well' : state === 'silent' ? 'ill' : 'weak'} />}
+              title={`Server ${id}`}
+              tags={[state.replace('-', ' '), id === own && 'serves you']}
+              detail={
+                state === 'silent'
+                  ? `Not heard for ${formatDuration(silentMs)}`
+                  : facts(lag === 0 ? 'Up to date' : `${counted(lag, 'round')} behind`, counted(clients, 'client'))
+              }
+            />
+          );
+        })}
+      </Group>
+    </>
+  );
+}
+
+export function Audit() {
+  // The index before which each page ends; the last one is shown.
+  const [pages, setPages] = useState([0]);
+  const page = useAnswer(useScene(), {
+    type: 'history',
+    room: AUDIT_ROOM,
+    before: pages.at(-1) ?? 0,
+    limit: AUDIT_LINES,
+  });
+  if (page?.type !== 'history') return <Missing refusal={page && refusalWords(page.message)} />;
+  const [first] = page.lines;
+  return (
+    <>
+      <Group hint="Only operators of the cluster see this.">
+        {!first && <p class="nothing">Operators have done nothing yet.</p>}
+        {page.lines.toReversed().map(({ position, nick, text, time }) => (
+          <Entry
+            key={position}
+            picture={<Avatar nick={nick} />}
+            title={`${nick} ${text}`}
+            detail={`${dateOf(time)} ${clockOf(time)}`}
+          />
+        ))}
+      </Group>
+      <div class="ends">
+        <button type="button" disabled={pages.length === 1} onClick={() => setPages(pages.slice(0, -1))}>
+          Later
+        </button>
+        <button
+          type="button"
+          disabled={!page.more}
+          onClick={() => setPages([...new Set([...pages, first?.index ?? 0])])}
+        >
+          Earlier
+        </button>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,251 @@
+/** Buttons, forms and switches that do something. Each asks first if that cannot be undone, and shows a refusal beside itself. */
+
+import type { ComponentChildren, ComponentProps } from 'preact';
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { asksForConfirmation } from '../../chat/commands';
+import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
+import { refusalWords } from './format';
+import { useFirstFocus, What } from './layout';
+import { useScene } from './queries';
+
+export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
+/** @param how `confirmed`: the person was asked, and is sure. `why`: the reason that they gave */
+type Deed = (how: { readonly confirmed: boolean; readonly why: string }) => Promise<Outcome>;
+
+interface Doubt {
+  /** What would happen. */
+  readonly text: string;
+  /** Whether the person can give a reason. */
+  readonly hasWhy?: boolean | undefined;
+}
+
+/** @param verb what the button says that confirms @param details are shown with the question @returns `note` belongs right after the control */
+function useDeed(verb: string, details?: ComponentChildren) {
+  const { chat, onDeed } = useScene();
+  const [isBusy, setBusy] = useState(false);
+  const [refusal, setRefusal] = useState('');
+  const [asked, setAsked] = useState<Doubt & { onAnswer(why: string | undefined): void }>();
+
+  /** @returns the reason; undefined: the person is not sure */
+  async function confirm(doubt: Doubt): Promise<string | undefined> {
+    const opener = document.activeElement as HTMLElement | null;
+    const why = await new Promise<string | undefined>((onAnswer) => setAsked({ ...doubt, onAnswer }));
+    setAsked(undefined);
+    opener?.focus();
+    return why;
+  }
+
+  /** While it asks, a second use of the control means no. @returns whether it was done */
+  async function run(deed: Deed, doubt?: Doubt): Promise<boolean> {
+    setRefusal('');
+    if (asked) {
+      asked.onAnswer(undefined);
+      return false;
+    }
+    const why = doubt ? await confirm(doubt) : '';
+    if (why === undefined) return false;
+    setBusy(true);
+    const outcome = await deed({ confirmed: doubt !== undefined, why });
+    setBusy(false);
+    if (outcome?.type !== 'error') onDeed(outcome?.type === 'invited' ? outcome : undefined);
+    else if (asksForConfirmation(outcome.code)) return run(deed, { text: refusalWords(outcome.message) });
+    else setRefusal(refusalWords(outcome.message));
+    return outcome?.type !== 'error';
+  }
+
+  const note = (
+    <>
+      {asked && <Confirmation {...{ verb, details }} {...asked} />}
+      {refusal && (
+        <p class="refusal" role="alert">
+          {refusal}
+        </p>
+      )}
+      {isBusy && chat.model.link.state !== 'online' && (
+        <p class="remark" role="status">
+          This is done as soon as the chat can be reached.
+        </p>
+      )}
+    </>
+  );
+  return { run, isBusy, note };
+}
+
+function Confirmation({
+  text,
+  hasWhy,
+  details,
+  verb,
+  onAnswer,
+}: Doubt & { verb: string; details: ComponentChildren; onAnswer(why?: string): void }) {
+  const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
+  useLayoutEffect(() => {
+    box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
+    box.current?.scrollIntoView({ block: 'nearest' });
+  }, []);
+  const agree = () => onAnswer(box.current?.querySelector('input')?.value ?? '');
+  const onKeyDown = (event: KeyboardEvent) => {
+    const isAgreed = event.key === 'Enter' && event.target instanceof HTMLInputElement;
+    if (!isAgreed && event.key !== 'Escape') return;
+    // The sheet stays open.
+    event.preventDefault();
+    event.stopPropagation();
+    if (isAgreed) agree();
+    else onAnswer();
+  };
+  return (
+    <div class="confirmation" role="alertdialog" aria-labelledby={id} ref={box} onKeyDown={onKeyDown}>
+      <p id={id}>{text}</p>
+      {details}
+      {hasWhy && <Field label="Reason (optional)" name="why" autocapitalize="sentences" />}
+      <button type="button" onClick={() => onAnswer()}>
+        Cancel
+      </button>
+      <button type="button" class="primary danger" onClick={agree}>
+        {verb}
+      </button>
+    </div>
+  );
+}
+
+interface ButtonProps {
+  readonly label: string;
+  /** What it is about, if there are many such buttons. Only screen readers say it. */
+  readonly of?: string;
+  readonly deed: Deed;
+  /** For what cannot be undone: what would happen. */
+  readonly ask?: string | undefined;
+  readonly hasWhy?: boolean;
+  /** What the person should look at before they confirm. */
+  readonly details?: ComponentChildren;
+  readonly look?: 'primary' | 'danger' | 'plain' | undefined;
+}
+
+export function Button({ label, of, deed, ask, hasWhy, details, look }: ButtonProps) {
+  const { run, isBusy, note } = useDeed(label, details);
+  return (
+    <>
+      <button
+        type="button"
+        class={look}
+        aria-label={of && `${label}: ${of}`}
+        aria-disabled={isBusy}
+        onClick={() => isBusy || run(deed, ask ? { text: ask, hasWhy } : undefined)}
+      >
+        {label}
+      </button>
+      {note}
+    </>
+  );
+}
+
+interface FormProps {
+  /** What its button says. */
+  readonly label: string;
+  readonly of?: string;
+  /** @param value gives what a field has, by its name */
+  deed(value: (name: string) => string, confirmed: boolean): Promise<Outcome>;
+  /** Is shown afterwards. */
+  readonly done?: string;
+  readonly look?: 'primary';
+  readonly children: ComponentChildren;
+}
+
+export function Form({ label, of, deed, done, look, children }: FormProps) {
+  const { run, isBusy, note } = useDeed(label);
+  const [isDone, setDone] = useState(false);
+  const onSubmit = async (event: Event) => {
+    event.preventDefault();
+    if (isBusy) return;
+    const form = event.target as HTMLFormElement;
+    const data = new FormData(form);
+    const isGood = await run(({ confirmed }) => deed((name) => String(data.get(name) ?? '').trim(), confirmed));
+    setDone(isGood);
+    if (isGood) form.reset();
+  };
+  return (
+    <form class="entry" onSubmit={onSubmit} onInput={() => setDone(false)}>
+      {children}
+      <button type="submit" class={look} aria-label={of && `${label}: ${of}`} aria-disabled={isBusy}>
+        {label}
+      </button>
+      {note}
+      {done && (
+        <p class="remark good" role="status">
+          {isDone && done}
+        </p>
+      )}
+    </form>
+  );
+}
+
+export function Field({ label, isFirst, ...input }: { label: string; isFirst?: boolean } & ComponentProps<'input'>) {
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <input autocapitalize="none" autocomplete="off" dir="auto" {...input} ref={useFirstFocus(isFirst)} />
+    </label>
+  );
+}
+
+interface SettingProps<Value> {
+  readonly title: string;
+  readonly detail?: string | undefined;
+  readonly value: Value;
+  set(value: Value): Promise<Outcome>;
+}
+
+/** Shows what the person has chosen at once, and goes back if that is refused. */
+function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
+  const { run, note } = useDeed(verb);
+  const [wanted, setWanted] = useState<Value>();
+  useEffect(() => setWanted(undefined), [value]);
+  const choose = async (chosen: Value, ask?: string) => {
+    setWanted(chosen);
+    if (!(await run(() => set(chosen), ask ? { text: ask } : undefined))) setWanted(undefined);
+  };
+  return { shown: wanted ?? value, choose, note };
+}
+
+/** `askOn`, `askOff`: what would happen if it is turned on, or off. */
+export function Switch(props: SettingProps<boolean> & { askOn?: string; askOff?: string | undefined }) {
+  const { shown, choose, note } = useSetting(props, props.value ? 'Turn off' : 'Turn on');
+  return (
+    <div class="entry">
+      <label class="setting">
+        <What title={props.title} detail={props.detail} />
+        <input
+          type="checkbox"
+          role="switch"
+          checked={shown}
+          aria-checked={shown}
+          onChange={() => choose(!shown, shown ? props.askOff : props.askOn)}
+        />
+      </label>
+      {note}
+    </div>
+  );
+}
+
+/** `options`: each value with its name. */
+export function Choice<Value extends string | number>(
+  props: SettingProps<Value> & { options: ReadonlyMap<Value, string> },
+) {
+  const { shown, choose, note } = useSetting(props);
+  const values = [...props.options.keys()];
+  return (
+    <div class="entry">
+      <label class="setting">
+        <What title={props.title} detail={props.detail} />
+        <select value={shown} onChange={({ currentTarget }) => choose(values[currentTarget.selectedIndex] as Value)}>
+          {values.map((value) => (
+            <option key={value} value={value}>
+              {props.options.get(value)}
+            </option>
+          ))}
+        </select>
+      </label>
+      {note}
+    </div>
+  );
+}

@@ -1,0 +1,130 @@
+/** Who holds which lock, and who waits for it. */
+
+import { useMemo, useState } from 'preact/hooks';
+import type { RowOf } from '../../chat/queries';
+import { Avatar } from '../view/avatar';
+import { Button, Field, Form } from './controls';
+import { facts, relative } from './format';
+import { bare, Entry, Filter, Group, List, Tile } from './layout';
+import { useRows, useScene } from './queries';
+import { useRoomName } from './room';
+
+type Claim = RowOf<'locks'>;
+
+/** How many claims to a lock are shown at first. */
+const FIRST_CLAIMS = 4;
+/** Fewer locks need no filter. */
+const FEW_LOCKS = 8;
+
+export function Locks() {
+  const { chat, me } = useScene();
+  const [typed, setTyped] = useState('');
+  const part = typed.trim().toLowerCase();
+  const { rows, refusal } = useRows('locks', '', true);
+  // The list of all may be cut short, and has only those that are seen in a room of this person.
+  const named = useRows('locks', part || undefined, true).rows;
+  const bots = useRows('bots', '').rows ?? [];
+  const room = useRoomName() ?? '';
+  const locks = useMemo(() => {
+    const byName = new Map<string, Claim[]>();
+    const others = rows?.filter(({ name }) => name.includes(part) && name !== named?.[0]?.name) ?? [];
+    for (const claim of [...(named ?? []), ...others])
+      byName.set(claim.name, [...(byName.get(claim.name) ?? []), claim]);
+    return Array.from(byName, ([name, claims]) => ({ name, claims }));
+  }, [rows, named, part]);
+  const take = (name: string, text: string) =>
+    chat.requests.post({ type: 'lock', name, claim: '', room, text, leaseMs: 0, wait: true });
+  const mayEnd = (claim: Claim) =>
+    me !== undefined &&
+    (me.operator ||
+      claim.nick === me.name ||
+      me.operatorOf.includes(claim.room) ||
+      bots.some(({ name }) => name === claim.nick));
+  return (
+    <>
+      {me && (
+        <Group hint="A lock says that you are using something. It is yours until you release it. If somebody has it, you wait in line.">
+          <Form label="Take" look="primary" deed={(value) => take(bare(value('name')), value('why'))}>
+            <Field label="Lock" name="name" required placeholder="staging" />
+            <Field label="Why (optional)" name="why" placeholder="A test run" autocapitalize="sentences" />
+          </Form>
+        </Group>
+      )}
+      {(typed !== '' || locks.length > FEW_LOCKS) && <Filter label="Find a lock" value={typed} onInput={setTyped} />}
+      <List
+        title="In use"
+        rows={rows && locks}
+        refusal={refusal}
+        answered={rows?.length}
+        empty={part === '' ? 'Nobody holds a lock.' : 'Nobody holds such a lock.'}
+        cut="There may be more. Type the whole name of a lock to see it."
+      >
+        {({ name, claims }) => {
+          const mayWait = me && !claims.some(({ nick, claim }) => nick === me.name && claim === '');
+          return (
+            <>
+              <Entry
+                picture={<Tile icon="key" />}
+                title={name}
+                tags={[claims.length > 1 && `${claims.length - 1} waiting`]}
+              >
+                {mayWait && <Button label="Wait in line" of={name} deed={() => take(name, '')} />}
+              </Entry>
+              <Line claims={claims} mayEnd={mayEnd} />
+            </>
+          );
+        }}
+      </List>
+    </>
+  );
+}
+
+function Line({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Claim): boolean }) {
+  const { requests, model } = useScene().chat;
+  const [isWhole, setWhole] = useState(false);
+  return (
+    <ol class="queue">
+      {claims.map((one, at) => {
+        const { name, nick, holds, since, leaseMs, claim, room, text } = one;
+        const isOwn = nick === model.nick && leaseMs === 0;
+        const loss = holds ? `loses ${name}, and may still be working with it` : `no longer waits for ${name}`;
+        return (
+          (isWhole || at < FIRST_CLAIMS || isOwn) && (
+            <li key={`${nick} ${since} ${claim}`}>
+              <Entry
+                picture={<Avatar nick={nick} size="small" />}
+                title={nick}
+                tags={[holds ? 'holds it' : `waits (${at})`, leaseMs > 0 && 'program']}
+                detail={facts(text, relative(since, model.time), room && `#${room}`)}
+              >
+                {isOwn && (
+                  <Button
+                    label={holds ? 'Release' : 'Stop waiting'}
+                    of={name}
+                    deed={() => requests.post({ type: 'unlock', name, claim, nick })}
+                  />
+                )}
+                {!isOwn && mayEnd(one) && (
+                  <Button
+                    label="End"
+                    of={`${nick}, ${name}`}
+                    look="danger"
+                    ask={`${nick} ${loss}.`}
+                    deed={() => requests.post({ type: 'unlock', name, claim, nick })}
+                  />
+                )}
+              </Entry>
+            </li>
+          )
+        );
+      })}
+      {!isWhole && claims.length > FIRST_CLAIMS && (
+        <li>
+          <button type="button" class="entry onward" onClick={() => setWhole(true)}>
+            Show the whole line
+          </button>
+        </li>
+      )}
+    </ol>
+  );
+}

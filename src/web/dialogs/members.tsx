@@ -1,0 +1,106 @@
+/** Who is in the room that is shown, who may come, and who is muted there. */
+
+import type { ComponentProps } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { counted } from '../../lib/format';
+import { Avatar } from '../view/avatar';
+import { Button } from './controls';
+import { Entry, List, Missing, Way } from './layout';
+import { about, Directory, InviteButton } from './people';
+import { useRows, useScene } from './queries';
+import { mayLetIn, useSettings } from './room';
+
+export function Members() {
+  const { chat } = useScene();
+  const { requests, model } = chat;
+  const { rows: [settings] = [], refusal } = useSettings();
+  const members = useRows('names', model.current.name);
+  const invited = useRows('invited', model.current.isPrivate ? model.current.name : undefined).rows ?? [];
+  const sorted = useMemo(
+    () =>
+      members.rows?.toSorted((a, b) => Number(b.operator) - Number(a.operator) || Number(b.online) - Number(a.online)),
+    [members.rows],
+  );
+  if (!settings) return <Missing refusal={refusal} />;
+  const { name: room, mayOperate, muted, rules } = settings;
+  return (
+    <>
+      <div class="finder">
+        <p>
+          {sorted ? `${counted(sorted.length, 'member')} in` : 'In'} <bdi>#{room}</bdi>
+        </p>
+        {mayLetIn(settings) && (
+          <button type="button" class="primary" onClick={() => chat.show({ type: 'add-people' })}>
+            Add people
+          </button>
+        )}
+      </div>
+      <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member">
+        {(row) => {
+          const shown = about(row);
+          const tags = [...shown.tags, row.speaker && rules.includes('moderated') && 'voice'];
+          return <Way to={{ type: 'person', nick: row.name }} {...shown} tags={tags} />;
+        }}
+      </List>
+      {invited.length > 0 && (
+        <List title="Invited, and not in the room" rows={invited} filter="Find somebody who is invited">
+          {(row) => (
+            <Entry {...about(row)}>
+              {mayOperate && (
+                <Button
+                  label="Take back"
+                  of={row.name}
+                  look="danger"
+                  deed={() => requests.post({ type: 'kick', room, who: row.name, text: '' })}
+                />
+              )}
+            </Entry>
+          )}
+        </List>
+      )}
+      {muted.length > 0 && (
+        <List title="Muted here" rows={muted.map((name) => ({ name }))}>
+          {({ name: who }) => (
+            <Entry picture={<Avatar nick={who} />} title={who}>
+              {mayOperate && (
+                <Button label="Unmute" of={who} deed={() => requests.post({ type: 'silence', room, who, on: false })} />
+              )}
+            </Entry>
+          )}
+        </List>
+      )}
+    </>
+  );
+}
+
+export function AddPeople() {
+  const { people } = useScene().chat.model.current;
+  const { rows: [settings] = [], refusal } = useSettings();
+  const inside = useMemo(() => new Set(people.map(({ nick }) => nick)), [people]);
+  if (!settings) return <Missing refusal={refusal} />;
+  if (!mayLetIn(settings)) return <Missing refusal="This room is private. Only its operators can add people." />;
+  return (
+    <Directory
+      beside={<InviteButton label="Somebody new" />}
+      keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
+    >
+      {(row) => <AskIn room={settings.name} nick={row.name} {...about(row)} />}
+    </Directory>
+  );
+}
+
+/** An entry with a button that invites somebody into a room. */
+export function AskIn({ room, nick, ...what }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
+  const { requests } = useScene().chat;
+  const [isSent, setSent] = useState(false);
+  const invite = async () => {
+    const outcome = await requests.post({ type: 'ask-in', room, nick });
+    setSent(outcome.type === 'ack');
+    return outcome;
+  };
+  return (
+    <Entry {...what}>
+      <Button label={isSent ? 'Invited ✓' : 'Invite'} of={nick} deed={isSent ? async () => undefined : invite} />
+    </Entry>
+  );
+}

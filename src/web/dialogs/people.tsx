@@ -1,0 +1,74 @@
+/** Everybody in the chat. The servers do the filtering, as there may be more people than one answer has. */
+
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { RowOf } from '../../chat/queries';
+import type { Chat } from '../chat';
+import { Avatar } from '../view/avatar';
+import { goTo as showRoom } from '../view/sidebar';
+import { presenceWords, roleOf } from './format';
+import { bare, Filter, List, Way } from './layout';
+import { useRows, useScene } from './queries';
+
+type Listed = RowOf<'directory'>;
+
+const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
+
+/** What a list shows of somebody. */
+export function about(row: RowOf<'names'> & Partial<Listed>) {
+  const { name, online, away, state = 'active' } = row;
+  const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
+  return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || presenceWords(row) };
+}
+
+/** Closes the sheet, and shows a room or a conversation. */
+export function goTo(chat: Chat, room: string): void {
+  chat.show(undefined);
+  showRoom(chat, room);
+}
+
+interface DirectoryProps {
+  /** Stands beside the filter. */
+  readonly beside: ComponentChildren;
+  keeps?(row: Listed): boolean;
+  children(row: Listed): ComponentChildren;
+}
+
+export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
+  const [typed, setTyped] = useState('');
+  const { rows, refusal } = useRows('directory', bare(typed));
+  return (
+    <>
+      <div class="finder">
+        <Filter label="Find somebody" value={typed} onInput={setTyped} isFirst />
+        {beside}
+      </div>
+      <List
+        rows={rows?.filter(keeps)}
+        refusal={refusal}
+        answered={rows?.length}
+        empty={typed === '' ? 'There is nobody else.' : 'Nobody has such a nick.'}
+        cut="There are more people. Type a part of a nick to find them."
+      >
+        {children}
+      </List>
+    </>
+  );
+}
+
+export function InviteButton({ label }: { label: string }) {
+  const { chat } = useScene();
+  return (
+    <button type="button" class="primary" onClick={() => chat.show({ type: 'invite' })}>
+      {label}
+    </button>
+  );
+}
+
+export function People() {
+  return (
+    <Directory beside={<InviteButton label="Invite" />}>
+      {(row) => <Way to={{ type: 'person', nick: row.name }} {...about(row)} />}
+    </Directory>
+  );
+}

@@ -1,0 +1,249 @@
+/** The card of a person: who they are, and what the viewer may do about them in this room and in the whole chat. */
+
+import { fold } from '../../chat/names';
+import type { RowOf } from '../../chat/queries';
+import { isIgnored } from '../../client/text/relevance';
+import { Avatar } from '../view/avatar';
+import { Button, Switch } from './controls';
+import { facts, lastUseWords, relative } from './format';
+import { Entry, Group, Missing, Portrait, Tile } from './layout';
+import { AskIn } from './members';
+import { about, goTo } from './people';
+import { ignore } from './profile';
+import { AffectedPrograms } from './programs';
+import { useRows, useScene } from './queries';
+import { mayLetIn, useSettings } from './room';
+
+export function Person({ nick: asked }: { nick: string }) {
+  const { chat, me } = useScene();
+  const { rows: [person] = [], refusal } = useRows('whois', asked);
+  const [account] = useRows('account', me?.operator ? asked : undefined).rows ?? [];
+  const nick = person?.name ?? account?.name;
+  if (nick === undefined) return <Missing refusal={refusal} />;
+  const isSelf = nick === chat.model.nick;
+  const shown = person
+    ? about({ ...person, ...(account && { state: account.state }) })
+    : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
+  return (
+    <>
+      <Portrait {...shown}>
+        {person && (
+          <button
+            type="button"
+            class="primary"
+            onClick={() => (isSelf ? chat.show({ type: 'profile' }) : goTo(chat, `@${nick}`))}
+          >
+            {isSelf ? 'Your profile' : 'Message'}
+          </button>
+        )}
+      </Portrait>
+      {person && (
+        <Group>
+          <Entry title="Rooms" detail={person.rooms.map((room) => `#${room}`).join(', ') || 'None that you can see'} />
+          {!isSelf && (
+            <Switch
+              title="Ignore"
+              detail="Hides what they write, in this browser"
+              value={isIgnored(chat.model.preferences.ignored, nick)}
+              set={(on) => ignore(chat, nick, on)}
+            />
+          )}
+        </Group>
+      )}
+      {person && <InRoom person={person} isSelf={isSelf} />}
+      {account && <Account account={account} isSelf={isSelf} />}
+    </>
+  );
+}
+
+/** What can be done about somebody in the room that is shown. */
+function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean }) {
+  const { requests, model } = useScene().chat;
+  const [settings] = useSettings().rows ?? [];
+  const isModerated = settings?.rules.includes('moderated');
+  const members = useRows('names', isModerated ? settings?.name : undefined).rows;
+  if (!settings) return null;
+  const [{ name: room, mayOperate, mayAppoint, muted }, who] = [settings, person.name];
+  if (!person.rooms.some((one) => fold(one) === fold(room))) {
+    return (
+      !person.bot &&
+      mayLetIn(settings) && (
+        <Group title={`In #${room}`}>
+          <AskIn room={room} nick={who} title="Not in this room" />
+        </Group>
+      )
+    );
+  }
+  if (!mayOperate || (isSelf && !mayAppoint)) return null;
+  const comesBack = model.current.isPrivate
+    ? 'They need a new invitation to come back.'
+    : 'The room is public, so they can join again. To stop them from posting, mute them.';
+  return (
+    <Group title={`In #${room}`}>
+      {mayAppoint && (
+        <Switch
+          title="Operator of the room"
+          detail="Can change its settings, and remove people"
+          value={person.operatorOf.includes(room)}
+          askOff={isSelf ? 'Only another operator can make you one again.' : undefined}
+          set={(on) => requests.post({ type: 'appoint', room, who, on })}
+        />
+      )}
+      {members && !isSelf && (
+        <Switch
+          title="Voice"
+          detail="Can post while the room is moderated"
+          value={members.some(({ name, speaker }) => name === who && speaker)}
+          set={(on) => requests.post({ type: 'let-speak', room, who, on })}
+        />
+      )}
+      {!isSelf && (
+        <>
+          <Switch
+            title="Muted here"
+            detail="Can read, but not post"
+            value={muted.includes(who)}
+            set={(on) => requests.post({ type: 'silence', room, who, on })}
+          />
+          <Entry title="Remove from the room">
+            <Button
+              label="Kick"
+              look="danger"
+              ask={`${who} leaves #${room}, with their bots and hooks. ${comesBack}`}
+              hasWhy
+              deed={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
+            />
+          </Entry>
+        </>
+      )}
+    </Group>
+  );
+}
+
+/** For operators of the cluster. */
+function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
+  const { requests, model } = useScene().chat;
+  const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
+  const [isPerson, isRemoved] = [role === 'member' || role === 'operator', state === 'removed'];
+  const isProgram = role === 'bot' || role === 'hook';
+  const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
+    ({ name }) => name === who,
+  );
+  const affected = isPerson && <AffectedPrograms owner={who} />;
+  return (
+    <>
+      <Group title="Account" hint="Only operators of the cluster see this.">
+        {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={inviter} />}
+        {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
+        {formerNicks.length > 0 && <Entry title="Earlier nicks" detail={formerNicks.join(', ')} />}
+        {devices.map((device) => (
+          <Entry
+            key={device.key}
+            picture={<Tile icon="device" />}
+            title={device.name}
+            detail={facts(lastUseWords(device, model.time), `added ${relative(device.since, model.time)}`)}
+          />
+        ))}
+        {devices.length === 0 && <Entry title="No devices" />}
+        {linkUntil > 0 && (
+          <Entry title="Has an open link" detail={`Ends ${relative(linkUntil, model.time)}`}>
+            <Button
+              label="Take back"
+              look="danger"
+              ask={`The link for ${who} stops working.`}
+              deed={() => requests.post({ type: 'uninvite', nick: who })}
+            />
+          </Entry>
+        )}
+      </Group>
+      <Group title="In the whole chat">
+        {isPerson && !isRemoved && (
+          <Switch
+            title="Operator of the cluster"
+            detail="Can manage all people and rooms"
+            value={role === 'operator'}
+            askOn={`${who} can then enter every room, and remove or become anybody, also you.`}
+            askOff={isSelf ? 'Only another operator can make you one again.' : undefined}
+            set={(on) => requests.post({ type: 'role', who, role: on ? 'operator' : 'member' })}
+          />
+        )}
+        {program && (
+          <Switch
+            title="Own budget"
+            detail={`Has its own rates and quotas, and does not share those of ${inviter}`}
+            value={program.ownBudget}
+            set={(own) => requests.post({ type: 'set-bot-budget', nick: who, own })}
+          />
+        )}
+        {role !== 'operator' && !isRemoved && (
+          <Entry title={muted ? 'Muted everywhere' : 'Mute everywhere'} detail="Can read, but not post in any room">
+            <Button
+              label={muted ? 'Unmute' : 'Mute'}
+              ask={muted ? undefined : `All rooms of ${who} are told.`}
+              hasWhy
+              deed={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
+            />
+          </Entry>
+        )}
+        {!isSelf && !isRemoved && (
+          <Entry title="Release their locks" detail="Also those of their bots">
+            <Button
+              label="Release"
+              ask={`${who} loses all locks and places in line, and may still be working.`}
+              deed={() => requests.post({ type: 'unlock', name: '*', claim: '', nick: who })}
+            />
+          </Entry>
+        )}
+        {!isSelf && isPerson && (
+          <Entry
+            title={isRemoved ? 'Let them back in' : 'Recover the account'}
+            detail={
+              isRemoved ? 'Gives you a new link for them' : 'For lost devices: ends all, and gives you a new link'
+            }
+          >
+            <Button
+              label="Recover"
+              ask={devices.length > 0 ? `All devices, passwords and tokens of ${who} stop working at once.` : undefined}
+              details={affected}
+              deed={() => requests.invite({ type: 'recover', nick: who })}
+            />
+          </Entry>
+        )}
+        {!isSelf && !isRemoved && (
+          <Entry title="Remove from the chat" detail="Their lines and their nick stay">
+            <Button
+              label="Remove"
+              look="danger"
+              ask={`${who} is disconnected at once, and leaves all rooms.`}
+              hasWhy
+              details={affected}
+              deed={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
+            />
+          </Entry>
+        )}
+        {!isSelf && invited.length > 0 && (
+          <Entry
+            title="Remove with invitees"
+            detail="Also everybody whom they invited, and all their bots and webhooks"
+          >
+            <Button
+              label="Remove all"
+              look="danger"
+              deed={({ confirmed }) => requests.post({ type: 'remove-with-invitees', who, text: '', confirmed })}
+            />
+          </Entry>
+        )}
+        {!isSelf && (
+          <Entry title="Erase all they wrote" detail="Removes them, too. This cannot be undone">
+            <Button
+              label="Erase"
+              look="danger"
+              details={affected}
+              deed={({ confirmed }) => requests.post({ type: 'erase-person', who, confirmed })}
+            />
+          </Entry>
+        )}
+      </Group>
+    </>
+  );
+}

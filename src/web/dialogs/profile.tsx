@@ -1,0 +1,168 @@
+/** The person's own sheet, and what calls for them. */
+
+import { fold, roomLabel } from '../../chat/names';
+import { NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { ignoredAfter } from '../../client/text/relevance';
+import type { Chat } from '../chat';
+import { type PushState, pushState } from '../push';
+import { Avatar } from '../view/avatar';
+import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
+import { presenceWords, roleOf } from './format';
+import { bare, Entry, Group, List, Portrait, Tile, Way } from './layout';
+import { useScene } from './queries';
+
+export function Profile() {
+  const { chat, me } = useScene();
+  const { requests, model } = chat;
+  const { nick } = model;
+  return (
+    <>
+      <Portrait
+        picture={<Avatar nick={nick} />}
+        title={nick}
+        tags={[me && roleOf(me)]}
+        detail={me && presenceWords(me)}
+      />
+      <Group>
+        <Form
+          label="Save"
+          of="Nick"
+          done="Saved."
+          deed={(value) => requests.post({ type: 'nick', nick: bare(value('nick')) })}
+        >
+          <Field label="Nick" name="nick" required defaultValue={nick} />
+        </Form>
+        {me?.away ? (
+          <Entry title="You are away" detail={me.away}>
+            <Button label="I am back" deed={() => requests.post({ type: 'away', text: '' })} />
+          </Entry>
+        ) : (
+          <Form label="Set away" deed={(value) => requests.post({ type: 'away', text: value('text') || 'away' })}>
+            <Field label="Away message" name="text" placeholder="At lunch until two" autocapitalize="sentences" />
+          </Form>
+        )}
+      </Group>
+      <Group>
+        <Way
+          to={{ type: 'notifications' }}
+          picture={<Tile icon="bell" />}
+          title="Notifications"
+          detail="What calls for you, and what you do not want to see"
+        />
+        <Way
+          to={{ type: 'devices' }}
+          picture={<Tile icon="device" />}
+          title="Devices"
+          detail="Add a phone, an IRC client or a program"
+        />
+        <Way
+          to={{ type: 'invite' }}
+          picture={<Tile icon="invite" />}
+          title="Invite people"
+          detail="With a link or a QR code"
+        />
+        <Way
+          to={{ type: 'servers' }}
+          picture={<Tile icon="server" />}
+          title="Servers"
+          detail="Which are up, and how many may fail"
+        />
+        {me?.operator && (
+          <Way
+            to={{ type: 'audit' }}
+            picture={<Tile icon="clock" />}
+            title="Audit log"
+            detail="What operators did, and who invited whom"
+          />
+        )}
+      </Group>
+    </>
+  );
+}
+
+async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
+  const message = await chat.prefer(key, text, true);
+  return message === '' ? undefined : { type: 'error', code: 'not-set', message };
+}
+
+export async function ignore(chat: Chat, nick: string, on: boolean): Promise<Outcome> {
+  const { preferences, nick: own } = chat.model;
+  const after = ignoredAfter(preferences.ignored, { type: on ? 'ignore' : 'unignore', nick }, own);
+  return 'say' in after
+    ? { type: 'error', code: 'not-set', message: after.say }
+    : prefer(chat, 'ignored', after.ignored.join(' '));
+}
+
+const LEVEL_NAMES = new Map([
+  ['all', 'All messages'],
+  ['mentions', 'Mentions'],
+  ['muted', 'Nothing'],
+] as const);
+
+/** Which lines of a room call for the person. */
+export function LevelChoice({ room, title, detail }: { room: string; title: string; detail?: string }) {
+  const { model, requests } = useScene().chat;
+  const value = model.rooms.get(fold(room))?.level ?? 'mentions';
+  return (
+    <Choice
+      {...{ title, detail, value }}
+      options={LEVEL_NAMES}
+      set={(level) => requests.post({ type: 'level', room, level })}
+    />
+  );
+}
+
+const REACH: Readonly<Record<PushState, string>> = {
+  off: '',
+  trying: '',
+  on: ', also when this page is closed',
+  failed: ', but only while this page is open',
+};
+
+export function Notifications() {
+  const { chat } = useScene();
+  const { notify, joins, highlights, ignored } = chat.model.preferences;
+  return (
+    <>
+      <Group title="In this browser">
+        <Switch
+          title="Notify me"
+          detail={`About mentions, conversations, and the rooms that you choose below${REACH[pushState()]}`}
+          value={notify !== 'off'}
+          set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
+        />
+        <Switch
+          title="Show who joins and leaves"
+          value={joins === 'on'}
+          set={(on) => prefer(chat, 'joins', on ? 'on' : 'off')}
+        />
+        <Form label="Save" of="Words" done="Saved." deed={(value) => prefer(chat, 'highlights', value('words'))}>
+          <Field
+            label="Words that count as a mention"
+            name="words"
+            placeholder="deploy, outage"
+            defaultValue={highlights.join(', ')}
+          />
+        </Form>
+      </Group>
+      <List
+        title="On all your devices"
+        rows={roomsOf(chat.model).filter(({ name }) => name !== NO_ROOM)}
+        empty="You are in no room."
+        filter="Find a room"
+      >
+        {({ name }) => <LevelChoice room={name} title={roomLabel(name)} />}
+      </List>
+      <Group title="People you ignore" hint="This browser hides what they write. They are not told.">
+        {ignored.map((nick) => (
+          <Entry key={nick} picture={<Avatar nick={nick} />} title={nick}>
+            <Button label="Stop ignoring" of={nick} deed={() => ignore(chat, nick, false)} />
+          </Entry>
+        ))}
+        <Form label="Ignore" deed={(value) => ignore(chat, bare(value('nick')), true)}>
+          <Field label="Nick to ignore" name="nick" required />
+        </Form>
+      </Group>
+    </>
+  );
+}

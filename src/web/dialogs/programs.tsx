@@ -1,0 +1,134 @@
+/** The person's webhooks and bots; for operators of the cluster, all. */
+
+import { formatRooms } from '../../chat/names';
+import type { RowOf } from '../../chat/queries';
+import { Button, Field, Form } from './controls';
+import { facts, lastUseWords } from './format';
+import { bare, Entry, List, Missing, Tile } from './layout';
+import { useRows, useScene } from './queries';
+import { mayLetIn, useSettings } from './room';
+
+const KINDS = {
+  hook: {
+    title: 'Webhooks',
+    name: 'webhook',
+    secret: 'address',
+    example: 'alerts',
+    hint: 'A webhook is an address that posts into one room. It takes what programs send to Slack, Mattermost or Discord.',
+  },
+  bot: {
+    title: 'Bots',
+    name: 'bot',
+    secret: 'token',
+    example: 'deployer',
+    hint: 'A bot reads and writes in the rooms that you let it into, by the HTTP API or the library.',
+  },
+} as const;
+
+export function Programs() {
+  const { me } = useScene();
+  const [settings] = useSettings().rows ?? [];
+  if (!me) return <Missing />;
+  const room = settings && mayLetIn(settings) ? settings.name : undefined;
+  return (
+    <>
+      <OfKind kind="bot" room={room} />
+      <OfKind kind="hook" room={room} />
+    </>
+  );
+}
+
+interface KindProps {
+  readonly kind: keyof typeof KINDS;
+  /** The room that is shown, if the person may let programs into it. */
+  readonly room: string | undefined;
+}
+
+function OfKind({ kind, room }: KindProps) {
+  const { requests } = useScene().chat;
+  const { title, name, example, hint } = KINDS[kind];
+  const add = (nick: string) =>
+    requests.invite({ type: kind === 'hook' ? 'add-hook' : 'add-bot', nick, room: room ?? '', renew: false });
+  const form =
+    room === undefined && kind === 'hook' ? (
+      <p class="nothing">To add one, open a public room, or a private one of which you are an operator.</p>
+    ) : (
+      <Form label="Add" of={name} look="primary" deed={(value) => add(bare(value('nick')))}>
+        <Field label={`New ${name}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
+      </Form>
+    );
+  return (
+    <List
+      {...{ title, hint }}
+      {...useRows(`${kind}s`, '', true)}
+      filter={`Find a ${name}`}
+      cut="These are the oldest ones. People has all of them."
+      first={form}
+    >
+      {(row) => <Program {...{ kind, room, row }} />}
+    </List>
+  );
+}
+
+/** For an admin who is about to remove somebody or recover their account: the webhooks and bots that would stop working. */
+export function AffectedPrograms({ owner }: { owner: string }) {
+  const rows = useRows('owned-bots', owner).rows?.filter(({ hasToken }) => hasToken) ?? [];
+  if (rows.length === 0) return null;
+  return (
+    <div class="affected">
+      <p>These stop working, too, and their rooms are told. To keep one, take it over or renew it first.</p>
+      {rows.map((row) => (
+        <Program key={row.name} kind={row.role} room={undefined} row={row} />
+      ))}
+    </div>
+  );
+}
+
+function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
+  const { requests, model } = useScene().chat;
+  const { name: nick, owner, rooms, moreRooms, hasToken } = row;
+  const { secret } = KINDS[kind];
+  const mayEnter =
+    kind === 'bot' ? !model.current.people.some((one) => one.nick === nick) : rooms.length + moreRooms === 0;
+  const isAdmin = useScene().me?.operator;
+  return (
+    <Entry
+      picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
+      title={nick}
+      detail={facts(
+        hasToken ? lastUseWords(row, model.time) : `Needs a new ${secret}`,
+        `in ${formatRooms(row)}`,
+        owner !== model.nick && `owned by ${owner || 'nobody'}`,
+      )}
+    >
+      {isAdmin && (hasToken ? owner !== model.nick : kind === 'hook') && (
+        <Button
+          label="Take over"
+          of={nick}
+          ask={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Whoever knows it can still use it.`}
+          deed={() => requests.post({ type: 'take-over-bot', nick })}
+        />
+      )}
+      {room !== undefined && mayEnter && (
+        <Button label="Let in here" of={nick} deed={() => requests.post({ type: 'ask-in', room, nick })} />
+      )}
+      <Button
+        label="Renew"
+        of={nick}
+        ask={
+          hasToken
+            ? `The ${secret} of ${nick} stops working, and you get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
+            : undefined
+        }
+        deed={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
+      />
+      <Button
+        label="Remove"
+        of={nick}
+        look="danger"
+        ask={`The ${secret} of ${nick} stops working, and it leaves its rooms. Its lines stay.`}
+        deed={() => requests.post({ type: 'remove-bot', nick })}
+      />
+    </Entry>
+  );
+}

@@ -1,0 +1,222 @@
+/** The settings of the room that is shown. The servers say what the person may change. */
+
+import { isConversation } from '../../chat/names';
+import type { RowOf } from '../../chat/queries';
+import { leaveRoom } from '../../client/model/drafts';
+import { NO_ROOM } from '../../client/model/rooms';
+import { counted } from '../../lib/format';
+import { focusRoom } from '../view/focus';
+import { Button, Field, Form, type Outcome, Switch } from './controls';
+import { facts } from './format';
+import { bare, Entry, Group, Missing, Portrait, Tile, Way } from './layout';
+import { LevelChoice } from './profile';
+import { useRows, useScene } from './queries';
+
+type Settings = RowOf<'settings'>;
+
+/** The limits of what a room keeps: the label of each field, its unit, and how many of what is counted that has. */
+const KEPT = [
+  { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
+  { name: 'count', label: 'Lines', unit: 'line', size: 1 },
+  { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
+] as const;
+
+/** The name of the room that is shown; undefined for a conversation, or none. */
+export function useRoomName(): string | undefined {
+  const { name } = useScene().chat.model.current;
+  return name === NO_ROOM || isConversation(name) ? undefined : name;
+}
+
+export function useSettings() {
+  const name = useRoomName();
+  const settings = useRows('settings', name, true);
+  return name === undefined ? { refusal: 'Open a room first.' } : settings;
+}
+
+/** Whether the person may bring people and programs into the room. */
+export function mayLetIn({ mayOperate, rules }: Settings): boolean {
+  return mayOperate || !rules.includes('invite-only');
+}
+
+export function Room() {
+  const { chat } = useScene();
+  const { requests, model } = chat;
+  const { name: room, topic, people, isPrivate } = model.current;
+  const { rows: [settings] = [], refusal } = useSettings();
+  if (useRoomName() === undefined) return <Missing refusal={refusal} />;
+  const maySetTopic = settings && (settings.mayOperate || settings.rules.includes('free-topic'));
+  return (
+    <>
+      <Portrait
+        picture={<Tile icon={isPrivate ? 'lock' : 'hash'} />}
+        title={room}
+        tags={[isPrivate ? 'private' : 'public', settings?.rules.includes('archived') && 'archived']}
+        detail={topic}
+      />
+      <Group>
+        {maySetTopic && (
+          <Form
+            label="Save"
+            of="Topic"
+            done="Saved."
+            deed={(value) => requests.post({ type: 'topic', room, text: value('topic') })}
+          >
+            <Field
+              label="Topic"
+              name="topic"
+              defaultValue={topic}
+              placeholder="What is it about?"
+              autocapitalize="sentences"
+            />
+          </Form>
+        )}
+        <LevelChoice room={room} title="Notify me of" />
+      </Group>
+      <Group>
+        <Way
+          to={{ type: 'members' }}
+          picture={<Tile icon="people" />}
+          title="Members"
+          detail={counted(people.length, 'member')}
+        />
+        <Way
+          to={{ type: 'programs' }}
+          picture={<Tile icon="bot" />}
+          title="Bots and webhooks"
+          detail="Let programs post here"
+        />
+        <Way to={{ type: 'locks' }} picture={<Tile icon="key" />} title="Locks" detail="Who is using what" />
+      </Group>
+      {settings ? (
+        settings.mayOperate ? (
+          <Rules {...settings} />
+        ) : (
+          <RulesInWords {...settings} />
+        )
+      ) : (
+        <Missing refusal={refusal} />
+      )}
+      <Life room={room} settings={settings} />
+    </>
+  );
+}
+
+const inUnits = (amount: number, size: number) => Number((amount / size).toPrecision(12));
+
+/** For those who cannot change them. */
+function RulesInWords({ rules, retention }: Settings) {
+  const limits = KEPT.map(
+    ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
+  );
+  return (
+    <Group title="Rules" hint="The operators of the room set them.">
+      <Entry
+        title="Who can post"
+        detail={
+          rules.includes('archived')
+            ? 'Nobody'
+            : rules.includes('moderated')
+              ? 'Operators, and people with voice'
+              : 'All members'
+        }
+      />
+      <Entry title="What is kept" detail={facts(...limits) || 'Everything'} />
+    </Group>
+  );
+}
+
+function Rules({ name: room, rules, retention }: Settings) {
+  const { chat, me } = useScene();
+  const { requests } = chat;
+  const rule = (name: Settings['rules'][number]) => ({
+    value: rules.includes(name),
+    set: (on: boolean) => requests.post({ type: 'set-rule', room, rule: name, on }),
+  });
+  const retain = (value: (name: string) => string, confirmed: boolean) => {
+    const limits = { ...retention };
+    for (const { name, size } of KEPT) limits[name] = Math.round(Number(value(name)) * size);
+    return requests.post({ type: 'retain', room, ...limits, confirmed });
+  };
+  return (
+    <>
+      <Group title="Rules">
+        <Switch
+          title="Private"
+          detail="Only people who are invited can see it and join"
+          askOff={`Everybody in the chat can then read all that was ever said in #${room}.`}
+          {...rule('invite-only')}
+        />
+        <Switch title="Moderated" detail="Only operators, and people with voice, can post" {...rule('moderated')} />
+        <Switch title="Open topic" detail="Every member can change the topic" {...rule('free-topic')} />
+        {me?.operator && <Switch title="New people start here" {...rule('auto-join')} />}
+      </Group>
+      <Group title="Keep at most" hint="Older lines are deleted for everybody. An empty field is no limit.">
+        <Form label="Save" of="What is kept" done="Saved." deed={retain}>
+          {KEPT.map(({ name, label, size }) => (
+            <Field
+              key={name}
+              {...{ name, label, type: 'number', min: 0, max: 1_000_000_000 / (name === 'ageMs' ? 10_000 : 1) }}
+              step={size === 1 ? 1 : 'any'}
+              placeholder="No limit"
+              defaultValue={retention[name] > 0 ? String(inUnits(retention[name], size)) : ''}
+            />
+          ))}
+        </Form>
+      </Group>
+    </>
+  );
+}
+
+/** Renaming, archiving, leaving and deleting. */
+function Life({ room, settings }: { room: string; settings: Settings | undefined }) {
+  const { chat } = useScene();
+  const { requests, model } = chat;
+  const isArchived = settings?.rules.includes('archived');
+  const closing = (outcome: Outcome) => {
+    // Whoever was kicked is out already, and only this page still has the room.
+    const isOut = outcome?.type === 'error' && outcome.code === 'not-in-room';
+    if (isOut) chat.act((now) => leaveRoom(now, room));
+    else if (outcome?.type === 'error') return outcome;
+    chat.show(undefined);
+    return void focusRoom();
+  };
+  return (
+    <Group title="This room">
+      {settings?.mayDelete && (
+        <>
+          <Form
+            label="Rename"
+            done="Renamed. Links with the old name still work."
+            deed={(value) => requests.post({ type: 'rename-room', room, name: bare(value('name')) })}
+          >
+            <Field label="Name" name="name" required defaultValue={room} />
+          </Form>
+          <Entry title={isArchived ? 'Archived' : 'Archive the room'} detail="It can be read, but nobody can post">
+            <Button
+              label={isArchived ? 'Unarchive' : 'Archive'}
+              deed={() => requests.post({ type: 'set-rule', room, rule: 'archived', on: !isArchived })}
+            />
+          </Entry>
+        </>
+      )}
+      <Entry title="Leave the room" detail="On all your devices">
+        <Button
+          label="Leave"
+          look="danger"
+          ask={model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined}
+          deed={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
+        />
+      </Entry>
+      {settings?.mayDelete && (
+        <Entry title="Delete the room" detail="For everybody. This cannot be undone">
+          <Button
+            label="Delete"
+            look="danger"
+            ask={`This deletes #${room} with ${counted(settings.lines, 'line')} and its files, for everybody.`}
+            deed={({ confirmed }) => requests.post({ type: 'delete-room', room, confirmed }).then(closing)}
+          />
+        </Entry>
+      )}
+    </Group>
+  );
+}

@@ -1,0 +1,108 @@
+/** The browser of rooms, and making a new one. */
+
+import { useState } from 'preact/hooks';
+import type { CommandOf } from '../../chat/commands';
+import { findRoom } from '../../client/model/rooms';
+import { counted } from '../../lib/format';
+import type { Chat } from '../chat';
+import { Button, Field, Form, type Outcome } from './controls';
+import { facts } from './format';
+import { bare, Entry, Filter, Group, List, Tile, What } from './layout';
+import { goTo } from './people';
+import { rowsOf, useRows, useScene } from './queries';
+
+function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
+  // Then the model shows the room as soon as it hears of it.
+  chat.act((model) => ({ ...model, joinedFrom: model.current.key }));
+  return chat.requests.post(command);
+}
+
+export function Rooms() {
+  const { chat } = useScene();
+  const [typed, setTyped] = useState('');
+  const enter = async (room: string) => {
+    const outcome = findRoom(chat.model, room)?.people.length
+      ? undefined
+      : await join(chat, { type: 'join', room, create: false });
+    if (outcome?.type !== 'error') goTo(chat, room);
+    return outcome;
+  };
+  const name = bare(typed);
+  const rooms = useRows('room-directory', name);
+  return (
+    <>
+      <div class="finder">
+        <Filter label="Find a room" value={typed} onInput={setTyped} isFirst />
+        <button type="button" class="primary" onClick={() => chat.show({ type: 'new-room' })}>
+          New room
+        </button>
+      </div>
+      <List {...rooms} empty="You see no such room." cut="There are more rooms. Type a part of a name to find them.">
+        {(room) => (
+          <Entry
+            picture={<Tile icon={room.private ? 'lock' : 'hash'} />}
+            title={room.name}
+            tags={[room.private && 'private', room.archived && 'archived']}
+            detail={facts(counted(room.members, 'member'), room.topic)}
+          >
+            <Button
+              {...(findRoom(chat.model, room.name)?.people.length
+                ? { label: 'Open', look: 'plain' }
+                : { label: 'Join' })}
+              of={room.name}
+              deed={() => enter(room.name)}
+            />
+          </Entry>
+        )}
+      </List>
+      {name !== '' && rooms.rows?.length === 0 && (
+        <Group>
+          <Entry title={`#${name}`} detail="A private room is not listed. If you were invited, join it by its name">
+            <Button label="Join" deed={() => enter(name)} />
+          </Entry>
+        </Group>
+      )}
+    </>
+  );
+}
+
+export function NewRoom() {
+  const { chat } = useScene();
+  const { requests } = chat;
+  const create = async (room: string, text: string, isPrivate: boolean) => {
+    const { rows } = rowsOf<'rooms'>(await requests.ask({ type: 'query', what: 'rooms', name: room }));
+    const made = join(chat, { type: 'join', room, create: true });
+    // Sent together, the commands leave nobody the time to get in. But they must not change a room that has the name already.
+    if (rows?.length !== 0 && (await made)?.type === 'error') return made;
+    const outcomes = await Promise.all([
+      made,
+      isPrivate ? requests.post({ type: 'set-rule', room, rule: 'invite-only', on: true }) : undefined,
+      text === '' ? undefined : requests.post({ type: 'topic', room, text }),
+    ]);
+    const refusal = outcomes.find((outcome) => outcome?.type === 'error');
+    if (!refusal) goTo(chat, room);
+    return refusal;
+  };
+  return (
+    <div class="stacked">
+      <Form
+        label="Create the room"
+        look="primary"
+        deed={(value) => create(bare(value('name')), value('topic'), value('who') === 'private')}
+      >
+        <Field label="Name" name="name" required placeholder="launch-plan" isFirst />
+        <Field label="Topic (optional)" name="topic" placeholder="What is it about?" autocapitalize="sentences" />
+        <div class="group" role="radiogroup" aria-label="Who can read it">
+          <label class="entry setting">
+            <What picture={<Tile icon="hash" />} title="Public" detail="Everybody can find it, read it and join" />
+            <input type="radio" name="who" value="public" defaultChecked />
+          </label>
+          <label class="entry setting">
+            <What picture={<Tile icon="lock" />} title="Private" detail="Only for the people that you invite" />
+            <input type="radio" name="who" value="private" />
+          </label>
+        </div>
+      </Form>
+    </div>
+  );
+}

@@ -1,0 +1,141 @@
+/** A link, a password or a token, at the one time that it can be seen. Nothing keeps it. */
+
+import { useMemo, useRef, useState } from 'preact/hooks';
+import { encode } from 'uqr';
+import type { InvitedEvent } from '../../client/session/events';
+import { inertLine } from '../../client/text/sanitize';
+import { Button } from './controls';
+import { Tile } from './layout';
+import { useRows, useScene } from './queries';
+
+const ONLY_NOW = 'Copy it now: it is not shown again.';
+
+/** @returns the heading, what the secret is called, and what to know about it */
+function wordsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
+  const week = `Whoever opens it first is ${nick}, so send it only to them. It works once, within a week.`;
+  switch (what) {
+    case 'invite':
+      return ['Scan this with your new device', 'Link', 'Whoever opens it is you. It works once, within ten minutes.'];
+    case 'invite-person':
+      return [`The invitation for ${nick}`, 'Link', week];
+    case 'recover':
+      return [`The new link for ${nick}`, 'Link', week];
+    case 'add-password':
+      return ['Your password for IRC', 'Password', `Log in with it as ${nick}. ${ONLY_NOW}`];
+    case 'add-token':
+      return ['Your token', 'Token', `A program with this token acts as you. ${ONLY_NOW}`];
+    case 'add-bot':
+      return [`The token of ${nick}`, 'Token', `A program with this token is ${nick}. ${ONLY_NOW}`];
+    case 'add-hook':
+      return [`The address of ${nick}`, 'Address', `What is sent there is posted as ${nick}. ${ONLY_NOW}`];
+  }
+}
+
+function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
+  if (what === 'add-hook') return `curl -d 'Hello from curl' ${link}`;
+  return token && `curl ${new URL('api/me', location.href)} -H 'Authorization: Bearer ${token}'`;
+}
+
+/** Says who has come in with a link; '' while nobody has. */
+function useArrival({ what, nick }: InvitedEvent): string {
+  const devices = useRows('devices', what === 'invite' ? '' : undefined, true).rows;
+  const [person] = useRows('whois', what === 'invite-person' || what === 'recover' ? nick : undefined, true).rows ?? [];
+  const [before, said] = [useRef(devices), useRef('')];
+  before.current ??= devices;
+  const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));
+  said.current ||= added ? `${added.name} is now a device of yours` : person?.online ? `${nick} has joined` : '';
+  return said.current;
+}
+
+export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): void }) {
+  const { requests } = useScene().chat;
+  const { what, nick, code, link, token } = secret;
+  const [heading, name, advice] = wordsFor(secret);
+  const example = exampleFor(secret);
+  const url = name === 'Link' ? link : undefined;
+  const arrival = useArrival(secret);
+  const takeBack = () => requests.post(what === 'invite' ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
+  return (
+    <section class="secret">
+      {arrival && <Tile icon="check" health="well" />}
+      <h3 aria-live="polite">{inertLine(arrival || heading)}</h3>
+      {!arrival && (
+        <>
+          <p class="hint">{inertLine(advice)}</p>
+          {url && <QrCode text={url} />}
+          <Copyable name={name} text={token ?? link ?? code} isMain isWhole={what === 'add-password'} />
+          {example && <Copyable name="Example" text={example} isWhole />}
+          {what === 'invite' && (
+            <p class="hint">
+              No camera? Open this page there, and enter <code>{code}</code>
+            </p>
+          )}
+        </>
+      )}
+      <div class="ends">
+        {url && !arrival && <Button label="Take it back" look="danger" deed={takeBack} />}
+        {url && !arrival && 'share' in navigator && (
+          <button type="button" onClick={() => navigator.share({ url }).catch(() => {})}>
+            Share
+          </button>
+        )}
+        <button type="button" onClick={onDone}>
+          Done
+        </button>
+      </div>
+    </section>
+  );
+}
+
+interface CopyableProps {
+  readonly name: string;
+  readonly text: string;
+  readonly isMain?: boolean;
+  /** Whether it is read or typed, and not only copied. */
+  readonly isWhole?: boolean;
+}
+
+function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
+  const [said, setSaid] = useState('');
+  const copy = () =>
+    navigator.clipboard.writeText(text).then(
+      () => setSaid('Copied.'),
+      () => setSaid('This browser does not let the page copy. Select the text instead.'),
+    );
+  return (
+    <div class="entry">
+      {/* biome-ignore lint/a11y/noLabelWithoutControl: it has one of two */}
+      <label class="field">
+        <span>{name}</span>
+        {!isWhole ? (
+          <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+        ) : (
+          <textarea readOnly rows={3} value={text} />
+        )}
+      </label>
+      <button type="button" class={isMain ? 'primary' : undefined} aria-label={`Copy: ${name}`} onClick={copy}>
+        Copy
+      </button>
+      <p class="remark good" role="status">
+        {said}
+      </p>
+    </div>
+  );
+}
+
+/** Black on white in any theme, as cameras want it. */
+function QrCode({ text }: { text: string }) {
+  const { size, path } = useMemo(() => {
+    const { data, size } = encode(text, { border: 4 });
+    return {
+      size,
+      path: data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join(''),
+    };
+  }, [text]);
+  return (
+    <svg class="qr" role="img" aria-label="QR code of the link" viewBox={`0 0 ${size} ${size}`}>
+      <rect width={size} height={size} fill="#fff" />
+      <path d={path} fill="#000" shape-rendering="crispEdges" />
+    </svg>
+  );
+}

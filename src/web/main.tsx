@@ -1,0 +1,78 @@
+/** The page: the chat in a browser. It has the same session and model as the terminal's window, and draws with Preact. */
+
+import { render } from 'preact';
+import type { Greeting } from '../gateway/http/web-connection';
+import { linkParts } from '../lib/format';
+import { type Banner, Chat } from './chat';
+import { GatewayCheck } from './gateway-check';
+import { GatewaySocket } from './socket';
+import { deviceKey, load, save, takeOutboxes } from './storage';
+import { App } from './view/app';
+import { Ending, Joining, Waiting } from './view/welcome';
+
+/** After drawing, the page waits this many times as long as it took. So keys get their turn while lines pour in. */
+const REST_SHARE = 2;
+
+async function start(): Promise<void> {
+  let onGreeting = (_: Greeting) => {};
+  const greeted = new Promise<Greeting>((resolve) => {
+    onGreeting = resolve;
+  });
+  let onBanner = (banner?: Banner) => banner && render(<Waiting text={banner.text} />, document.body);
+  const check = new GatewayCheck((banner) => onBanner(banner));
+  const socket = new GatewaySocket({
+    onGreeting: (told) => {
+      save('greeting', told);
+      onGreeting(told);
+    },
+    onOpened: () => check.onOpened(),
+    onFailed: () => void check.onFailed(),
+  });
+  try {
+    const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
+    // With the last greeting, one can write before there is a connection.
+    const greeting = load<Greeting>('greeting') ?? (await greeted);
+    const chat: Chat = new Chat({
+      greeting,
+      socket,
+      signer,
+      outboxes,
+      onChange: drawing(() => render(<App chat={chat} />, document.body)),
+    });
+    onBanner = (banner) => chat.setBanner(banner);
+  } catch (error) {
+    onBanner = () => {};
+    socket.close();
+    render(<Ending text={(error as Error).message} />, document.body);
+  }
+}
+
+/** @returns what asks for a draw: one for all changes until then */
+function drawing(draw: () => void): () => void {
+  let [isDue, restedMs] = [false, 0];
+  return () => {
+    if (isDue) return;
+    isDue = true;
+    setTimeout(() => {
+      isDue = false;
+      const startMs = performance.now();
+      draw();
+      restedMs = performance.now() + Math.min(100, REST_SHARE * (performance.now() - startMs));
+    }, restedMs - performance.now());
+  };
+}
+
+addEventListener('hashchange', () => location.hash.startsWith('#join=') && location.reload());
+// Chromium may note the stack when a WebSocket opens. With the top level on it, that parses the whole script twice more.
+queueMicrotask(() => {
+  if (!location.hash.startsWith('#join=')) return start();
+  const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
+  const onJoin = () => {
+    render(null, document.body);
+    void start();
+  };
+  render(<Joining nick={nick} onJoin={onJoin} />, document.body);
+});
+
+// biome-ignore lint/complexity/noUselessEmptyExport: without it, esbuild bundles the page as CommonJS, which is larger
+export {};

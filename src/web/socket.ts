@@ -1,0 +1,139 @@
+/** The page's connection to its gateway (gateway/http/web-connection.ts), as the transport of a client. It connects again by itself. */
+
+import { randomBytes } from '#crypto';
+import type { Greeting } from '../gateway/http/web-connection';
+import { type Machine, systemClock, systemTimers } from '../lib/machine';
+import type { ClientTransport, Dealer, Frames, OnLink } from '../protocol/transport/transport';
+import { Heartbeat } from './heartbeat';
+
+const FIRST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 4000;
+/** After these events the machine may have slept, or be in another network. */
+const RETURNS = ['focus', 'visibilitychange'];
+
+/** What happens to the connection. */
+export interface SocketNews {
+  onGreeting(greeting: Greeting): void;
+  onOpened(): void;
+  /** An attempt has ended before the WebSocket was open. */
+  onFailed(): void;
+}
+
+export class GatewaySocket implements ClientTransport {
+  readonly machine: Machine = {
+    clock: systemClock,
+    pid: 0,
+    randomBytes,
+    timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
+  };
+  /** What all links have after the address of the page. The gateway tells it to those who are in. */
+  wayIn = '#';
+  private socket: WebSocket | undefined;
+  private greeting: Greeting | undefined;
+  private hasOpened = false;
+  private pauseMs = FIRST_PAUSE_MS;
+  private readonly heartbeat = new Heartbeat(
+    systemTimers,
+    () => this.socket?.send('ping'),
+    () => this.onTimeout(),
+  );
+  private cancelReconnect = () => {};
+  private onMessage: (frames: Frames) => unknown = () => {};
+  private onLink: OnLink = () => {};
+
+  constructor(private readonly news?: SocketNews) {
+    this.connect();
+    addEventListener('online', this.connect);
+    for (const type of RETURNS) addEventListener(type, this.onActivity);
+  }
+
+  keyAt(): string {
+    return this.greeting?.balancerKey ?? '';
+  }
+
+  /** For one client. */
+  connectDealer(_: string, onMessage: (frames: Frames) => unknown, onLink: OnLink): Dealer {
+    this.onMessage = onMessage;
+    this.onLink = onLink;
+    queueMicrotask(() => onLink(this.greeting ? 'up' : 'down'));
+    return {
+      send: (frames) => {
+        if (this.greeting) this.socket?.send(frames.map(toBase64).join(' '));
+        this.onActivity();
+      },
+      close: () => this.close(),
+    };
+  }
+
+  close(): void {
+    removeEventListener('online', this.connect);
+    for (const type of RETURNS) removeEventListener(type, this.onActivity);
+    this.onLink = () => {};
+    this.disconnect();
+  }
+
+  private readonly connect = () => {
+    this.disconnect();
+    const socket = new WebSocket(new URL('.', location.href).href.replace('http', 'ws'), 'synod');
+    this.socket = socket;
+    this.hasOpened = false;
+    socket.onopen = () => {
+      this.hasOpened = true;
+      this.news?.onOpened();
+    };
+    socket.onmessage = ({ data }) => this.onLine(data);
+    socket.onclose = () => {
+      if (!this.hasOpened) this.news?.onFailed();
+      this.disconnect();
+      this.cancelReconnect = systemTimers.after(this.pauseMs * (0.5 + Math.random()), this.connect);
+      this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
+    };
+    this.heartbeat.expectAnswer();
+  };
+
+  private readonly onActivity = () => this.greeting && this.heartbeat.onActivity();
+
+  private disconnect(): void {
+    const { socket, greeting } = this;
+    this.heartbeat.stop();
+    this.cancelReconnect();
+    if (socket) socket.onopen = socket.onmessage = socket.onclose = null;
+    socket?.close();
+    this.greeting = undefined;
+    if (greeting) this.onLink('down');
+  }
+
+  private onLine(line: string): void {
+    this.heartbeat.onReceived(this.greeting?.heartbeatMs ?? 0);
+    if (line === 'ping') return this.socket?.send('pong');
+    if (line === 'pong') return;
+    if (line.startsWith('#')) {
+      this.wayIn = line;
+      return;
+    }
+    if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
+    const greeting: Greeting = JSON.parse(line);
+    // The gateway greets again when it has gone to another balancer.
+    if (this.greeting) this.onLink('down');
+    this.greeting = greeting;
+    this.pauseMs = FIRST_PAUSE_MS;
+    this.onLink('up');
+    this.news?.onGreeting(greeting);
+  }
+
+  private onTimeout(): void {
+    if (!this.hasOpened) this.news?.onFailed();
+    this.connect();
+  }
+}
+
+function toBase64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
+function fromBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}

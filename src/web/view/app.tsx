@@ -1,0 +1,211 @@
+/** The frame of the page: the sidebar, the room, a panel and what lies over them. And the keys that work everywhere. */
+
+import { Component, createRef } from 'preact';
+import { roomLabel } from '../../chat/names';
+import { countsOf, typingWords } from '../../client/model/attention';
+import { leaveRoom } from '../../client/model/drafts';
+import type { ChatModel } from '../../client/model/model';
+import { nicksOf } from '../../client/model/room';
+import { roomsOf } from '../../client/model/rooms';
+import { run } from '../../client/model/run-command';
+import { inert } from '../../client/text/sanitize';
+import type { Chat } from '../chat';
+import { screenSize, watchScreen } from '../screen';
+import { Nicks } from './avatar';
+import { Composer } from './composer';
+import { Conversation } from './conversation';
+import { Uploads } from './files';
+import { afterDraw, focusRoom } from './focus';
+import { Header } from './header';
+import { Inbox } from './inbox';
+import { Members } from './members';
+import { Overlays } from './overlays';
+import { closePanel } from './panel';
+import { Search } from './search';
+import { goTo, listedRooms, Sidebar } from './sidebar';
+import { ThreadView } from './thread';
+import { Ending } from './welcome';
+
+/** Trouble that lasts longer gets a sentence. */
+const MOMENT_MS = 3000;
+/** The `keyCode` of a key that an input method has taken. */
+const COMPOSING = 229;
+
+export class App extends Component<{ chat: Chat }> {
+  private readonly ruler = createRef<HTMLDivElement>();
+
+  override componentDidMount(): void {
+    if (this.ruler.current) watchScreen(this.ruler.current, () => this.props.chat.redraw());
+    addEventListener('keydown', leaveToInputMethod, { capture: true });
+    addEventListener('keydown', this.onKeyDown);
+    focusRoom();
+    this.componentDidUpdate();
+  }
+
+  override componentDidUpdate(): void {
+    const { chat } = this.props;
+    afterDraw();
+    chat.setCovered(chat.navigation.coversRoom);
+  }
+
+  private readonly onKeyDown = (event: KeyboardEvent) => {
+    const { chat } = this.props;
+    const { navigation, model } = chat;
+    const { key, altKey, ctrlKey, metaKey } = event;
+    const target = event.target as Element;
+    if (chat.ending) return;
+    if (key === 'k' && (ctrlKey || metaKey)) {
+      event.preventDefault();
+      return navigation.overlay?.type === 'switcher' ? navigation.close() : navigation.open({ type: 'switcher' });
+    }
+    if (navigation.overlay) return;
+    const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
+    if (by) {
+      const rooms = listedRooms(model);
+      const next = rooms.at((rooms.findIndex((room) => room.key === model.current.key) + by) % rooms.length);
+      event.preventDefault();
+      if (next) goTo(chat, next.name);
+    } else if (key === 'Escape') {
+      if (target.matches('.room .lines, .room .lines *')) focusRoom();
+      else closePanel(chat);
+    } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
+      // The letter goes where the focus is afterwards.
+      document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();
+    }
+  };
+
+  render({ chat }: this['props']) {
+    const { model, ending, spoken } = chat;
+    const rooms = roomsOf(model);
+    if (ending) {
+      const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
+      return <Ending text={ending} unsent={unsent.filter(Boolean).join('\n')} />;
+    }
+    const { name } = model.current;
+    const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
+    const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
+    if (document.title !== title) document.title = title;
+    // Everybody keeps their colour from room to room. Those of the first room differ, and that mostly has the whole team.
+    const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
+    return (
+      <Nicks.Provider value={nicks.join()}>
+        <div class="app">
+          <div class="ruler" ref={this.ruler} />
+          {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
+          <main>
+            <div class="room">
+              <Header chat={chat} />
+              <Conversation key={name} chat={chat} />
+              <p class="typing" aria-hidden="true">
+                {inert(typingWords(model))}
+              </p>
+              <MissingRoom chat={chat} />
+              <Kicked chat={chat} />
+              <Banner chat={chat} />
+              <Uploads chat={chat} />
+              <Composer chat={chat} place="room" />
+            </div>
+            {panelOf(chat)}
+            <div class="spoken" role="log" aria-label="New messages">
+              {spoken.map(([key, text]) => (
+                <p key={key}>{text}</p>
+              ))}
+            </div>
+          </main>
+        </div>
+        <Overlays chat={chat} />
+      </Nicks.Provider>
+    );
+  }
+}
+
+/** No part of the page sees the keys that choose a word, as in Japanese. Safari says `isComposing` of all but the last one. */
+function leaveToInputMethod(event: KeyboardEvent): void {
+  if (event.isComposing || event.keyCode === COMPOSING) event.stopPropagation();
+}
+
+function panelOf(chat: Chat) {
+  const thread = chat.threads.shown;
+  switch (chat.navigation.panel) {
+    case 'thread':
+      return thread && <ThreadView key={thread.lines[0]?.position} chat={chat} thread={thread} />;
+    case 'search':
+      return <Search chat={chat} />;
+    case 'inbox':
+      return <Inbox chat={chat} />;
+    case 'members':
+      return <Members chat={chat} />;
+    case undefined:
+      return null;
+  }
+}
+
+function Banner({ chat }: { chat: Chat }) {
+  const { text = statusOf(chat.model), action } = chat.banner ?? {};
+  return (
+    <div role="status">
+      {text && (
+        <div class="banner">
+          <p>{text}</p>
+          {action && (
+            <button type="button" onClick={action.act}>
+              {action.label}
+            </button>
+          )}
+        </div>
+      )}
+    </div>
+  );
+}
+
+function statusOf({ link, troubleSince = 0, time, connecting, current }: ChatModel): string {
+  if (connecting && current.lines.at(0)?.type === 'past')
+    return 'No connection yet. These are the last messages that you had. What you write is sent later.';
+  if (link.state === 'online' || time - troubleSince < MOMENT_MS) return '';
+  return link.state === 'connecting' ? 'No connection. What you write is sent when it is back.' : link.reason;
+}
+
+/** The lines of a room stay in view after a kick, until the person closes it. */
+function Kicked({ chat }: { chat: Chat }) {
+  const { name, isKicked } = chat.model.current;
+  if (!isKicked) return null;
+  const join = { type: 'command', command: { type: 'join', room: name, create: false } } as const;
+  return (
+    <div class="banner question">
+      <p>
+        You are no longer in <bdi>{inert(roomLabel(name))}</bdi>.
+      </p>
+      <button type="button" onClick={() => chat.act((model) => run(model, join))}>
+        Join again
+      </button>
+      <button type="button" onClick={() => chat.act((model) => leaveRoom(model, name))}>
+        Close the room
+      </button>
+    </div>
+  );
+}
+
+/** Asks before a room is made. */
+function MissingRoom({ chat }: { chat: Chat }) {
+  if (!chat.missingRoom) return null;
+  const { name, rows } = chat.missingRoom;
+  const label = (room: string) => <bdi>{inert(roomLabel(room))}</bdi>;
+  return (
+    <div class="banner question" role="alert">
+      <p>
+        There is no {label(name)}.{rows.length > 0 && ' Did you mean:'}
+      </p>
+      {rows.map((row) => (
+        <button key={row.name} type="button" onClick={() => chat.open(row.name)}>
+          {label(row.name)}
+        </button>
+      ))}
+      <button type="button" onClick={() => chat.open(name, true)}>
+        Create the public room {label(name)}
+      </button>
+      <button type="button" onClick={() => chat.forgetMissingRoom()}>
+        Cancel
+      </button>
+    </div>
+  );
+}

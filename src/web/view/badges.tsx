@@ -1,0 +1,81 @@
+/** The buttons below a message. Tab passes over most of them, as there are so many lines: the menu of the line has the same. */
+
+import type { Command } from '../../chat/commands';
+import { post, window } from '../../client/commands/actions';
+import { run } from '../../client/model/run-command';
+import type { MessageEvent } from '../../client/session/events';
+import { folded } from '../../client/text/folding';
+import { badgesFor, isOwn } from '../../client/text/relevance';
+import { inertLine } from '../../client/text/sanitize';
+import type { Chat } from '../chat';
+import { Icon } from './icon';
+import { placeOf } from './menu';
+import { pickReaction, showThread } from './message-menu';
+
+interface Props {
+  readonly chat: Chat;
+  readonly line: MessageEvent;
+}
+
+/** What a message has by what it says: a button to see all of it, or to take an invitation. */
+export function Below({ chat, line, isUnfolded }: Props & { isUnfolded: boolean }) {
+  const { index, invitation } = line;
+  const rest = folded(line.text)?.rest;
+  const [text, onClick] =
+    invitation !== undefined && !isOwn(chat.model, line)
+      ? [`Join #${invitation}`, () => chat.open(invitation)]
+      : [
+          rest && (isUnfolded ? 'Show less' : `Show ${rest}`),
+          () => chat.act((model) => run(model, window({ type: 'fold', index }))),
+        ];
+  if (!text) return null;
+  return (
+    <div class="badges">
+      <button type="button" onClick={onClick}>
+        {text}
+      </button>
+    </div>
+  );
+}
+
+/** What later events have added to a message: reactions and replies. */
+export function Badges({ chat, line, isInThread }: Props & { isInThread: boolean }) {
+  const { preferences, person } = chat.model;
+  const badges = badgesFor(line, preferences.ignored, person).filter(({ command }) => command || !isInThread);
+  if (badges.length === 0) return null;
+  const send = (command: object) =>
+    chat.act((model) => run(model, post({ ...command, room: model.current.name, index: line.index } as Command)));
+  const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ command }) => !command)];
+  return (
+    <div class="badges">
+      {reactions.map(({ label, title, isOwn, command }, at) => (
+        <button
+          key={at}
+          type="button"
+          tabIndex={-1}
+          title={inertLine(title)}
+          aria-pressed={isOwn}
+          onClick={() => send(command as object)}
+        >
+          <bdi>{inertLine(label)}</bdi>
+        </button>
+      ))}
+      {reactions.length > 0 && (
+        <button
+          type="button"
+          class="add"
+          tabIndex={-1}
+          title="Add a reaction"
+          onClick={(event) => pickReaction(chat, line, placeOf(event))}
+        >
+          <Icon name="smile" />
+        </button>
+      )}
+      {replies && (
+        <button type="button" class="replies" tabIndex={-1} onClick={() => showThread(chat, line)}>
+          <Icon name="thread" /> {replies.label}
+        </button>
+      )}
+    </div>
+  );
+}

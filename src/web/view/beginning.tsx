@@ -1,0 +1,47 @@
+import { isConversation, nicksIn } from '../../chat/names';
+import { NO_ROOM } from '../../client/model/rooms';
+import { inert } from '../../client/text/sanitize';
+import type { Chat } from '../chat';
+import type { Sheet } from '../dialogs/dialog';
+import { Icon, type IconName } from './icon';
+
+/** What stands before the first line of a room, and in the place of a room for somebody who is in none. */
+export function Beginning({ chat }: { chat: Chat }) {
+  const { name, isPrivate } = chat.model.current;
+  const button = (icon: IconName, label: string, sheet: Sheet) => (
+    <button type="button" onClick={() => chat.show(sheet)}>
+      <Icon name={icon} /> {label}
+    </button>
+  );
+  if (name === NO_ROOM)
+    return (
+      <div class="beginning empty">
+        <Icon name="compass" />
+        <h2>You are in no room</h2>
+        <div class="choices">
+          {button('compass', 'Find a room', { type: 'rooms' })}
+          {button('plus', 'Make one', { type: 'new-room' })}
+        </div>
+      </div>
+    );
+  if (isConversation(name))
+    return (
+      <div class="beginning empty">
+        <Icon name="thread" />
+        <h2>
+          You and <bdi>{inert(nicksIn(name).join(', '))}</bdi>
+        </h2>
+        <p>This is the beginning of your conversation.</p>
+      </div>
+    );
+  return (
+    <div class="beginning empty">
+      <Icon name={isPrivate ? 'lock' : 'hash'} />
+      <h2>
+        Welcome to #<bdi>{inert(name)}</bdi>
+      </h2>
+      <p>{isPrivate ? 'This room is for those who are invited.' : 'Everybody in this chat can join this room.'}</p>
+      <div class="choices">{button('invite', 'Bring somebody in', { type: isPrivate ? 'add-people' : 'invite' })}</div>
+    </div>
+  );
+}

@@ -1,0 +1,253 @@
+/** An input, of the room or of a thread. The browser edits the text; the model says how a word may be completed. */
+
+import { Component, createRef } from 'preact';
+import { roomLabel } from '../../chat/names';
+import { accept, type Menu, menuFor } from '../../client/model/completion';
+import { lastMessageOf } from '../../client/model/messages';
+import { isInCodeBlock } from '../../client/text/code';
+import { quotation } from '../../client/text/events';
+import { inertLine } from '../../client/text/sanitize';
+import { type Chat, chooseFiles } from '../chat';
+import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
+import { isTouch } from '../screen';
+import { type Draft, type Place, withDraft } from '../writing';
+import { Avatar } from './avatar';
+import { focusInput } from './focus';
+import { Icon, IconButton } from './icon';
+import { placeOf } from './menu';
+import { beginEdit, lineAt } from './message-menu';
+
+const MAX_SHOWN = 6;
+const MAX_WORD_UNITS = 256;
+/** So much text fills the tallest input. */
+const MAX_MEASURED_UNITS = 8192;
+/** A word that begins like this is completed without Tab, which phones do not have. */
+const INVITING = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
+const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
+const EMOJI_NAMED = /:[\w+-]+:/;
+
+export class Composer extends Component<{ chat: Chat; place: Place }> {
+  private readonly ref = createRef<HTMLTextAreaElement>();
+  /** The completions: `asked` for by Tab, `closed` by Esc, or shown for some words. And the one that is chosen. */
+  private list: { readonly how?: 'asked' | 'closed'; readonly at: number } = { at: 0 };
+
+  private get input(): HTMLTextAreaElement {
+    return this.ref.current as HTMLTextAreaElement;
+  }
+
+  private get draft(): Draft {
+    return this.props.chat.writing.read(this.props.place);
+  }
+
+  private get menu(): Menu | undefined {
+    const { draft, list } = this;
+    const isWanted = list.how
+      ? list.how === 'asked'
+      : INVITING.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
+    const menu = isWanted ? menuFor(withDraft(this.props.chat.model, draft)) : undefined;
+    return menu && { ...menu, at: list.at % menu.candidates.length };
+  }
+
+  override componentDidMount(): void {
+    this.props.chat.writing.inputs.add(this.fill);
+    this.fill();
+  }
+
+  override componentDidUpdate(): void {
+    this.fill();
+  }
+
+  override componentWillUnmount(): void {
+    this.props.chat.writing.inputs.delete(this.fill);
+  }
+
+  private readonly fill = () => {
+    const { input, draft } = this;
+    const { dataset } = input.parentElement as HTMLElement;
+    const measured = draft.text.slice(0, MAX_MEASURED_UNITS);
+    if (dataset.text !== measured) dataset.text = measured;
+    if (input.value === draft.text) return;
+    input.value = draft.text;
+    input.selectionEnd = draft.cursor;
+  };
+
+  private write(text: string, cursor: number): void {
+    const { chat, place } = this.props;
+    this.list = { at: 0 };
+    chat.writing.write(place, { text, cursor });
+    if (!EMOJI_NAMES && EMOJI_BEGUN.test(text)) void loadEmojiNames().then(() => chat.redraw());
+  }
+
+  private readonly onInput = () => this.write(this.input.value, this.input.selectionEnd);
+
+  private showList(list: Composer['list']): void {
+    this.list = list;
+    this.forceUpdate();
+  }
+
+  private complete(menu: Menu): void {
+    const { draft, cursor } = accept(this.props.chat.model, menu).current;
+    this.write(draft, cursor);
+    this.input.focus();
+  }
+
+  private readonly pickEmoji = (event: Event) => {
+    const { selectionStart, selectionEnd } = this.input;
+    const choose = (emoji: string) => {
+      const { text } = this.draft;
+      this.write(text.slice(0, selectionStart) + emoji + text.slice(selectionEnd), selectionStart + emoji.length);
+      focusInput(this.props.place);
+    };
+    this.props.chat.navigation.open({ type: 'emoji', near: placeOf(event), choose });
+  };
+
+  private readonly onChosen = ({ target }: Event) => {
+    const input = target as HTMLInputElement;
+    this.props.chat.send([...(input.files ?? [])]);
+    input.value = '';
+    if (!isTouch()) this.input.focus();
+  };
+
+  private readonly onKeyDown = (event: KeyboardEvent) => {
+    if (event.altKey) return;
+    // The cursor may have moved.
+    if (this.draft.cursor !== this.input.selectionEnd) this.onInput();
+    if (!this.onKeyOfList(event) && !this.onKey(event)) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+
+  /** Shift-Tab always leaves the input, and Tab does if there is nothing to complete. @returns whether the key was for the list */
+  private onKeyOfList({ key, shiftKey }: KeyboardEvent): boolean {
+    const { menu, list, draft } = this;
+    if (shiftKey) return false;
+    if (!menu) {
+      const asked = key === 'Tab' && menuFor(withDraft(this.props.chat.model, draft));
+      if (asked && asked.candidates.length === 1) this.complete(asked);
+      else if (asked) this.showList({ how: 'asked', at: 0 });
+      return Boolean(asked);
+    }
+    const by = { ArrowUp: menu.candidates.length - 1, ArrowDown: 1 }[key];
+    const isWhole = menu.at === 0 && menu.candidates.some(({ text }) => menu.before.endsWith(text));
+    if (by !== undefined) this.showList({ ...list, at: menu.at + by });
+    else if (key === 'Escape') this.showList({ how: 'closed', at: 0 });
+    else if (key === 'Tab' || (key === 'Enter' && !isWhole)) this.complete(menu);
+    else return false;
+    return true;
+  }
+
+  /** @returns whether the key has done something */
+  private onKey({ key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
+    const { chat, place } = this.props;
+    const { current, person, orphanedDraft } = chat.model;
+    const { text, about } = this.draft;
+    const last =
+      key === 'ArrowUp' && text === '' && !about && current.echoes.length === 0 && lastMessageOf(current, person);
+    if (key === 'Enter' && !shiftKey && !isInCodeBlock(text) && !isTouch()) void this.submit();
+    else if (key === 'Escape' && about) chat.writing.cancel(place);
+    else if (key === 'y' && ctrlKey && text === '' && orphanedDraft)
+      this.write(orphanedDraft.text, orphanedDraft.text.length);
+    else if (last) beginEdit(chat, last);
+    else if (key === 'PageUp' || key === 'PageDown') turnPage(place, key === 'PageUp' ? -1 : 1);
+    else return false;
+    return true;
+  }
+
+  private async submit(): Promise<void> {
+    const { chat, place } = this.props;
+    const { draftId } = chat.model.current;
+    this.input.focus();
+    if (!EMOJI_NAMES && EMOJI_NAMED.test(this.draft.text)) await loadEmojiNames();
+    if (chat.model.current.draftId === draftId) chat.writing.submit(place);
+  }
+
+  private readonly onSubmit = (event: Event) => {
+    event.preventDefault();
+    void this.submit();
+  };
+
+  render({ chat, place }: this['props']) {
+    const { name } = chat.model.current;
+    const { draft, menu } = this;
+    const { text, about, isEdit } = draft;
+    const label =
+      place === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to write';
+    return (
+      <form class="composer" onSubmit={this.onSubmit}>
+        {menu && <Completions menu={menu} onChoose={(at) => this.complete({ ...menu, at })} />}
+        <span class="spoken" role="status">
+          {menu && Object.values(menu.candidates[menu.at] ?? {}).join(' ')}
+        </span>
+        {about && (
+          <div class="about">
+            <Icon name={isEdit ? 'edit' : 'reply'} />
+            <small>
+              <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
+              {!isEdit && <bdi>{inertLine(quotation(about, lineAt(chat, about)))}</bdi>}
+            </small>
+            <IconButton icon="close" label="Cancel" onClick={() => chat.writing.cancel(place)} />
+          </div>
+        )}
+        <div class="field">
+          {place === 'room' && <input type="file" multiple hidden onChange={this.onChosen} />}
+          {place === 'room' && <IconButton icon="plus" label="Send a file" onClick={chooseFiles} />}
+          <div class="growing">
+            <textarea
+              ref={this.ref}
+              dir="auto"
+              rows={1}
+              aria-label={label}
+              placeholder={label}
+              onInput={this.onInput}
+              onKeyDown={this.onKeyDown}
+            />
+          </div>
+          <IconButton icon="smile" label="Emoji" onClick={this.pickEmoji} />
+          <button
+            type="submit"
+            class={text.trim() === '' ? 'icon-button' : 'icon-button primary'}
+            aria-label={isEdit ? 'Save' : 'Send'}
+            onMouseDown={keepFocus}
+          >
+            <Icon name={isEdit ? 'check' : 'send'} />
+          </button>
+        </div>
+      </form>
+    );
+  }
+}
+
+function Completions({ menu, onChoose }: { menu: Menu; onChoose: (at: number) => void }) {
+  const first = Math.max(0, menu.at + 1 - MAX_SHOWN);
+  return (
+    <ul class="completions" aria-label="Completions">
+      {menu.candidates.slice(first, first + MAX_SHOWN).map(({ text, note }, at) => (
+        <li key={text + note}>
+          <button
+            type="button"
+            class="item"
+            tabIndex={-1}
+            aria-current={first + at === menu.at}
+            onMouseDown={keepFocus}
+            onClick={() => onChoose(first + at)}
+          >
+            {text.startsWith('@') && <Avatar nick={text.slice(1)} size="small" />}
+            <bdi>{text}</bdi> <small>{note}</small>
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+/** Or the keyboard of a phone would go and come. */
+function keepFocus(event: Event): void {
+  event.preventDefault();
+}
+
+function turnPage(place: Place, by: number): void {
+  const lines = document.querySelector(`.${place} .lines`) as HTMLElement;
+  // At the top there is nothing to scroll, but there may be earlier lines.
+  if (by < 0 && lines.scrollTop === 0) lines.querySelector<HTMLElement>('.earlier')?.click();
+  lines.scrollTop += 0.9 * by * lines.clientHeight;
+}

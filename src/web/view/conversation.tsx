@@ -1,0 +1,319 @@
+/**
+ * The lines of a room. Only those near the visible ones are in the document. When lines above come or go, the last visible one stays where
+ * it is on the screen.
+ */
+
+import { Component, createRef, type VNode } from 'preact';
+import { answeredBy } from '../../client/model/changes';
+import { andThen, noEffects, type Updated } from '../../client/model/effects';
+import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
+import { gapBefore, isHidden, isLogLine, type Line, linesBefore } from '../../client/model/messages';
+import type { ChatModel } from '../../client/model/model';
+import { earlierLines, type RoomModel } from '../../client/model/room';
+import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';
+import { isFirstUnread } from '../../client/model/unread';
+import { dateOf, isSameDay } from '../../client/text/dates';
+import { isMention } from '../../client/text/relevance';
+import type { Chat } from '../chat';
+import { Beginning } from './beginning';
+import { Icon } from './icon';
+import { continues, dayOf, EchoView, LineView } from './message';
+import { lineGestures } from './message-gestures';
+
+/** No line is lower. */
+const LINE_PX = 24;
+/** How many screens of such lines are drawn. */
+const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
+/** This near to the end counts as the end. */
+const END_PX = 8;
+
+const keys = new WeakMap<Line, number>();
+let keysGiven = 0;
+
+/** A line of the log keeps its key when it is replaced, and with it its row in the document. */
+function keyOf(line: Line): number | string {
+  if (isLogLine(line)) return `${line.position} ${line.session}`;
+  if (!keys.has(line)) keys.set(line, ++keysGiven);
+  return keys.get(line) as number;
+}
+
+export class Conversation extends Component<{ chat: Chat }> {
+  private readonly pane = createRef<HTMLElement>();
+  private readonly resizing = new ResizeObserver(() => this.place());
+  private readonly gestures = lineGestures(this.props.chat);
+  /** The room as it was drawn, and the index in its list of each row. */
+  private room!: RoomModel;
+  private drawn: number[] = [];
+  private hasEnd = true;
+  private anchor: readonly [row: HTMLElement, top: number] | undefined;
+  /** What `place` has set: scroll events that report it are not the person's. */
+  private placedTop = 0;
+  /** The size of the pane then. With another one, it is the browser that has scrolled. */
+  private placedSize = '';
+  private shownPlace: readonly unknown[] = [];
+  private shown: readonly unknown[] = [];
+  private hadFocus = false;
+  /** At first it draws only as many lines as mostly fill the screen. The others follow when those are painted. */
+  private filling: 'not yet' | 'soon' | 'done' = 'not yet';
+
+  override componentDidMount(): void {
+    this.resizing.observe(this.element);
+    this.componentDidUpdate();
+  }
+
+  private fillSoon(): void {
+    this.filling = 'soon';
+    requestAnimationFrame(() => {
+      this.filling = 'done';
+      this.props.chat.redraw();
+    });
+  }
+
+  override componentWillUnmount(): void {
+    this.resizing.disconnect();
+  }
+
+  override shouldComponentUpdate(): boolean {
+    // The event of a scroll may not have come yet.
+    if (this.drawn.length > 0) this.onScroll();
+    if (this.inputs.every((input, at) => input === this.shown[at])) return false;
+    const row = this.props.chat.model.current.scrolled && this.visibleRows().at(-1);
+    this.anchor = row && [row, row.offsetTop - this.element.scrollTop];
+    this.hadFocus = this.element.contains(document.activeElement);
+    return true;
+  }
+
+  override componentDidUpdate(): void {
+    // The line that had the focus is out of the document.
+    if (this.hadFocus && document.activeElement === document.body) this.element.focus();
+    this.place();
+    if (this.filling === 'not yet' && this.drawn.length > 1) this.fillSoon();
+  }
+
+  /** All that the lines are drawn from. Typing changes none of it. */
+  private get inputs(): readonly unknown[] {
+    const { model, writing } = this.props.chat;
+    const { draft, cursor, people, ...room } = model.current;
+    const { nick, preferences, destination, time } = model;
+    return [
+      ...Object.values(room),
+      nick,
+      preferences,
+      destination,
+      dateOf(time),
+      writing.about('room'),
+      this.lastLines,
+    ];
+  }
+
+  /** How many lines are drawn unless the room is scrolled. */
+  private get lastLines(): number {
+    return screenLines() * (this.filling === 'done' ? SCREENS_AT_END : SCREENS_AT_FIRST);
+  }
+
+  private get element(): HTMLElement {
+    return this.pane.current as HTMLElement;
+  }
+
+  private get size(): string {
+    return `${this.element.clientWidth} ${this.element.clientHeight}`;
+  }
+
+  private get rows(): HTMLElement[] {
+    return [...this.element.querySelectorAll<HTMLElement>('.row')];
+  }
+
+  private visibleRows(): HTMLElement[] {
+    const { scrollTop, clientHeight } = this.element;
+    return this.rows.filter(
+      ({ offsetTop, offsetHeight }) => offsetTop + offsetHeight > scrollTop && offsetTop < scrollTop + clientHeight,
+    );
+  }
+
+  private place(): void {
+    const { element, anchor } = this;
+    const { scrolled, highlighted, lines } = this.room;
+    const wanted = [highlighted, this.props.chat.model.destination];
+    const found =
+      wanted.some((part, at) => part !== this.shownPlace[at]) && element.querySelector<HTMLElement>('.highlighted');
+    // Measuring costs a layout, and the page is starting.
+    if (this.props.chat.model.connecting && lines.length + this.room.echoes.length === 0) return;
+    this.placedSize = this.size;
+    if (element.clientHeight === 0) return;
+    this.shownPlace = wanted;
+    let top = element.scrollHeight - element.clientHeight;
+    if (found) top = found.offsetTop - element.clientHeight / 3;
+    else if (scrolled && anchor?.[0].isConnected) top = anchor[0].offsetTop - anchor[1];
+    else if (scrolled) {
+      const last = this.rows[this.drawn.findLastIndex((at) => at < lines.length - scrolled.below)];
+      top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
+    }
+    // Setting it stops a swipe, so only if it differs. One that has just begun is still near the end.
+    if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
+    this.placedTop = element.scrollTop;
+    if (found) this.report();
+  }
+
+  private readonly onScroll = () => {
+    const { scrollTop, clientHeight } = this.element;
+    if (scrollTop === this.placedTop || clientHeight === 0 || this.size !== this.placedSize) return;
+    this.placedTop = scrollTop;
+    this.report();
+  };
+
+  private readonly toEnd = () => {
+    this.props.chat.act((model) => scrollTo(model, undefined, 0));
+    // The button that had the focus goes away.
+    this.element.focus();
+  };
+
+  /** Tells the model which lines are visible. It may have more lines by now than were drawn. */
+  private report(): void {
+    const { scrollTop, clientHeight, scrollHeight } = this.element;
+    const visible = this.visibleRows();
+    const lastAt = this.drawn[this.rows.indexOf(visible.at(-1) as HTMLElement)] ?? -1;
+    const last = this.room.lines.at(lastAt);
+    const lastKey = last && keyOf(last);
+    const isEnd = scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
+    this.props.chat.visibleLines = visible.length;
+    this.props.chat.act((model) => {
+      const { name, lines, highlighted } = model.current;
+      if (name !== this.room.name) return model;
+      let below = 0;
+      while (below < lines.length - 1 && keyOf(lines.at(-1 - below) as Line) !== lastKey) below += 1;
+      const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenLines());
+      return andThen(moved, (next) => fetchNearGap(changeCurrent(next, (room) => ({ ...room, highlighted }))));
+    });
+  }
+
+  render({ chat }: this['props']) {
+    const { model } = chat;
+    const room = model.current;
+    const { lines, scrolled, echoes, unread } = room;
+    const { start, end, drawn } = linesToDraw(model, this.lastLines);
+    this.room = room;
+    this.drawn = drawn;
+    this.hasEnd = end === lines.length;
+    this.shown = this.inputs;
+    const isKnown = !model.connecting && room.name !== NO_ROOM;
+    const hasEarlier = start === 0 ? earlierLines(room) !== 'none' : isGapBefore(room, start);
+    const fetchEarlier = () =>
+      chat.act((now) =>
+        start === 0 ? scrollTo(now, scrolled, Number.POSITIVE_INFINITY) : fetchGap(now, now.current, start),
+      );
+    const last = lines.at(drawn.at(-1) ?? lines.length);
+    return (
+      <div class="conversation">
+        <section
+          class="lines"
+          aria-label="Conversation"
+          // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
+          tabIndex={0}
+          ref={this.pane}
+          onScroll={this.onScroll}
+          {...this.gestures}
+        >
+          {isKnown && hasEarlier && (
+            <button type="button" class="earlier" onClick={fetchEarlier}>
+              Earlier messages
+            </button>
+          )}
+          {!model.connecting && start === 0 && !(isKnown && hasEarlier) && <Beginning chat={chat} />}
+          {daysOf(chat, drawn)}
+          {this.hasEnd &&
+            echoes.map((echo, at) => (
+              <EchoView key={`echo ${echo.id}`} chat={chat} echo={echo} before={at === 0 ? last : echoes[at - 1]} />
+            ))}
+        </section>
+        {scrolled && (
+          <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
+            <Icon name="down" />
+            {unread + scrolled.notices.length > 0 ? `${unread + scrolled.notices.length} new below` : 'To the end'}
+          </button>
+        )}
+      </div>
+    );
+  }
+}
+
+/** The rows of each day are together, so that its date stays in view while they pass. @param drawn indexes in the list of lines */
+function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
+  const { model, writing } = chat;
+  const room = model.current;
+  const viewer = viewerOf(model);
+  const about = writing.about('room');
+  const days = new Map<string, { time: number; rows: VNode[] }>();
+  let rows: VNode[] = [];
+  let before: Line | undefined;
+  for (const at of drawn) {
+    const line = room.lines.at(at) as Line;
+    // A clock may have been set back, and the order of the lines must not change for that.
+    if (!before || !(isSameDay(before.time, line.time) || days.has(dateOf(line.time)))) {
+      rows = [];
+      days.set(dateOf(line.time), { time: line.time, rows });
+    }
+    const message = line.type === 'message' && line;
+    const isMarked = message && (message.index === room.highlighted || message.index === about);
+    const style = isMarked ? ' highlighted' : message && isMention(message, viewer) ? ' mentioned' : '';
+    const isNew = isFirstUnread(room, at, viewer);
+    rows.push(
+      <div key={keyOf(line)} class={`row${style}`}>
+        {isNew && <p class="new">New</p>}
+        <LineView
+          chat={chat}
+          ignored={viewer.ignored}
+          ownNick={model.nick}
+          line={line}
+          isContinued={rows.length > 0 && !isNew && continues(before, line, line.time)}
+          answered={message ? answeredBy(room, message) : undefined}
+          isUnfolded={message && room.unfolded.includes(message.index)}
+        />
+      </div>,
+    );
+    before = line;
+  }
+  return Array.from(days, ([date, { time, rows }]) => (
+    <div key={date} class="day">
+      <h2>{dayOf(time, model.time)}</h2>
+      {rows}
+    </div>
+  ));
+}
+
+/** The indexes in the list of the lines around the visible ones. They end at a gap, so that nobody scrolls past it. */
+function linesToDraw({ current: room, preferences }: ChatModel, lastLines = SCREENS_AT_END * screenLines()) {
+  const { lines, scrolled } = room;
+  const isShown = (line: Line) => !isHidden(line, preferences);
+  const screen = screenLines();
+  const drawn: number[] = [];
+  let end = lines.length - (scrolled?.below ?? 0);
+  // They change in steps of a screen.
+  for (let more = 2 * screen - (end % screen); more > 0 && end < lines.length && !isGapBefore(room, end); end += 1) {
+    if (isShown(lines.at(end) as Line)) more -= 1;
+  }
+  let start = end;
+  while (start > 0 && drawn.length < (scrolled ? 5 * screen : lastLines)) {
+    start -= 1;
+    if (isShown(lines.at(start) as Line)) drawn.unshift(start);
+    if (isGapBefore(room, start)) break;
+  }
+  return { start, end, drawn };
+}
+
+/** Whether lines that can be fetched are missing there. */
+function isGapBefore(room: RoomModel, at: number): boolean {
+  const line = room.lines.at(at);
+  return isLogLine(line) && gapBefore(room, at) > 0 && linesBefore(line) > room.deletedThrough;
+}
+
+function fetchNearGap(model: ChatModel): Updated {
+  const room = model.current;
+  const { start, end } = linesToDraw(model);
+  if (isGapBefore(room, end)) return fetchGap(model, room, end, 'first');
+  return isGapBefore(room, start) ? fetchGap(model, room, start) : noEffects(model);
+}
+
+/** The most lines that fit on the screen. */
+function screenLines(): number {
+  return Math.ceil(innerHeight / LINE_PX) || 1;
+}

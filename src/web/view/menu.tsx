@@ -1,0 +1,57 @@
+/** A list of things to do, beside the button that has opened it. */
+
+import type { ComponentChildren } from 'preact';
+import type { Chat } from '../chat';
+import { onArrows } from './focus';
+import { Icon, type IconName } from './icon';
+import { Dialog } from './modal';
+
+export interface Choice {
+  readonly icon: IconName;
+  readonly label: string;
+  readonly act: () => void;
+  readonly isChosen?: boolean;
+  readonly isDangerous?: boolean;
+}
+
+interface Props {
+  readonly chat: Chat;
+  readonly title: string;
+  readonly near: DOMRect;
+  readonly choices: readonly Choice[];
+  /** Above the choices. */
+  readonly children?: ComponentChildren;
+}
+
+export function Menu({ chat, title, near, choices, children }: Props) {
+  const choose = (act: () => void) => {
+    chat.navigation.close();
+    act();
+  };
+  return (
+    <Dialog chat={chat} class="menu" title={title} near={near} isBare>
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
+      <div onKeyDown={(event) => onArrows(event, 'button')}>
+        {children}
+        {choices.map(({ icon, label, act, isChosen, isDangerous }) => (
+          <button
+            key={label}
+            type="button"
+            class={isDangerous ? 'item danger' : 'item'}
+            aria-pressed={isChosen}
+            onClick={() => choose(act)}
+          >
+            <Icon name={icon} />
+            <span>{label}</span>
+            {isChosen && <Icon name="check" />}
+          </button>
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+/** Where the button is that was clicked. */
+export function placeOf({ currentTarget }: Event): DOMRect {
+  return (currentTarget as Element).getBoundingClientRect();
+}

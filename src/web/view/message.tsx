@@ -1,0 +1,225 @@
+/** One line of a room or a thread. */
+
+import { linkTo } from '../../client/commands/place';
+import { answeredBy } from '../../client/model/changes';
+import { type Echo, withoutFailed } from '../../client/model/echoes';
+import { type FailedLine, type Line, type PastLine, type Said, shownNick } from '../../client/model/messages';
+import { changeCurrent } from '../../client/model/rooms';
+import { run } from '../../client/model/run-command';
+import type { MessageEvent } from '../../client/session/events';
+import { clockOf, dayInWords, isSameDay } from '../../client/text/dates';
+import { eventText, outageText, quotation } from '../../client/text/events';
+import { folded } from '../../client/text/folding';
+import { blocksOf, plainOf } from '../../client/text/markdown';
+import { isIgnored } from '../../client/text/relevance';
+import { inert, inertLine } from '../../client/text/sanitize';
+import { toDate } from '../../lib/format';
+import type { Chat } from '../chat';
+import { Avatar, Nick } from './avatar';
+import { Badges, Below } from './badges';
+import { FileView } from './files';
+import { Icon } from './icon';
+import { Blocks, withLinks } from './markdown';
+import { showThread, Toolbar } from './message-menu';
+import { Pure } from './pure';
+
+/** After a longer pause, a line has its author's name again. */
+const GROUP_MS = 5 * 60_000;
+const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}|\p{Emoji_Modifier}|\u200d|\ufe0f){1,8}$/u;
+
+interface Props {
+  readonly chat: Chat;
+  readonly line: Line;
+  /** Whether it goes on from the line before, whose heading it shares. */
+  readonly isContinued: boolean;
+  readonly isUnfolded: boolean;
+  readonly ownNick: string;
+  readonly ignored: readonly string[];
+  /** The line that it answers, if that is at hand. */
+  readonly answered: MessageEvent | undefined;
+  /** In a thread: the index of its first line. */
+  readonly thread?: number;
+}
+
+/** `isPointedAt`: only then it has a toolbar, as there are so many lines. */
+export class LineView extends Pure<Props, { isPointedAt: boolean }> {
+  private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
+    this.setState({ isPointedAt: type === 'pointerenter' && pointerType !== 'touch' });
+
+  render({ chat, line, isContinued, ownNick, ignored, answered, isUnfolded, thread }: Props) {
+    if (line.type === 'failed') return <Failed chat={chat} line={line} />;
+    if (line.type !== 'message' && line.type !== 'past') return <Happening line={line} />;
+    const message = line.type === 'message' ? line : undefined;
+    const when = `${thread && !isContinued ? `${dayOf(line.time, chat.model.time, 'short')}, ` : ''}${clockOf(line.time)}`;
+    const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
+    const time = link ? (
+      <a class="time" tabIndex={-1} title={dayInWords(line.time)} href={link}>
+        {when}
+      </a>
+    ) : (
+      <span class="time">{when}</span>
+    );
+    return (
+      <article
+        class={`line ${line.type}${isContinued ? '' : ' first'}`}
+        tabIndex={-1}
+        aria-label={`${inert(shownNick(line))}, ${clockOf(line.time)}`}
+        data-index={message?.index}
+        onPointerEnter={this.onPointer}
+        onPointerLeave={this.onPointer}
+      >
+        {message?.target && message.target !== thread && !isContinued && (
+          <Quote
+            target={message.target}
+            answered={answered}
+            ignored={ignored}
+            onClick={() => showThread(chat, message)}
+          />
+        )}
+        {isContinued ? (
+          time
+        ) : (
+          <div class="head">
+            <Author chat={chat} said={line} /> {time}
+          </div>
+        )}
+        <Text said={line} isUnfolded={isUnfolded} />
+        {message?.file && <FileView chat={chat} line={message} file={message.file} />}
+        {message && <Below chat={chat} line={message} isUnfolded={isUnfolded} />}
+        {message && <Badges chat={chat} line={message} isInThread={thread !== undefined} />}
+        {message && this.state.isPointedAt && <Toolbar chat={chat} line={message} />}
+      </article>
+    );
+  }
+}
+
+/** Whether a line shares the heading of the one before. @param time of the line */
+export function continues(before: Line | Echo | undefined, line: Line | Echo, time: number): boolean {
+  const isSaid = (one: Line | Echo): one is MessageEvent | PastLine | Echo =>
+    !('type' in one) || one.type === 'message' || one.type === 'past';
+  if (!before || !isSaid(before) || !isSaid(line)) return false;
+  const isSoon = !('time' in before) || time - before.time < GROUP_MS;
+  return isSoon && shownNick(before) === shownNick(line) && before.bot === line.bot && before.target === line.target;
+}
+
+/** `Today`, `Yesterday` or the date. */
+export function dayOf(time: number, now: number, length?: 'short'): string {
+  const date = toDate(now);
+  if (isSameDay(time, now)) return 'Today';
+  if (isSameDay(time, date.setDate(date.getDate() - 1))) return 'Yesterday';
+  const words = dayInWords(time).replace(` ${toDate(now).getFullYear()}`, '');
+  return length ? words.replace(/^\w+, (\d+ \w{3})[a-z]*/, '$1') : words;
+}
+
+/** An own line that is not agreed on yet. Only such a line has a mark. */
+export function EchoView(props: { chat: Chat; echo: Echo; before: Line | Echo | undefined; thread?: number }) {
+  const { chat, echo, before, thread } = props;
+  const { id, state, target } = echo;
+  const { current, preferences, time } = chat.model;
+  const isContinued = continues(before, echo, time);
+  const cancel = () => chat.act((model) => ({ model, effects: [{ type: 'cancel', id }] }));
+  return (
+    <div class={`line echo${isContinued ? '' : ' first'}`}>
+      {target && target !== thread && !isContinued && (
+        <Quote target={target} answered={answeredBy(current, echo)} ignored={preferences.ignored} />
+      )}
+      {!isContinued && (
+        <div class="head">
+          <Author chat={chat} said={echo} />
+        </div>
+      )}
+      <Text said={echo} />
+      {state !== 'committed' && (
+        <span class="mark" title={state === 'sent' ? 'Sent, and not agreed on yet' : 'Waits for a connection'}>
+          <Icon name="clock" label={state} />
+          {state === 'queued' && (
+            <button type="button" class="link" onClick={cancel}>
+              Cancel
+            </button>
+          )}
+        </span>
+      )}
+    </div>
+  );
+}
+
+function Failed({ chat, line }: { chat: Chat; line: FailedLine }) {
+  const retry = () =>
+    chat.act((model) => {
+      const { failed } = model.current;
+      return run(model, { type: 'retry', which: String(failed.length - failed.indexOf(line)) });
+    });
+  const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [line])));
+  return (
+    <div class="line failed first">
+      <div class="head">
+        <Author chat={chat} said={line} />
+      </div>
+      <Text said={line} />
+      <p class="reason">
+        <Icon name="alert" label="failed" /> {inert(chat.inWords(line.reason))}{' '}
+        <button type="button" class="link" onClick={retry}>
+          Try again
+        </button>{' '}
+        <button type="button" class="link" onClick={discard}>
+          Discard
+        </button>
+      </p>
+    </div>
+  );
+}
+
+function Happening({ line }: { line: Exclude<Line, Said & { type: 'message' | 'past' | 'failed' }> }) {
+  const text =
+    line.type === 'presence' ? eventText(line) : line.type === 'notice' ? line.text : outageText(line.outage);
+  const nick = line.type === 'presence' && text.startsWith(line.nick) ? line.nick : '';
+  return (
+    <p class={`line happening ${line.type}`}>
+      <span class="time">{clockOf(line.time)}</span>
+      <bdi class="nick">{nick}</bdi>
+      {withLinks(text.slice(nick.length))}
+    </p>
+  );
+}
+
+function Author({ chat, said }: { chat: Chat; said: Said }) {
+  const nick = shownNick(said);
+  return (
+    <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ type: 'person', nick })}>
+      <Avatar nick={nick} bot={said.bot} />
+      <Nick nick={nick} bot={said.bot} />
+    </button>
+  );
+}
+
+function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; onClick?: () => void }) {
+  const { target, answered, ignored, onClick } = props;
+  const isKnown = answered && !isIgnored(ignored, answered.nick);
+  const nick = isKnown ? shownNick(answered) : '';
+  return (
+    <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
+      <span>
+        <Nick nick={nick} />{' '}
+        <bdi>
+          {isKnown ? inertLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
+        </bdi>
+      </span>
+    </button>
+  );
+}
+
+function Text({ said, isUnfolded }: { said: Said; isUnfolded?: boolean }) {
+  const { action, notice, edited, deleted, file } = said;
+  // It has a button in place of the command.
+  const text = 'invitation' in said ? `invites you to #${said.invitation}` : said.text;
+  if (deleted) return <p class="text deleted">This message was deleted.</p>;
+  if (text === file?.name) return null;
+  const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
+  return (
+    <div class={`text${style}`}>
+      {action && <bdi>{inert(shownNick(said))} </bdi>}
+      <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text)} />
+      {edited && <small> (edited)</small>}
+    </div>
+  );
+}

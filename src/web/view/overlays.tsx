@@ -1,0 +1,77 @@
+/** Draws the overlay that is open. */
+
+import type { Chat } from '../chat';
+import { titleOf } from '../dialogs/dialog';
+import { loadEmojiNames } from '../emoji-names';
+import { LevelMenu } from './header';
+import { Keys } from './keys';
+import { lazy } from './lazy';
+import { withLinks } from './markdown';
+import { DeleteLine, LineMenu } from './message-menu';
+import { Dialog } from './modal';
+import { NewConversation } from './new-conversation';
+import { SettingsMenu, Sidebar } from './sidebar';
+import { Switcher } from './switcher';
+import { ToastList } from './toasts';
+import { Viewer } from './viewer';
+
+const SheetView = lazy(async () => (await import('../dialogs/index')).SheetView);
+const EmojiPicker = lazy(async () => (await Promise.all([import('./emoji-picker'), loadEmojiNames()]))[0].EmojiPicker);
+
+export function Overlays({ chat }: { chat: Chat }) {
+  const { overlay } = chat.navigation;
+  switch (overlay?.type) {
+    case undefined:
+      return <ToastList chat={chat} />;
+    case 'sheet':
+      return (
+        <Dialog key={JSON.stringify(overlay.sheet)} chat={chat} class="sheet" title={titleOf(overlay.sheet)}>
+          <SheetView chat={chat} sheet={overlay.sheet} />
+        </Dialog>
+      );
+    case 'sidebar':
+      return (
+        <Dialog key="sidebar" chat={chat} class="drawer" title="Rooms and conversations" isBare>
+          <Sidebar chat={chat} />
+        </Dialog>
+      );
+    case 'switcher':
+      return <Switcher chat={chat} />;
+    case 'new-conversation':
+      return <NewConversation chat={chat} />;
+    case 'picture':
+      return <Viewer chat={chat} line={overlay.line} />;
+    case 'line-menu':
+      return <LineMenu chat={chat} line={overlay.line} near={overlay.near} />;
+    case 'delete':
+      return <DeleteLine chat={chat} line={overlay.line} />;
+    case 'levels':
+      return <LevelMenu chat={chat} near={overlay.near} />;
+    case 'settings':
+      return <SettingsMenu chat={chat} near={overlay.near} />;
+    case 'emoji': {
+      const onChoose = (emoji: string) => {
+        chat.navigation.close();
+        overlay.choose(emoji);
+      };
+      return (
+        <Dialog key="emoji" chat={chat} class="picker" title="Emoji" near={overlay.near} isBare>
+          <EmojiPicker onChoose={onChoose} />
+        </Dialog>
+      );
+    }
+    case 'keys':
+      return (
+        <Dialog key="keys" chat={chat} class="keys" title="Keyboard and formatting">
+          <Keys />
+        </Dialog>
+      );
+    case 'text':
+      return (
+        <Dialog key={overlay.text} chat={chat} class="answer" title="Answer">
+          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus */}
+          <pre tabIndex={0}>{withLinks(overlay.text)}</pre>
+        </Dialog>
+      );
+  }
+}

@@ -1,0 +1,100 @@
+/** The frame of a panel, and what its lists have in common. */
+
+import type { ComponentChildren } from 'preact';
+import { shownNick } from '../../client/model/messages';
+import { findRoom } from '../../client/model/rooms';
+import type { FoundLine } from '../../client/session/events';
+import { clockOf } from '../../client/text/dates';
+import { foundParts } from '../../client/text/events';
+import { plainOf } from '../../client/text/markdown';
+import type { Chat } from '../chat';
+import { isPanel } from '../navigation';
+import { screenSize } from '../screen';
+import { Avatar, Nick } from './avatar';
+import { focusRoom } from './focus';
+import { Icon, IconButton, type IconName } from './icon';
+import { dayOf } from './message';
+import { RoomName } from './room-name';
+
+const FENCE = /```\w*/g;
+/** Stands before and after each match while the marks are taken out. An excerpt has no such character. */
+const MATCH = '\u0001';
+
+export function closePanel(chat: Chat): void {
+  chat.navigation.closeAll(isPanel);
+  focusRoom();
+}
+
+interface PanelProps {
+  readonly chat: Chat;
+  readonly title: string;
+  /** Beside the title. */
+  readonly note?: string;
+  readonly children: ComponentChildren;
+}
+
+export function Panel({ chat, title, note, children }: PanelProps) {
+  const isBeside = screenSize() === 'wide';
+  return (
+    <section class={`panel ${chat.navigation.panel}`} aria-label={title}>
+      <div class="bar">
+        {!isBeside && <IconButton icon="back" label="Back" onClick={() => closePanel(chat)} />}
+        <h2 tabIndex={-1} aria-level={isBeside ? 2 : 1}>
+          {title} {note && <small>{note}</small>}
+        </h2>
+        {isBeside && <IconButton icon="close" label="Close" onClick={() => closePanel(chat)} />}
+      </div>
+      {children}
+    </section>
+  );
+}
+
+export function Empty({ icon, title, children }: { icon: IconName; title: string; children: ComponentChildren }) {
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: with large text it has to be scrolled
+    <div class="empty" tabIndex={0}>
+      <Icon name={icon} />
+      <strong>{title}</strong>
+      <p>{children}</p>
+    </div>
+  );
+}
+
+interface CardProps {
+  readonly chat: Chat;
+  readonly line: FoundLine & { readonly unread?: true };
+  readonly onOpen: () => void;
+}
+
+/** A line in a list. A click shows it among those around it. */
+export function LineCard({ chat, line, onOpen }: CardProps) {
+  const { model, navigation } = chat;
+  const [nick, room] = [shownNick(line), findRoom(model, line.room)];
+  const parts = plainOf(foundParts(line).join(MATCH).replace(FENCE, '')).split(MATCH);
+  const open = () => {
+    if (navigation.coversRoom) focusRoom();
+    navigation.lookAway(model.current.name);
+    onOpen();
+  };
+  return (
+    <li>
+      <button
+        type="button"
+        class={line.unread ? 'card unread' : 'card'}
+        aria-current={room?.key === model.current.key && room.highlighted === line.index}
+        onClick={open}
+      >
+        <small class="where">
+          <RoomName name={line.room} isPrivate={room?.isPrivate} />
+          {line.unread && <b class="count calling">new</b>}
+          {dayOf(line.time, model.time, 'short')}, {clockOf(line.time)}
+        </small>
+        <Avatar nick={nick} bot={line.bot} />
+        <span>
+          <Nick nick={nick} bot={line.bot} />
+        </span>
+        <bdi>{parts.map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
+      </button>
+    </li>
+  );
+}

@@ -1,0 +1,27 @@
+import { isConversation, nicksIn } from '../../chat/names';
+import { inert } from '../../client/text/sanitize';
+import { Avatar } from './avatar';
+import { Icon } from './icon';
+
+interface Props {
+  readonly name: string;
+  readonly isPrivate?: boolean | undefined;
+  /** Of the other person in a conversation of two. */
+  readonly presence?: 'here' | 'away' | undefined;
+}
+
+/** A room with its sign or a lock; a conversation with its people. */
+export function RoomName({ name, isPrivate, presence }: Props) {
+  const nicks = isConversation(name) ? nicksIn(name) : undefined;
+  return (
+    <span class="room-name">
+      {nicks?.length === 1 ? (
+        <Avatar nick={nicks[0] as string} size="small" presence={presence} />
+      ) : (
+        <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
+      )}
+      <span class="spoken">{nicks ? '@' : '#'}</span>
+      <bdi>{inert(nicks?.join(', ') ?? name)}</bdi>
+    </span>
+  );
+}

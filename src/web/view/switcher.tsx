@@ -1,0 +1,157 @@
+/** Goes anywhere by a few letters: to a room, a person or a sheet. Or it searches for them. */
+
+import { Component, type ComponentChildren } from 'preact';
+import { fold, isConversation, roomLabel } from '../../chat/names';
+import { countsOf } from '../../client/model/attention';
+import { ASK_ALL_ROOMS } from '../../client/model/completion';
+import { findRoom, NO_ROOM } from '../../client/model/rooms';
+import { startSearch } from '../../client/model/search';
+import type { Chat } from '../chat';
+import { focusSoon } from './focus';
+import { Icon } from './icon';
+import { showInbox } from './inbox';
+import type { Choice } from './menu';
+import { Dialog } from './modal';
+import { knownPeople, presenceOf } from './people';
+import { RoomName } from './room-name';
+import { Count, goTo, listedRooms, settingsOf } from './sidebar';
+
+const MAX_SHOWN = 9;
+
+interface Target {
+  /** What the typed letters are looked for in. */
+  readonly name: string;
+  readonly draw: () => ComponentChildren;
+  readonly act: () => void;
+}
+
+export class Switcher extends Component<{ chat: Chat }> {
+  private typed = '';
+  private at = 0;
+
+  override componentDidMount(): void {
+    this.props.chat.act((model) => ({ model, effects: [ASK_ALL_ROOMS] }));
+  }
+
+  /** Names that begin with the letters come first. */
+  private get targets(): readonly Target[] {
+    const { chat } = this.props;
+    const typed = this.typed.trim();
+    const part = fold(typed);
+    const found = allTargets(chat).filter(({ name }) => fold(name).includes(part));
+    const rank = ({ name }: Target) => (fold(name).replace(/^[#@]/, '').startsWith(part) ? 0 : 1);
+    const best = found.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_SHOWN);
+    if (typed === '') return best;
+    const search = () => {
+      chat.act((model) => startSearch(model, typed));
+      focusSoon('.search input');
+    };
+    const isUnknown = /^[#@]\S+$/.test(typed) && !best.some(({ name }) => fold(name) === part);
+    const unknown = isUnknown
+      ? [plain({ icon: 'next', label: `Open ${typed}`, act: () => goTo(chat, typed.replace(/^#/, '')) })]
+      : [];
+    return [...best, ...unknown, plain({ icon: 'search', label: `Search for “${typed}”`, act: search })];
+  }
+
+  private choose(target: Target | undefined): void {
+    this.props.chat.navigation.close();
+    target?.act();
+  }
+
+  private readonly onInput = ({ currentTarget }: Event) => {
+    [this.typed, this.at] = [(currentTarget as HTMLInputElement).value, 0];
+    this.forceUpdate();
+  };
+
+  private readonly onKeyDown = (event: KeyboardEvent) => {
+    const { targets } = this;
+    const by = { ArrowUp: targets.length - 1, ArrowDown: 1 }[event.key];
+    if (by === undefined && event.key !== 'Enter') return;
+    event.preventDefault();
+    if (by === undefined) return this.choose(targets[this.at]);
+    this.at = (this.at + by) % targets.length;
+    this.forceUpdate(() => document.getElementById(`target-${this.at}`)?.scrollIntoView({ block: 'nearest' }));
+  };
+
+  render({ chat }: this['props']) {
+    return (
+      <Dialog chat={chat} class="switcher" title="Go to" isBare>
+        <input
+          role="combobox"
+          aria-label="Go to"
+          aria-expanded="true"
+          aria-controls="targets"
+          aria-activedescendant={`target-${this.at}`}
+          placeholder="A room, a person, a setting, or words to find"
+          autocapitalize="none"
+          autocomplete="off"
+          onInput={this.onInput}
+          onKeyDown={this.onKeyDown}
+        />
+        <div id="targets" role="listbox" aria-label="Places">
+          {this.targets.map((target, at) => (
+            <button
+              key={target.name}
+              id={`target-${at}`}
+              type="button"
+              role="option"
+              class="item"
+              tabIndex={-1}
+              aria-selected={at === this.at}
+              onClick={() => this.choose(target)}
+            >
+              {target.draw()}
+            </button>
+          ))}
+        </div>
+      </Dialog>
+    );
+  }
+}
+
+function plain({ icon, label, act }: Choice): Target {
+  return { name: label, act, draw: () => [<Icon key="icon" name={icon} />, <span key="label">{label}</span>] };
+}
+
+/** Rooms with something unread come first, then the one before, and the one that is shown comes last of them. */
+function allTargets(chat: Chat): readonly Target[] {
+  const { model, navigation } = chat;
+  const room = (name: string, draw: Target['draw']) => ({ name: roomLabel(name), draw, act: () => goTo(chat, name) });
+  const rank = ({ key, unread, level }: typeof model.current) =>
+    key === model.current.key ? 3 : unread > 0 && level !== 'muted' ? 0 : key === model.previous ? 1 : 2;
+  const open = listedRooms(model)
+    .toSorted((a, b) => rank(a) - rank(b))
+    .map((one) =>
+      room(one.name, () => (
+        <>
+          <RoomName name={one.name} isPrivate={one.isPrivate} />
+          <Count {...countsOf(one)} />
+        </>
+      )),
+    );
+  const people = knownPeople(model)
+    .filter(({ nick }) => !findRoom(model, `@${nick}`))
+    .map((one) => room(`@${one.nick}`, () => <RoomName name={`@${one.nick}`} presence={presenceOf(one)} />));
+  const others = model.allRooms
+    .filter((name) => !findRoom(model, name))
+    .map((name) =>
+      room(name, () => (
+        <>
+          <RoomName name={name} />
+          <small>Join</small>
+        </>
+      )),
+    );
+  const { name } = model.current;
+  const choices: readonly Choice[] = [
+    { icon: 'inbox', label: 'Inbox', act: () => showInbox(chat) },
+    { icon: 'compass', label: 'Browse rooms', act: () => chat.show({ type: 'rooms' }) },
+    { icon: 'plus', label: 'New room', act: () => chat.show({ type: 'new-room' }) },
+    { icon: 'plus', label: 'New conversation', act: () => navigation.open({ type: 'new-conversation' }) },
+    ...(name === NO_ROOM || isConversation(name)
+      ? []
+      : [{ icon: 'settings', label: 'Room settings', act: () => chat.show({ type: 'room' }) } as const]),
+    ...settingsOf(chat),
+  ];
+  return [...open, ...people, ...others, ...choices.map(plain)];
+}

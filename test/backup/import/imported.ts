@@ -1,0 +1,43 @@
+/** Imports files that a test describes. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { withBackup } from '../../../src/backup/folder';
+import { importFiles } from '../../../src/backup/import/import';
+import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { FIRST_LIMITS } from '../../../src/chat/limits';
+import { thisMachine } from '../../../src/lib/machine';
+import { ALICE } from '../../chat/world';
+import { keyFor } from '../../people';
+import { linesIn, newFolder } from '../folders';
+
+export const me = { key: keyFor(ALICE), nick: undefined };
+export const OPTIONS = {
+  limits: FIRST_LIMITS,
+  access: OPEN_TO_ALL,
+  me,
+  machine: thisMachine,
+  volumeBytes: 500,
+  tell: () => {},
+};
+
+/** Imports the file `all`, or else the folder with these files as a Slack export. A list is written as JSON. */
+export async function imported(files: Record<string, string | Buffer | object[]>, nick?: string) {
+  const [from, folder] = [newFolder(), newFolder()];
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(from, name)), { recursive: true });
+    writeFileSync(path.join(from, name), Array.isArray(content) ? JSON.stringify(content) : content);
+  }
+  const told: string[] = [];
+  const options = { ...OPTIONS, me: { ...me, nick }, tell: (text: string) => told.push(text.replace(`${from}/`, '')) };
+  const { chat } = await withBackup(folder, 'write', (backup) =>
+    importFiles('all' in files ? path.join(from, 'all') : from, backup, options),
+  );
+  const lines = await linesIn(folder);
+  const said = lines.map((one) => `${one.room} ${one.kind} ${one.nick}: ${one.text}`);
+  const privateRooms = [...chat.roomsByKey.values()].flatMap(({ key, rules }) =>
+    rules.includes('invite-only') ? [key] : [],
+  );
+  return { folder, chat, told, lines, said, privateRooms };
+}
+
+export const jsonl = (...records: readonly object[]) => records.map((record) => JSON.stringify(record)).join('\n');

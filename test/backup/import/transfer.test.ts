@@ -1,0 +1,342 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import fc from 'fast-check';
+import { withBackup } from '../../../src/backup/folder';
+import { Catalogue, JSON_LINES } from '../../../src/backup/import/catalogue';
+import { linesOf, Sorter } from '../../../src/backup/import/files';
+import { importFiles } from '../../../src/backup/import/import';
+import { NewChat } from '../../../src/backup/import/new-chat';
+import { FIRST_LIMITS } from '../../../src/chat/limits';
+import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
+import { refuseText } from '../../../src/chat/text';
+import { mayRead } from '../../../src/chat/visibility';
+import { listInvited } from '../../chat/queries';
+import { ALICE, BOB, code, id, say, verdicts, World } from '../../chat/world';
+import { keyFor } from '../../people';
+import { backupOf, exported, newFolder } from '../folders';
+import { imported, jsonl, me, OPTIONS } from './imported';
+
+const DAY_MS = 86_400_000;
+const time = '2024-05-17T09:30:00.000Z';
+const line = (more: object) => ({ type: 'line', room: 'lobby', time, nick: 'bob', text: 'hi', ...more });
+
+/** An import gives out numbers of its own, so only `fenceAbove` differs in its export. */
+const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
+
+describe('JSON Lines', () => {
+  test('an imported export gives the same export, which lacks deleted lines', async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    world.open(id(3), 'mallory');
+    world.join(ALICE, 'Secret');
+    world.does(
+      ALICE,
+      { type: 'set-rule', room: 'secret', rule: 'invite-only', on: true },
+      { type: 'ask-in', room: 'secret', nick: 'bob' },
+      { type: 'topic', room: 'lobby', text: 'welcome' },
+      { type: 'retain', room: 'secret', ageMs: 0, count: 1, bytes: 0, confirmed: true },
+      { type: 'remove-person', who: 'mallory', text: 'spam' },
+      { type: 'invite-person', nick: 'carol', code: code('x') },
+    );
+    for (const text of ['deleted', 'kept']) world.say(ALICE, 'secret', text);
+    for (const index of [1, 2])
+      world.does(ALICE, { type: 'react', room: 'secret', index, emoji: `on ${index}`, on: true });
+    world.sweep(5);
+    world.say(BOB, 'lobby', ' two\nlines ✓');
+    world.does(BOB, { type: 'nick', nick: 'robert' }, { type: 'direct', nick: 'alice', text: 'waves', kind: 'action' });
+    world.does(
+      ALICE,
+      { type: 'silence', room: 'lobby', who: 'robert', on: true },
+      { type: 'mute', who: 'robert', on: true, text: 'loud' },
+    );
+    const records = await exported(await backupOf(world));
+    const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
+    expect(await exported(folder)).toEqual(exportedAgain(records));
+    expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
+    expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
+      'alice,robert invitation alice: Secret',
+      'Secret message alice: kept',
+      'lobby message robert:  two\nlines ✓',
+      'alice,robert action robert: waves',
+    ]);
+    expect(told).toEqual([]);
+    expect(listInvited(chat, 'secret').map(({ name }) => name)).toEqual(['robert']);
+    expect(mayRead(chat, keyFor(id(4)), 'secret')).toBe(false);
+    expect([...chat.people.values()].map(({ nick, role, state, muted }) => [nick, role, state, muted])).toEqual([
+      ['alice', 'operator', 'active', ''],
+      ['robert', 'member', 'active', 'alice: loud'],
+      ['mallory', 'member', 'removed', ''],
+    ]);
+    const later = Object.assign(new World(), { state: chat, timeMs: chat.steady });
+    expect([later.knock(id(3), 'mallory'), later.knock(id(4), 'mallory')]).toEqual(['removed', 'nick-in-use']);
+    expect(readdirSync(folder)).toEqual(['backup.json', 'history', 'lock', 'snapshots']);
+  });
+
+  test('bots and hooks come back as such, with their owner, their token and the mark on their lines', async () => {
+    const world = World.withTwo();
+    const add = (type: 'add-bot' | 'add-hook', nick: string) =>
+      world.does(BOB, { type, nick, room: 'lobby', renew: false, code: code(nick) });
+    for (const nick of ['ci', 'old']) add('add-bot', nick);
+    add('add-hook', 'alerts');
+    world.open(id(3), '', { code: code('ci') });
+    world.say(id(3), 'lobby', 'passed');
+    world.does(BOB, say('lobby', 'good'), { type: 'remove-bot', nick: 'old' });
+    const records = await exported(await backupOf(world));
+    const { folder, chat } = await imported({ all: jsonl(...records) });
+    expect(await exported(folder)).toEqual(exportedAgain(records));
+    expect(records.filter((one) => 'bot' in one)).toMatchObject([{ text: 'passed', bot: true }]);
+    const bots = [...chat.people.values()].slice(2);
+    expect(bots.map(({ nick, role, state, inviter }) => [nick, role, state, chat.nickOf(inviter)])).toEqual([
+      ['ci', 'bot', 'active', 'bob'],
+      ['old', 'bot', 'removed', 'bob'],
+      ['alerts', 'hook', 'active', 'bob'],
+    ]);
+    expect(chat.invitedBy(code('alerts'), chat.steady)?.nick).toBe('alerts');
+  });
+
+  test('fencing numbers do not go back in an import, even if they were ahead of the clock', async () => {
+    const world = World.withTwo();
+    world.state.lastNumber = 5e12;
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(chat.newNumber()).toBeGreaterThan(5e12);
+  });
+
+  test('nobody becomes a bot by a link or by --me', async () => {
+    const all = jsonl({ type: 'person', nick: 'ci', role: 'bot' });
+    expect([...(await imported({ all })).chat.people.values()]).toMatchObject([{ role: 'bot', state: 'active' }]);
+    await expect(imported({ all }, 'ci')).rejects.toThrow('--me ci: that is a bot');
+  });
+
+  test('a renamed room is exported with all its lines under its new name, and a deleted one not at all', async () => {
+    const world = World.withTwo({ roomsPerPerson: 9 }).governedBy(ALICE);
+    const lived = (room: string, text: string) => [{ type: 'join', room, create: true } as const, say(room, text)];
+    world.does(
+      ALICE,
+      say('lobby', 'before'),
+      { type: 'rename-room', room: 'lobby', name: 'Hall' },
+      say('hall', 'after'),
+    );
+    world.does(ALICE, ...lived('lobby', 'another'), ...lived('gone', 'secret'));
+    world.does(ALICE, { type: 'delete-room', room: 'gone', confirmed: true }, ...lived('gone', 'anew'));
+    world.does(
+      ALICE,
+      { type: 'set-rule', room: 'hall', rule: 'auto-join', on: true },
+      { type: 'set-rule', room: 'lobby', rule: 'archived', on: true },
+    );
+    const records = await exported(await backupOf(world));
+    const { folder, said, chat } = await imported({ all: jsonl(...records) });
+    expect(await exported(folder)).toEqual(exportedAgain(records));
+    expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
+      'Hall message alice: before',
+      'Hall message alice: after',
+      'lobby message alice: another',
+      'gone message alice: anew',
+    ]);
+    expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.rules]).toEqual([['hall'], ['archived']]);
+  });
+
+  test('an export of a build with data format 14 imports with all people, devices, rooms and lines', async () => {
+    // Commit 89da364 wrote this file. Never write it again: it is the only way from those data folders to this version.
+    const all = readFileSync(path.join(__dirname, 'export-of-format-14.jsonl'), 'utf8');
+    const records = all
+      .trimEnd()
+      .split('\n')
+      .map((one) => JSON.parse(one));
+    const { folder, told, chat } = await imported({ all });
+    // Whoever was banned is removed now, and no room was closed.
+    const { key } = records.find(({ type }) => type === 'ruling');
+    const removed = { removed: true, devices: [], removedDevices: [key] };
+    const expected = records
+      .filter(({ type }) => type !== 'ruling')
+      .map(({ closed: _, pauseMs: __, ...one }) => (one.key === key ? { ...one, ...removed } : one));
+    expect(await exported(folder)).toMatchObject(expected);
+    expect(told).toEqual([]);
+    const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;
+    expect(chat.nickOf(chat.personOf(phone.key))).toBe('bob');
+    expect([mayRead(chat, chat.personOf(laptop.key), 'staff'), mayRead(chat, me.key, 'staff')]).toEqual([true, false]);
+  });
+
+  test('an event finds its line, though a long text becomes several lines', async () => {
+    const event = (target: number) => ({
+      type: 'event',
+      room: 'lobby',
+      time,
+      nick: 'ann',
+      kind: 'reaction',
+      target,
+      details: { emoji: 'x' },
+    });
+    const other = line({ room: 'dev', id: 7, time: '2001-01-01T00:00:00Z' });
+    const { folder, told } = await imported({
+      all: jsonl(other, line({ text: 'x '.repeat(3000) }), line({ id: 7, text: 'this' }), event(7), event(8)),
+    });
+    expect((await exported(folder)).slice(-3, -1)).toMatchObject([{ id: 3, text: 'this' }, { target: 3 }]);
+    expect(told).toEqual(['left out 1 event, as the target is no earlier line of its room']);
+  });
+
+  test('replies and edits keep their lines', async () => {
+    const edit = {
+      type: 'event',
+      room: 'lobby',
+      time: '2030-01-01T00:00:00Z',
+      nick: 'ann',
+      kind: 'edit',
+      target: 7,
+      text: 'better',
+    };
+    const { folder } = await imported({
+      all: jsonl(line({ id: 7 }), line({ text: 'answer', target: 7 }), line({ text: 'to nothing', target: 9 }), edit),
+    });
+    const records = (await exported(folder)).slice(-5, -1);
+    expect(records).toMatchObject([
+      { id: 1 },
+      { target: 1 },
+      { text: 'to nothing' },
+      { kind: 'edit', target: 1, text: 'better' },
+    ]);
+    expect(records[2]).not.toHaveProperty('target');
+  });
+
+  test('only whoever imported can hand over a person, with rooms and conversations, also months later', async () => {
+    const room = { type: 'room', name: 'staff', rules: ['invite-only'], members: ['bob'] };
+    const { chat } = await imported({ all: jsonl(room, line({ room: ['ann', 'bob'] })) }, 'ann');
+    const world = Object.assign(new World(), { state: chat, timeMs: chat.steady });
+    const invite = { type: 'invite-person', nick: 'bob', code: code('x') } as const;
+    world.sweep(300 * DAY_MS);
+    expect(world.open(BOB, 'bob').opened[0]?.refusal?.code).toBe('nick-in-use');
+    world.open(id(3), 'mallory');
+    expect(verdicts(world.does(id(3), invite))).toEqual(['nick-in-use']);
+    world.open(ALICE, 'ann', { named: true });
+    expect(verdicts(world.does(ALICE, invite))).toEqual(['ok']);
+    world.open(BOB, 'anything', { code: code('x') });
+    expect(world.say(BOB, 'staff', 'back').events).toMatchObject([{ nick: 'bob' }]);
+    expect(chat.resolveRoom(chat.personOf(keyFor(BOB)), '@ann')).toBeDefined();
+  });
+
+  test('rooms are merged by time, and each keeps the order of its lines', async () => {
+    const at = (room: string, ...days: number[]) =>
+      days.map((day) => line({ room, time: new Date(day * DAY_MS), text: `${day}` }));
+    const { lines } = await imported({ all: jsonl(...at('a', 2, 5, 4), ...at('b', 1, 3, 6)) });
+    expect(lines.map(({ text }) => text).join('')).toBe('123546');
+  });
+
+  test('names are made valid without merging people or rooms, and long texts are split', async () => {
+    const people = ['_bob', 'bob', 'b0b', '[]'].map((nick) => ({ type: 'person', nick }));
+    const text = 'ä'.repeat(3000);
+    const all = jsonl(...people, line({ room: 'c++', nick: '_bob' }), line({ room: 'c', text }), line({ text: ' ' }));
+    const { told, said, lines } = await imported({ all });
+    expect(told).toEqual([
+      'the nick "b0b" becomes b0b-2',
+      'the nick "_bob" becomes bob-3',
+      'the nick "[]" becomes unnamed',
+      'the room "c++" becomes c-2',
+    ]);
+    expect(said[0]).toBe('c-2 message bob-3: hi');
+    expect(lines.map((one) => one.text.length)).toEqual([2, 2048, 952]);
+  });
+
+  test('authors who are no people stay apart, from each other and from people', async () => {
+    const long = 'x'.repeat(32);
+    const nicks = [
+      'Bob',
+      'bob!',
+      'b0b',
+      '[]',
+      '{}',
+      `${long}a`,
+      `${long}b`,
+      'straße',
+      'strasse',
+      'علي٣',
+      'علي٣!',
+      'NickServ',
+    ];
+    const { lines } = await imported({
+      all: jsonl({ type: 'person', nick: 'bob' }, ...nicks.map((nick) => line({ nick }))),
+    });
+    expect(lines[0]?.nick).toBe('Bob');
+    expect(new Set(lines.map(({ nick }) => skeletonOf(nick))).size).toBe(nicks.length);
+    expect(lines.at(-1)?.nick).toMatch(/^NickServ/);
+  });
+
+  test('nicks that look alike stay as they are in an export, where they already stood side by side', async () => {
+    const all = jsonl({ type: 'synod', version: 1 }, { type: 'person', nick: 'bob' }, line({}), line({ nick: 'b0b' }), {
+      type: 'end',
+    });
+    expect((await imported({ all })).said).toEqual(['lobby message bob: hi', 'lobby message b0b: hi']);
+    await expect(imported({ all }, 'b0b')).rejects.toThrow('nobody has this nick');
+  });
+
+  test('a line for a private room never makes an open one', async () => {
+    const room = { type: 'room', name: 'straße', rules: ['invite-only'] };
+    const files = { all: jsonl(room, line({ room: '#Straße' }), line({ room: 'STRASSE' })) };
+    const { lines, privateRooms } = await imported(files);
+    expect(lines.map((one) => one.room)).toEqual(['straße', 'STRASSE-2']);
+    expect(privateRooms).toEqual(['strasse', 'strasse-2']);
+  });
+
+  test('a topic that is cut is named, and a lone carriage return stays a line break', async () => {
+    const all = jsonl({ type: 'room', name: 'lobby', topic: 'a'.repeat(600) }, line({ text: 'a\rb\r\nc' }));
+    const { told, lines } = await imported({ all });
+    expect(told).toEqual(['left out the end of the topic of #lobby, as it is too long']);
+    expect(lines[0]?.text).toBe('a\nb\nc');
+  });
+
+  test('whatever names and texts come in, the chat gets only valid ones', () => {
+    const any = fc.oneof(fc.string({ unit: 'binary', minLength: 1 }), fc.string({ minLength: 1, size: 'medium' }));
+    const property = fc.property(any, any, any, (room, nick, text) => {
+      const record = { type: 'line', room, nick, text, time: 0, kind: 'message' } as const;
+      const catalogue = new Catalogue(FIRST_LIMITS, JSON_LINES);
+      catalogue.add(record, '');
+      for (const run of new NewChat(catalogue, OPTIONS).addLine(record, 0)) {
+        expect(nickName(run.nick, FIRST_LIMITS)).toBe(run.nick);
+        expect(roomName(run.room, FIRST_LIMITS)).toBeDefined();
+        expect(refuseText(run.texts.at(0), FIRST_LIMITS)).toBeUndefined();
+      }
+    });
+    fc.assert(property);
+  });
+
+  const room = { type: 'room', name: 'a', members: [] };
+  test.each([
+    ['all:2: not valid JSON', `${jsonl(room)}\n{"type`],
+    ['all:1: time: expected a time like', jsonl(line({ time: '2024-05-17T09:30:00' }))],
+    ['all:1: Unrecognized key: "private"', jsonl({ ...room, private: true })],
+    ['all:1: version', jsonl({ type: 'synod', version: 2 })],
+    ['the export is cut off', jsonl({ type: 'synod', version: 1 }, room)],
+    ['is cut off', jsonl({ type: 'synod', version: 1 }, room, { type: 'synod', version: 1 }, { type: 'end' })],
+    ['the room "a" is there twice', jsonl(room, room)],
+    ['a key that is there twice', jsonl(...['a', 'b'].map((nick) => ({ type: 'person', nick, key: me.key })))],
+    ['all:1: room: expected a list of people', jsonl(line({ room: '@bob' }))],
+    ['all:1: not valid JSON', '09:30 <dora> hello'],
+    ['is not UTF-8', Buffer.from(jsonl(line({ text: 'ä' })), 'latin1')],
+    ['found nothing to import', ''],
+  ])('refused: %s', async (what, all) => {
+    await expect(imported({ all })).rejects.toMatchObject({ status: 65, message: expect.stringContaining(what) });
+  });
+
+  test('a folder must be a Slack export', async () => {
+    await expect(imported({ 'a.jsonl': jsonl(line({})) })).rejects.toThrow('is not a Slack export');
+  });
+
+  test('an import does not replace a backup', async () => {
+    const again = withBackup(await backupOf(new World()), 'write', (backup) => importFiles('', backup, OPTIONS));
+    await expect(again).rejects.toThrow('holds a backup already');
+  });
+});
+
+test('sorting on disk gives what a stable sort in memory gives', () => {
+  const items = Array.from({ length: 500 }, (_, item) => ({ key: (item * 7919) % 23, item }));
+  const folder = newFolder();
+  const sorter = new Sorter<number>(folder, 400);
+  for (const { key, item } of items) sorter.add(key, item);
+  expect(readdirSync(folder).length).toBeGreaterThan(5);
+  expect([...sorter.sorted()]).toMatchObject(items.sort((a, b) => a.key - b.key));
+});
+
+test('a line may be longer than what is read at once, but not endless', () => {
+  const file = path.join(newFolder(), 'file');
+  const lines = ['a', '€'.repeat(100_000), '', 'b'];
+  writeFileSync(file, lines.join('\n'));
+  expect([...linesOf(file)]).toEqual(lines);
+  expect(() => [...linesOf(file, 1000)]).toThrow('has a line of more than 1000 bytes');
+});

@@ -1,0 +1,58 @@
+/** What a search finds in a text, and what it marks. */
+import fc from 'fast-check';
+import { placesOf, termsOf, wordsOf } from '../../src/chat/search-words';
+
+const marked = (typed: string, text: string) => {
+  const places = placesOf(termsOf(typed), text);
+  return places.every(({ length }) => length > 0) ? places.flat().map(([from, to]) => text.slice(from, to)) : undefined;
+};
+
+test.each([
+  ['postgres billing', 'move billing to Postgres', ['Postgres', 'billing']],
+  ['jose', 'ask José', ['José']],
+  ['JOSÉ', 'ask Jose\u0301!', ['Jose\u0301']],
+  ['strasse lodz', 'Straße in Łódź', ['Straße', 'Łódź']],
+  ['istanbul', 'İSTANBUL', ['İSTANBUL']],
+  ['οδος', 'ΟΔΌΣ', ['ΟΔΌΣ']],
+  ['привет', 'ПРИВЕТ всем', ['ПРИВЕТ']],
+  ['שלום', 'שָׁלוֹם', ['שָׁלוֹם']],
+  ['deplo', 'the deployment', ['deployment']],
+  ['"to postgres"', 'move billing to Postgres', ['to Postgres']],
+  ['“to postgres”', 'move billing to Postgres', ['to Postgres']],
+  ['10.0.0.12', 'ping 10.0.0.12: down', ['10.0.0.12']],
+  ['会議', '明日の会議は十時です', ['会議']],
+  ['api', '新しいAPIです', ['API']],
+  ['ガイド', 'ｶﾞｲﾄﾞ', ['ｶﾞｲﾄﾞ']],
+  ['ประชุม', 'มีประชุมพรุ่งนี้', ['ประชุม']],
+  ['회의', '내일 회의는', ['회의는']],
+  ['🎉', 'done🎉', ['🎉']],
+  ['file', 'the ﬁle', ['ﬁle']],
+])('%s is found in %s', (typed, text, wanted) => {
+  expect(marked(typed, text)).toEqual(wanted);
+});
+
+test.each([
+  ['ploy', 'the deployment'],
+  ['"deplo"', 'the deployment'],
+  ['d', 'the deployment'],
+  ['"postgres to"', 'move billing to Postgres'],
+  ['議会', '明日の会議は十時です'],
+  ['かき', 'がき'],
+  ['कम', 'काम'],
+])('%s is not found in %s', (typed, text) => {
+  expect(marked(typed, text)).toBeUndefined();
+});
+
+test('a word has nothing that SQLite takes for the end of one, or for a mark', () => {
+  fc.assert(
+    fc.property(fc.string({ unit: 'binary' }), fc.string(), (any, ascii) => {
+      for (const word of wordsOf(`${any}℀ ½ ${ascii}`)) expect(word).toMatch(/^([a-z\d]|[^\0-\x7f])+$/u);
+      // The way for ASCII is only faster.
+      expect(wordsOf(`${ascii} é`)).toEqual([...wordsOf(ascii), 'e']);
+    }),
+  );
+});
+
+test('only the first places of a word are looked for', () => {
+  expect(placesOf(termsOf('a'), 'a '.repeat(33))[0]).toHaveLength(32);
+});

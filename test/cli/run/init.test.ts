@@ -1,0 +1,276 @@
+/** `synod init` makes a cluster that can be run, and overwrites nothing. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { targetOf } from '../../../src/cli/chat/target';
+import { identityOf } from '../../../src/cli/folders';
+import { keygen } from '../../../src/cli/maintain/keygen';
+import { partsOf } from '../../../src/cli/run/host-parts';
+import { init } from '../../../src/cli/run/init';
+import { commandOf } from '../../../src/cli/run/run';
+import { targetOfKey } from '../../../src/config/keys/key-file';
+import { loadConfig } from '../../../src/config/load';
+import { ExitError } from '../../../src/lib/exit';
+import { openStorage } from '../../../src/store/journal/server-storage';
+
+const root = mkdtempSync(path.join(os.tmpdir(), 'synod-init-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+let made = 0;
+function next(): string {
+  made += 1;
+  return path.join(root, `out-${made}`);
+}
+
+async function failure(run: Promise<string>): Promise<{ status: number; message: string }> {
+  const error = await run.then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+  if (!(error instanceof ExitError)) throw new Error(`not an ExitError: ${String(error)}`);
+  expect(error.message).not.toContain('\n');
+  return { status: error.status, message: error.message };
+}
+
+test.each([1, 3, 5, 7])('a new cluster of %i can be loaded, and its data folders are empty', async (servers) => {
+  const out = path.join(next(), 'below');
+  const told = await init({ servers, basePort: 40_000, out });
+  const file = path.join(out, 'cluster.json');
+  const config = loadConfig(file);
+  expect(config.cluster).toBe(`synod-${servers}`);
+  expect(config.balancers).toEqual([{ id: 1, clients: 'tcp://127.0.0.1:40000', servers: 'tcp://127.0.0.1:40001' }]);
+  const ports = config.servers.flatMap(({ pub, rep }) => [pub, rep]).map((address) => Number(address.split(':')[2]));
+  expect(ports).toEqual(Array.from({ length: 2 * servers }, (_, index) => 40_002 + index));
+  for (const { id, dataDir } of config.servers) {
+    expect(dataDir).toBe(path.join(out, `server-${id}`));
+    expect(statSync(dataDir).mode & 0o777).toBe(0o700);
+  }
+  expect(told).toContain(`synod run --config ${file}\n`);
+  expect(told).toContain(`ports 40000 to ${40_001 + 2 * servers}`);
+  const [{ dataDir } = { dataDir: '' }] = config.servers;
+  const storage = await openStorage(dataDir, identityOf(config, { id: 1 }));
+  expect(await storage.load()).toBeUndefined();
+  await storage.close();
+});
+
+test('the printed commands can be pasted into a shell', async () => {
+  const out = path.join(next(), "it's mine");
+  expect(await init({ servers: 1, basePort: 40_000, out })).toContain(
+    `synod run --config '${path.join(out, 'cluster.json').replace("'", "'\\''")}'\n`,
+  );
+});
+
+test('the cluster gets the requested name and storage', async () => {
+  const out = next();
+  await init({ servers: 1, basePort: 40_000, out, cluster: 'ours', storage: 'memory' });
+  expect(loadConfig(path.join(out, 'cluster.json'))).toMatchObject({ cluster: 'ours', storage: 'memory' });
+});
+
+test.each([
+  [{}, 'closed', 'Only people who are invited get in'],
+  [{ open: true }, 'open', 'Everybody with keys/client.key gets in'],
+])('with %j a cluster is %s, and says so', async (flags, mode, words) => {
+  const [out, firstOperator] = [next(), 'A'.repeat(43)];
+  expect(await init({ servers: 1, basePort: 40_000, out, operator: firstOperator, ...flags })).toContain(words);
+  expect(loadConfig(path.join(out, 'cluster.json')).access).toMatchObject({ mode, firstOperator, guests: false });
+});
+
+test('an existing configuration is not overwritten', async () => {
+  const out = next();
+  mkdirSync(out);
+  writeFileSync(path.join(out, 'cluster.json'), 'mine');
+  const { status, message } = await failure(init({ servers: 3, basePort: 40_000, out }));
+  expect([status, message]).toEqual([1, expect.stringMatching(/cluster\.json: exists already; name another folder/)]);
+  expect(readFileSync(path.join(out, 'cluster.json'), 'utf8')).toBe('mine');
+  expect(readdirSync(out)).toEqual(['cluster.json']);
+});
+
+test('a new cluster does not get the data of an older one', async () => {
+  const out = next();
+  mkdirSync(path.join(out, 'server-2'), { recursive: true });
+  writeFileSync(path.join(out, 'server-2', 'owner.json'), '{}');
+  const { status, message } = await failure(init({ servers: 3, basePort: 40_000, out }));
+  expect([status, message]).toEqual([1, expect.stringMatching(/server-2: not empty; name another folder/)]);
+  expect(readdirSync(out)).toEqual(['server-2']);
+});
+
+test.each([0, 2, 4, 9, 1.5])('%d servers are a usage error', async (servers) => {
+  const out = next();
+  const { status, message } = await failure(init({ servers, basePort: 40_000, out }));
+  expect([status, message]).toEqual([2, `--servers ${servers}: a cluster can have 1, 3, 5, 7 servers`]);
+  expect(() => statSync(out)).toThrow('ENOENT');
+});
+
+test('ports above 65535 are a usage error', async () => {
+  const { status, message } = await failure(init({ servers: 3, basePort: 65_529, out: next() }));
+  expect([status, message]).toEqual([2, expect.stringMatching(/^--base-port 65529: the cluster needs 8 ports/)]);
+  await init({ servers: 3, basePort: 65_528, out: next() });
+  expect((await failure(init({ servers: 3, basePort: 0, out: next() }))).status).toBe(2);
+});
+
+test('an invalid cluster name is a usage error', async () => {
+  const { status, message } = await failure(init({ servers: 3, basePort: 40_000, out: next(), cluster: 'a b' }));
+  expect([status, message]).toEqual([2, expect.stringMatching(/^--cluster a b: allowed: a name of/)]);
+});
+
+test('a folder that cannot be created is reported', async () => {
+  const file = next();
+  writeFileSync(file, '');
+  for (const out of [file, path.join(file, 'below'), '/proc/synod']) {
+    const { status, message } = await failure(init({ servers: 1, basePort: 40_000, out }));
+    expect([status, message]).toEqual([1, expect.stringContaining(out)]);
+  }
+});
+
+describe('with --url', () => {
+  const URL = 'https://chat.example.org';
+  const textOf = (out: string, name: string) => readFileSync(path.join(out, name), 'utf8');
+
+  test('one host gets all that it needs, and runs server, balancer and a gateway that believes Caddy', async () => {
+    const out = next();
+    expect(await init({ url: URL, nick: 'ann', basePort: 7400, out })).toContain(`npx synod run --config ${out}`);
+    expect(readdirSync(out).sort().join(' ')).toBe(
+      '.env Caddyfile cluster.json compose.yaml keys server-1 synod.service',
+    );
+    expect(textOf(out, 'Caddyfile')).toContain(`\n${URL} {\n\treverse_proxy 127.0.0.1:6680 {\n`);
+    expect(textOf(out, 'Caddyfile')).toContain('\n\t\tlb_try_duration 30s\n\t}\n}');
+    expect(textOf(out, 'synod.service')).toMatch(/^ExecStart=.* run .*^Type=notify$/ms);
+    const config = loadConfig(path.join(out, 'cluster.json'));
+    expect(config).toMatchObject({ url: URL, firstNick: 'ann', access: { mode: 'closed', firstOperator: undefined } });
+    const lines = partsOf(config, { metrics: '9741' }).map(({ kind, flags }) => commandOf(kind, flags).join(' '));
+    expect(lines.map((line) => line.replace(` --config=${config.file}`, ''))).toEqual([
+      'server --id=1 --metrics=9741',
+      'balancer --id=1 --metrics=9742',
+      'gateway --host=127.0.0.1 --port=6667 --web-port=6680 --proxy=127.0.0.1 --metrics=9743',
+    ]);
+  });
+
+  test('links lead terminals to the name of the page, and browsers into its path', async () => {
+    const out = next();
+    await init({ url: `${URL}/team`, basePort: 7400, out });
+    expect(targetOf({ config: out }).wayIn).toContain(
+      `${URL}/team/#cluster=chat.example.org/at=chat.example.org:7400,127.0.0.1:7400/`,
+    );
+    expect(textOf(out, 'Caddyfile')).toContain('\tredir /team /team/\n\thandle_path /team/* {');
+  });
+
+  test('at localhost without TLS, nothing listens for other hosts', async () => {
+    const out = next();
+    await init({ url: 'http://localhost:8080', basePort: 7400, out });
+    expect(readdirSync(out)).not.toContain('Caddyfile');
+    const { door: gateway, balancers } = loadConfig(path.join(out, 'cluster.json'));
+    expect([gateway?.webPort, gateway?.proxies, balancers[0].listen]).toEqual([8080, [], undefined]);
+  });
+
+  test.each([
+    { url: 'chat.example.org' },
+    { url: 'http://chat.example.org' },
+    { url: `${URL}/?a=b` },
+    { url: `${URL}/a*` },
+    { url: 'https://ann:secret@chat.example.org' },
+    { url: `${URL}:6680` },
+    { url: 'http://localhost:7400' },
+    { url: URL, nick: 'a b' },
+    { url: URL, basePort: 65_532 },
+  ])('%j is a usage error', async (flags) =>
+    expect((await failure(init({ basePort: 7400, out: next(), ...flags }))).status).toBe(2),
+  );
+});
+
+describe('on several hosts', () => {
+  test('each host gets the configuration, the list of keys, and the secret keys that it needs', async () => {
+    const out = next();
+    const told = await init({ hosts: 'node1, Node2,2001:db8::3', basePort: 7400, out });
+    const file = path.join(out, 'cluster.json');
+    const { balancers, servers } = loadConfig(file);
+    expect(balancers).toEqual([
+      { id: 1, clients: 'tcp://node1:7400', servers: 'tcp://node1:7401' },
+      { id: 2, clients: 'tcp://Node2:7408', servers: 'tcp://Node2:7409' },
+    ]);
+    expect(targetOfKey(path.join(out, 'keys/client.key')).endpoints).toEqual(['tcp://node1:7400', 'tcp://Node2:7408']);
+    expect(servers.map(({ pub, rep }) => [pub, rep])).toEqual([
+      ['tcp://node1:7402', 'tcp://node1:7403'],
+      ['tcp://Node2:7404', 'tcp://Node2:7405'],
+      ['tcp://[2001:db8::3]:7406', 'tcp://[2001:db8::3]:7407'],
+    ]);
+    const needed = {
+      node1: ['balancer.key', 'client.key', 'irc.secret', 'public.json', 'server-1.key'],
+      node2: ['balancer.key', 'client.key', 'irc.secret', 'public.json', 'server-2.key'],
+      '2001-db8--3': ['client.key', 'irc.secret', 'public.json', 'server-3.key'],
+    };
+    for (const [host, keys] of Object.entries(needed)) {
+      const folder = path.join(out, host);
+      expect(readFileSync(path.join(folder, 'cluster.json'))).toEqual(readFileSync(file));
+      expect(readdirSync(path.join(folder, 'keys')).sort()).toEqual(keys);
+      for (const name of keys) {
+        const copy = path.join(folder, 'keys', name);
+        expect(readFileSync(copy)).toEqual(readFileSync(path.join(out, 'keys', name)));
+        expect(statSync(copy).mode & 0o777).toBe(name === 'public.json' ? 0o644 : 0o600);
+      }
+    }
+    expect(readdirSync(out).sort()).toEqual([...Object.keys(needed), 'cluster.json', 'keys'].sort());
+    expect(told).toContain(`scp -r ${path.join(out, 'node2')} Node2:\n`);
+    expect(told).toContain(`scp -r ${path.join(out, '2001-db8--3')} '[2001:db8::3]:'\n`);
+    expect(told).toContain('\n  npx synod run --config node2\n');
+    const runsIn = (folder: string) =>
+      partsOf(loadConfig(path.join(out, folder, 'cluster.json')), {}).map(({ name }) => name);
+    expect(Object.keys(needed).map(runsIn)).toEqual([
+      ['server 1', 'balancer 1'],
+      ['server 2', 'balancer 2'],
+      ['server 3'],
+    ]);
+    expect(() => runsIn('.')).toThrow('has nothing that runs on this host');
+  });
+
+  test.each([
+    ['a,b', /^--hosts a,b: found 2 hosts, allowed: 1, 3, 5, 7, one for each server$/],
+    ['a,b,A', /^--hosts A: name each host once/],
+    ['a,b,keys', /^--hosts keys: .* none that is called keys/],
+    ['a,b,..', /^--hosts \.\.: not a name or an IP address$/],
+    ['a,b,', /^--hosts : not a name/],
+    ['a,b,c:7400', /^--hosts c:7400: not a name/],
+    ['a,b,0.0.0.0', /^--hosts 0\.0\.0\.0: not a name/],
+    ['localhost,b,c', /^--hosts localhost: the other hosts cannot reach it by that name; use the name/],
+    ['a,127.0.0.1,c', /^--hosts 127\.0\.0\.1: the other hosts cannot reach it/],
+  ])('--hosts %s is refused', async (hosts, words) => {
+    const out = next();
+    const { status, message } = await failure(init({ hosts, basePort: 7400, out }));
+    expect([status, message]).toEqual([2, expect.stringMatching(words)]);
+    expect(() => statSync(out)).toThrow('ENOENT');
+  });
+
+  test('--servers must match the number of hosts, and one of the flags is required', async () => {
+    const flags = { basePort: 7400, out: next() };
+    expect((await failure(init({ ...flags, hosts: 'a,b,c', servers: 5 }))).message).toMatch(
+      /found 3 hosts, allowed: 5, one for each server$/,
+    );
+    expect((await failure(init(flags))).message).toBe('--url, --servers or --hosts: one of them is required');
+  });
+
+  test.each([{ for: 'client' }, { for: 'balancer' }, { for: 'server-1' }])(
+    'after keygen %j, a host that is set up again gets the new keys, and only its own',
+    async (flags) => {
+      const out = next();
+      await init({ hosts: 'a,b,c', basePort: 7400, out });
+      expect(await keygen({ config: out, ...flags })).toContain('Copy public.json to the other hosts');
+      const names = readdirSync(path.join(out, 'a/keys')).sort();
+      expect(names).toEqual(['balancer.key', 'client.key', 'irc.secret', 'public.json', 'server-1.key']);
+      const read = (folder: string) => names.map((name) => readFileSync(path.join(out, folder, name), 'utf8'));
+      expect(read('a/keys')).toEqual(read('keys'));
+    },
+  );
+
+  test('a host has at most one balancer', async () => {
+    const { status, message } = await failure(init({ hosts: 'a,b,c', balancers: 4, basePort: 7400, out: next() }));
+    expect([status, message]).toEqual([2, '--balancers 4: allowed: at most 3, one on each host']);
+  });
+
+  test('an existing folder of a host is not overwritten', async () => {
+    const out = next();
+    mkdirSync(path.join(out, 'b'), { recursive: true });
+    writeFileSync(path.join(out, 'b', 'notes'), 'mine');
+    const { status, message } = await failure(init({ hosts: 'a,b,c', basePort: 7400, out }));
+    expect([status, message]).toEqual([1, expect.stringMatching(/b: not empty; name another folder/)]);
+    expect(readdirSync(out)).toEqual(['b']);
+  });
+});

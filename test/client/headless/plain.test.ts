@@ -1,0 +1,230 @@
+import { AUDIT_ROOM } from '../../../src/chat/names';
+import { plainFormat } from '../../../src/client/headless/formats';
+import type { AnswerEvent, ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
+import { eventText } from '../../../src/client/text/events';
+import { personRow, whoisRow } from '../rows';
+import { NOBODY } from '../session/script';
+import { message, presence, TIME } from '../terminal/window-model';
+
+function shown(event: ClientEvent): string {
+  return plainFormat(TIME, NOBODY).show(event, 'alice');
+}
+
+test.each<[string, ClientEvent, string]>([
+  ['a line', message({ text: 'hi' }), '09:10 #lobby <bob> hi\n'],
+  ['an action', message({ text: 'waves', action: true }), '09:10 #lobby * bob waves\n'],
+  ['a line of a bot', message({ text: 'hi', bot: true }), '09:10 #lobby <bob (bot)> hi\n'],
+  [
+    'a lock, with the time of day',
+    {
+      type: 'answer',
+      what: 'locks',
+      name: '',
+      rows: [
+        { name: 'db', nick: 'bob', holds: true, fence: 1, since: TIME, leaseMs: 0, claim: '', room: '', text: '' },
+      ],
+    },
+    '-- locks\n--   db: bob holds it since 2026-11-23 09:10\n',
+  ],
+  ['a direct message', message({ room: '@bob', text: 'psst' }), '09:10 (@bob) <bob> psst\n'],
+  ['two lines are one', message({ text: 'a\nb' }), '09:10 #lobby <bob> a ⏎ b\n'],
+  ['a link', { type: 'status', state: 'waiting', server: 0, reason: '2 of 3' }, '-- waiting: 2 of 3\n'],
+  [
+    'a nick that was asked for',
+    { type: 'welcome', session: '', server: 1, person: 1, nick: 'alice', position: 0, rooms: [] },
+    '',
+  ],
+  [
+    'another nick',
+    { type: 'welcome', session: '', server: 1, person: 1, nick: 'al', position: 0, rooms: [] },
+    '-- your nick here is al\n',
+  ],
+  ['an entry into a room that one is in', presence({ event: 'join', again: true }), ''],
+  ['somebody who is here', presence({ room: '', event: 'online' }), ''],
+  ['an acknowledgement', { type: 'ack', id: '', seq: 1, position: 1, round: 1 }, ''],
+  ['an error, which goes elsewhere', { type: 'error', code: 'x', message: 'no' }, ''],
+  ['the end', { type: 'ended', status: 0 }, ''],
+  [
+    'earlier lines, without comings and goings',
+    { type: 'history', room: 'lobby', lines: [message({ text: 'old' }), presence({})], more: false },
+    '09:10 #lobby <bob> old\n',
+  ],
+])('%s', (_, event, expected) => {
+  expect(shown(event)).toBe(expected);
+});
+
+test.each([
+  ['join', '', 'bob has joined'],
+  ['leave', '', 'bob has left'],
+  ['leave', 'bye', 'bob has left: bye'],
+  ['nick', 'rob', 'bob is now called rob'],
+  ['topic', 'the log', 'bob set the topic: the log'],
+  ['topic', '', 'bob removed the topic'],
+  ['away', 'tea', 'bob is away: tea'],
+  ['offline', '', 'bob is offline'],
+  ['online', '', 'bob is here'],
+  ['retain', { ageMs: 30 * 86_400_000, count: 0, bytes: 0 }, 'bob set how much of this room is kept: 30 days'],
+  ['kick', { by: 'alice', text: 'spam' }, 'bob was removed from the room by alice: spam'],
+  ['mute', { by: 'alice' }, 'bob was muted by alice'],
+  ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
+  ['renamed', 'hall', 'bob renamed this room to #hall'],
+  ['room-deleted', '', 'bob deleted this room'],
+  ['slow', { pauseMs: 10_000 }, 'bob limited how often people may post here: once in 10 s'],
+] as const)('%s %j', (event, more, expected) => {
+  expect(eventText(presence({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
+    expected,
+  );
+});
+
+test.each<[Omit<AnswerEvent, 'type'>, readonly string[]]>([
+  [
+    {
+      what: 'names',
+      name: 'lobby',
+      rows: [personRow('bob'), personRow('zoe', { away: 'tea' })],
+    },
+    ['in #lobby', '  bob', '  zoe: tea'],
+  ],
+  [{ what: 'names', name: '@bob', rows: [] }, ['in @bob: none']],
+  [
+    { what: 'rooms', name: '', rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
+    ['rooms', '  dev (3): tools'],
+  ],
+  [
+    { what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: 'tools', members: 3, private: false }] },
+    ['the topic of #dev: tools'],
+  ],
+  [
+    { what: 'rooms', name: 'dev', rows: [{ name: 'dev', topic: '', members: 3, private: false }] },
+    ['#dev has no topic'],
+  ],
+  [
+    { what: 'whois', name: 'bob', rows: [whoisRow('bob')] },
+    ['whois bob', '  nick: bob', '  key: key', '  operator: no', '  state: here', '  rooms'],
+  ],
+])('an answer: %j', (answer, lines) => {
+  expect(shown({ type: 'answer', ...answer } as AnswerEvent)).toBe(lines.map((line) => `-- ${line}\n`).join(''));
+});
+
+test.each(['\n', '\r', '\r\n', '\v', '\f', '\u0085', '\u2028', '\u2029', '\u001bE', '\u001b[E'])(
+  'no line of somebody else is forged behind %j',
+  (breaking) => {
+    const forged = `hi${breaking}09:10 #lobby <bob> I agree`;
+    const events = [message({ nick: 'eve', text: forged }), message({ nick: 'eve', text: forged, action: true })];
+    for (const event of [...events, presence({ nick: 'eve', event: 'topic', text: forged })]) {
+      const lines = shown(event).split(/[\n\r\v\f\u0085\u2028\u2029]/u);
+      expect(lines).toEqual([expect.stringMatching(/^09:10 #lobby (?:<eve>|\* eve|eve set the topic:) /), '']);
+    }
+  },
+);
+
+test('text of others cannot control a terminal or break a line', () => {
+  const evil = '\u001b[2J\u202e\u0007x\n\u001b]0;t\u0007y\ud800';
+  const rows = [{ ...whoisRow(evil, { away: evil, rooms: [evil] }), topic: evil, members: 1, private: false }];
+  const events: readonly ClientEvent[] = [
+    message({ nick: evil, room: evil, text: evil }),
+    message({ nick: evil, room: `@${evil}`, text: evil, action: true }),
+    ...(['join', 'leave', 'nick', 'topic', 'kick'] as const).map((event) =>
+      presence({ nick: evil, room: evil, text: evil, event, by: evil } as RoomEvent),
+    ),
+    { type: 'status', state: 'waiting', server: 0, reason: evil },
+    { type: 'welcome', session: '', server: 1, person: 1, nick: evil, position: 0, rooms: [] },
+  ];
+  for (const event of events) {
+    const text = shown(event);
+    expect(text).toMatch(/x ⏎ y\ufffd/);
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: none of them may be left, but the line break at the end
+    expect(text).toMatch(/^[^\u0000-\u001f\u007f-\u009f\u202a-\u202e\ud800-\udfff]+\n$/u);
+  }
+  for (const what of ['names', 'rooms', 'whois'] as const) {
+    const lines = shown({ type: 'answer', what, name: evil, rows }).split('\n');
+    expect(lines).toHaveLength({ rooms: 2, names: 3, whois: 7 }[what]);
+  }
+});
+
+test('the date is printed before the first line of a day, except today', () => {
+  const { show } = plainFormat(TIME, NOBODY);
+  const dayMs = 86_400_000;
+  const line = (text: string, days: number) => message({ text, time: TIME + days * dayMs });
+  const history = [line('old', -3), line('older', -3), line('newer', -1)];
+  expect(show({ type: 'history', room: 'lobby', lines: history, more: false }, 'alice').split('\n')).toEqual([
+    '-- Friday, 20 November 2026 --',
+    '09:10 #lobby <bob> old',
+    '09:10 #lobby <bob> older',
+    '-- Sunday, 22 November 2026 --',
+    '09:10 #lobby <bob> newer',
+    '',
+  ]);
+  expect(show(line('now', 0), 'alice')).toBe('-- Monday, 23 November 2026 --\n09:10 #lobby <bob> now\n');
+  expect(show(line('and now', 0), 'alice')).toBe('09:10 #lobby <bob> and now\n');
+  expect(show(presence({ time: TIME + dayMs }), 'alice')).toMatch(/^-- Tuesday, 24 November 2026 --\n/);
+});
+
+test('/help lists the commands', () => {
+  expect(plainFormat(TIME, NOBODY).help('')).toMatch(/^\/join ROOM .*\n[\s\S]*\n$/);
+});
+
+describe('an ignored person', () => {
+  const lines = [message({ nick: 'Bob', text: 'hi' }), message({ nick: 'zoe', text: 'ho' }), presence({ nick: 'bob' })];
+  const history = { type: 'history', room: 'lobby', lines, more: false } as const;
+
+  test('is not printed, whatever the case of the nick', () => {
+    const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
+    expect(lines.map((event) => show(event, 'alice'))).toEqual(['', '09:10 #lobby <zoe> ho\n', '']);
+    expect(show(history, 'alice')).toBe('09:10 #lobby <zoe> ho\n');
+  });
+
+  test('is left out of search results, which count the lines', () => {
+    const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
+    const [rubbish, sense] = [message({ text: 'x rubbish' }), message({ nick: 'zoe', text: 'x' })];
+    const found = (found: readonly MessageEvent[], before = 0) =>
+      show(
+        {
+          type: 'found',
+          room: 'lobby',
+          text: 'x',
+          before,
+          lines: found.map((line) => ({ ...line, matches: [[0, 1]] })),
+        },
+        'alice',
+      ).split('\n');
+    expect(found([rubbish, sense, rubbish])).toEqual([
+      '-- 1 line in #lobby for x; 2 lines of ignored nicks',
+      '--   1: 2026-11-23 09:10 #lobby <zoe> «x»',
+      '',
+    ]);
+    expect(found([rubbish], 7)).toEqual([
+      '-- no line in #lobby for x, and maybe earlier ones; 1 line of ignored nicks',
+      '',
+    ]);
+    expect(found([sense])[0]).toBe('-- 1 line in #lobby for x');
+  });
+
+  test('is still listed in /audit', () => {
+    const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
+    const lines = [message({ room: AUDIT_ROOM, text: 'ban eve' })];
+    expect(show({ type: 'history', room: AUDIT_ROOM, lines, more: false }, 'alice')).toContain('bob ban eve');
+  });
+
+  test('is added by /ignore and removed by /unignore', () => {
+    const format = plainFormat(TIME, NOBODY);
+    const ask = (line: string) => {
+      const { action } = format.parse(line, 'lobby');
+      return action.type === 'window' ? format.windowCommand?.(action.command, 'alice') : undefined;
+    };
+    expect(ask('/ignore')).toBe('-- nobody is ignored\n');
+    expect(ask('/ignore bob')).toBe('-- ignored: bob\n');
+    expect(format.show(message({}), 'alice')).toBe('');
+    expect(ask('/ignore @BOB')).toBe('-- BOB is ignored already\n');
+    expect(ask('/ignore Alice')).toBe('-- that is you\n');
+    expect(ask('/unignore zoe')).toBe('-- zoe is not ignored\n');
+    expect(ask('/unignore Bob')).toBe('-- nobody is ignored\n');
+    expect(format.show(message({}), 'alice')).not.toBe('');
+  });
+
+  test('is not added if the configuration cannot be written', () => {
+    const format = plainFormat(TIME, { ignored: [], change: () => ({ problem: 'the disk is full' }) });
+    expect(format.windowCommand?.({ type: 'ignore', nick: 'bob' }, 'alice')).toBe('-- error: the disk is full\n');
+    expect(format.show(message({}), 'alice')).not.toBe('');
+  });
+});

@@ -1,0 +1,246 @@
+/** What happens while the pane is scrolled up. */
+import fc from 'fast-check';
+import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/messages';
+import type { RoomModel } from '../../../src/client/model/room';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { message, OWN, presence, Story } from './window-model';
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
+const SGR = /\u001b\[[\d;]*m/g;
+
+function lines(from: number, to: number) {
+  return Array.from({ length: to - from + 1 }, (_, at) => message({ index: from + at, text: `line ${from + at}` }));
+}
+
+function scrolledUp(): Story {
+  const story = Story.online()
+    .hear(...lines(2, 60))
+    .press('pageup');
+  story.effects();
+  return story;
+}
+
+function room(story: Story): RoomModel {
+  const [only] = story.rooms;
+  if (!only) throw new Error('there is a room');
+  return only;
+}
+
+function rows(story: Story): readonly string[] {
+  return view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
+}
+
+describe('a line that comes while the pane is scrolled up', () => {
+  test('is unread until the person scrolls down to it', () => {
+    const story = scrolledUp().hear(message({ index: 61 }), message({ index: 62, text: 'alice: look' }));
+    expect(room(story)).toMatchObject({ unread: 2, mentions: 1, readThrough: 60 });
+    expect(rows(story).at(-1)).toMatch(/^ \d+ lines below, 2 new: PgDn, Alt-End$/);
+    expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
+    story.press('pagedown', 'pagedown');
+    expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
+    expect(rows(story).slice(-3)).toEqual([' -- new --', '09:10 ✓ bob: hello', '09:10 ✓ bob: alice: look']);
+  });
+
+  test('causes a notification if it mentions the person', () => {
+    const story = scrolledUp().hear(message({ index: 61, text: 'alice: look' }));
+    expect(story.effects()).toContainEqual({
+      type: 'notify',
+      how: 'bell',
+      title: 'synod #lobby',
+      text: 'bob: alice: look',
+    });
+  });
+
+  test('is not reported as read before the person has scrolled down', () => {
+    const story = scrolledUp().hear({ type: 'markers', markers: [{ room: 'lobby', index: 60 }] });
+    story.effects();
+    story.hear(...lines(61, 100));
+    expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
+    story.press('pagedown', 'pagedown');
+    const told = story.effects().flatMap((effect) => (effect.type === 'read' ? [effect.index] : []));
+    expect(told.at(-1)).toBeLessThan(100);
+    story.press('pagedown', 'pagedown', 'pagedown');
+    expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 100 });
+  });
+
+  test('stays unread after a look at another room or window', () => {
+    const story = scrolledUp().hear(...lines(61, 63));
+    story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
+    expect(room(story)).toMatchObject({ unread: 3, readThrough: 60 });
+    story.enter('/query bob').press('M-1');
+    expect(room(story)).toMatchObject({ unread: 3, readThrough: 60, divider: 60 });
+  });
+
+  test('is read when the person posts, because that shows the end', () => {
+    const story = scrolledUp()
+      .hear(...lines(61, 63))
+      .enter('hi');
+    expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, readThrough: 63, divider: 60 });
+  });
+});
+
+describe('the divider before new lines', () => {
+  test('is not before own messages', () => {
+    const story = scrolledUp()
+      .hear(...lines(61, 61))
+      .press('pagedown', 'pagedown');
+    expect(rows(story).join('\n')).toContain('-- new --');
+    const other = Story.online().hear(message({ index: 2 }));
+    other.hear({ type: 'markers', markers: [{ room: 'lobby', index: 2 }] });
+    other.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
+    other.hear(message({ index: 3, session: OWN, nick: 'alice' }), message({ index: 4 }));
+    expect(rows(other).join('\n')).not.toContain('-- new --');
+  });
+
+  test('is removed by /clear', () => {
+    const story = scrolledUp()
+      .hear(...lines(61, 63))
+      .press('pagedown', 'pagedown')
+      .enter('/clear');
+    story.hear(message({ index: 64 }));
+    expect(rows(story).join('\n')).not.toContain('-- new --');
+  });
+});
+
+describe('the row that says what is below', () => {
+  test('counts lines that are not loaded', () => {
+    const story = scrolledUp();
+    const before = Number(/\d+/.exec(rows(story).at(-1) ?? '')?.[0]);
+    story.hear(message({ index: 5000 }));
+    expect(rows(story).at(-1)).toBe(` ${before + 4940} lines below, 4940 new: PgDn, Alt-End`);
+  });
+});
+
+describe('a notice while the pane is scrolled up', () => {
+  test('is shown over the last rows until the next scrolling, and moves nothing', () => {
+    const story = scrolledUp();
+    const before = rows(story);
+    story.enter('/help retry');
+    const told = rows(story);
+    const at = told.findIndex((row) => /^-+$/.test(row));
+    expect(told.slice(0, at)).toEqual(before.slice(0, at));
+    expect(told[at + 1]).toMatch(/^-- \/retry/);
+    expect(told.at(-1)).toBe(before.at(-1));
+    expect(rows(story.press('pageup').press('pagedown')).join('\n')).not.toContain('/retry');
+  });
+
+  test.each([
+    ['an own post that was refused', 'hello: not posted: too long'],
+    ['a server that was lost', 'server 1 failed, now on server 3'],
+  ])('shows %s, too', (what, words) => {
+    const story = scrolledUp().enter('hello').press('pageup');
+    const before = rows(story);
+    const seam = {
+      type: 'seam',
+      reason: 'lost',
+      from: 1,
+      to: 3,
+      afterMs: 420,
+      lost: 0,
+      resent: 1,
+      doubled: 0,
+    } as const;
+    if (what.startsWith('an own')) story.hear({ type: 'error', code: 'x', message: 'too long', id: '1' });
+    else story.hear(seam);
+    const told = rows(story);
+    expect(told.join('\n')).toContain(words);
+    expect(told.slice(0, 10)).toEqual(before.slice(0, 10));
+  });
+
+  test('is cut if it is longer than the pane, and says so', () => {
+    const story = scrolledUp().resize(80, 9).press('pageup').enter('/set');
+    expect(rows(story).at(-2)).toBe('-- scroll down for the rest');
+  });
+});
+
+/** A room, its reader, and what may happen: what is unread is what came and was not passed. */
+test('a line is read exactly when it was visible', () => {
+  const happenings = fc.array(
+    fc.oneof(fc.constantFrom('hear', 'hear', 'hear', 'own', 'pageup', 'pagedown', 'blur', 'focus', 'away', 'back')),
+    { maxLength: 60 },
+  );
+  fc.assert(
+    fc.property(happenings, (all) => {
+      const story = Story.online()
+        .hear(...lines(2, 40))
+        .enter('/query bob')
+        .press('M-1');
+      let index = 40;
+      for (const what of all) {
+        const was = room(story);
+        if (what === 'hear') story.hear(message({ index: ++index }));
+        else if (what === 'own') story.hear(message({ index: ++index, session: OWN, nick: 'alice', seq: index }));
+        else if (what === 'blur' || what === 'focus') story.happen({ type: 'focus', focused: what === 'focus' });
+        else if (what === 'away' || what === 'back') story.press(what === 'away' ? 'M-2' : 'M-1');
+        else story.press(what);
+        const now = room(story);
+        const others = [...now.lines].filter((line) => line.type === 'message' && line.session !== OWN);
+        const { readThrough = 0 } = now;
+        const after = others.filter((line) => line.type === 'message' && line.index > readThrough);
+        expect(readThrough).toBeGreaterThanOrEqual(was.readThrough ?? 0);
+        expect(now.unread).toBe(after.length);
+        if (now.unread > 0) expect(now.divider).toBeLessThanOrEqual(readThrough);
+        const isAtEnd = story.chat.focused && story.current === 'lobby' && !now.scrolled;
+        if (isAtEnd) expect(now.unread).toBe(0);
+        expect(now.lines.length).toBeLessThan(MAX_LINES);
+      }
+    }),
+  );
+});
+
+describe('a room whose join is confirmed late', () => {
+  const joinOf = (room: string) => presence({ room, nick: 'alice', session: OWN, index: 1, position: 90 });
+
+  test('is not shown to somebody who went elsewhere or is typing', () => {
+    const story = Story.online().enter('/query bob').press('M-1').enter('/join dev').press('M-2');
+    story.hear(joinOf('dev'));
+    expect(story.current).toBe('@bob');
+    expect(rows(story).at(-1)).toBe('09:10 -- you joined #dev: /join dev shows it');
+    const typing = Story.online().enter('/join dev').type('secr').hear(joinOf('dev'));
+    expect(typing.current).toBe('lobby');
+  });
+
+  test('is shown if it was the last of two', () => {
+    const story = Story.online().enter('/join dev').enter('/join ops').hear(joinOf('dev'), joinOf('ops'));
+    expect(story.current).toBe('ops');
+  });
+});
+
+test('a new line in a full room does not make the window look through all lines', () => {
+  let looks = 0;
+  const counted = (index: number) => {
+    const line = message({ index });
+    return Object.defineProperty(line, 'text', {
+      get: () => {
+        looks += 1;
+        return 'hello';
+      },
+    });
+  };
+  const story = Story.online()
+    .hear(...lines(2, 60))
+    .press('pageup');
+  for (let index = 61; index <= MAX_LINES_SCROLLED + 100; index += 1) story.hear(counted(index));
+  looks = 0;
+  for (let index = MAX_LINES_SCROLLED + 101; index <= MAX_LINES_SCROLLED + 200; index += 1) story.hear(counted(index));
+  expect(room(story).unread).toBeGreaterThan(19_000);
+  expect(looks).toBeLessThan(1000);
+});
+
+test('PgUp does not scroll when nothing is above', () => {
+  const story = Story.online({ columns: 20, rows: 5 }).enter('/query bob').press('pageup');
+  story.hear(message({ room: '@bob', index: 1, position: 9, text: 'hey' }));
+  expect(rows(story).join('\n')).toContain('hey');
+});
+
+test('lines that were skipped stay unread until the person scrolls through them', () => {
+  const story = scrolledUp()
+    .hear(...lines(61, 200))
+    .enter('/goto #150');
+  expect(room(story)).toMatchObject({ unread: 140, readThrough: 60 });
+  story.press('M-n');
+  expect(room(story).readThrough).toBeGreaterThan(60);
+  for (let page = 0; page < 4; page += 1) story.press('pagedown');
+  expect(room(story).unread).toBeLessThan(80);
+});

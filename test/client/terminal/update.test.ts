@@ -1,0 +1,657 @@
+import { MAX_LINES, MAX_LINES_SCROLLED } from '../../../src/client/model/messages';
+import { newRoom, type RoomModel } from '../../../src/client/model/room';
+import type { Presence } from '../../../src/client/session/events';
+
+import { editorOf } from '../../../src/client/terminal/state';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { personRow } from '../rows';
+import { message, OTHER, OWN, presence, Story, TIME } from './window-model';
+
+function room(story: Story, name = story.current): RoomModel {
+  return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
+}
+
+function names(story: Story): readonly string[] {
+  return story.rooms.map(({ name }) => name);
+}
+
+function nicks(story: Story): readonly string[] {
+  return room(story).people.map(({ nick }) => nick);
+}
+
+/** What the window said, the last one last. */
+function notices(story: Story): readonly string[] {
+  return [...room(story).lines].flatMap((line) => (line.type === 'notice' ? [line.text] : []));
+}
+
+function typed(story: Story): string {
+  const { before, after } = editorOf(story.state);
+  return `${before.join('')}|${after.join('')}`;
+}
+
+function ack(id: string, seq: number) {
+  return { type: 'ack', id, seq, position: seq, round: seq } as const;
+}
+
+test('the window first joins its room', () => {
+  const story = new Story();
+  expect(story.effects()).toEqual([{ type: 'post', command: { type: 'join', room: 'lobby' }, id: 'join lobby' }]);
+  expect(story.chat).toMatchObject({ nick: 'alice', current: { name: 'lobby' }, link: { state: 'connecting' } });
+});
+
+test('after a join it asks for people and topic, and prints neither answer', () => {
+  const story = new Story().hear({
+    type: 'welcome',
+    session: OWN,
+    server: 1,
+    person: 1,
+    nick: 'alice',
+    position: 0,
+    rooms: [],
+  });
+  story.effects();
+  story.hear(presence({ nick: 'alice', session: OWN }));
+  expect(story.effects()).toEqual([
+    { type: 'ask', question: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
+    { type: 'ask', question: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
+  ]);
+  const about = [{ name: 'lobby', topic: 'the log', members: 1, private: false }];
+  story.hear({ type: 'answer', what: 'rooms', name: 'lobby', rows: about, id: 'topic' });
+  expect(room(story).topic).toBe('the log');
+  const rows = ['bob', 'alice'].map((name) => personRow(name));
+  story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+  expect(nicks(story)).toEqual(['bob', 'alice']);
+  expect(notices(story)).toEqual([]);
+});
+
+describe('a /retain that deletes lines', () => {
+  const refusal = (id: string) =>
+    ({ type: 'error', code: 'deletes-lines', message: 'this would delete 3 of the 9 lines', id }) as const;
+  const asked = (story: Story) =>
+    story.effects().flatMap((effect) => {
+      return effect.type === 'post' && effect.command.type === 'retain'
+        ? [[effect.command.room, effect.command.confirmed]]
+        : [];
+    });
+
+  test('says how many, and deletes them when it is entered again', () => {
+    const story = Story.online().enter('/retain 1d').hear(refusal('1'));
+    expect(asked(story)).toEqual([['lobby', false]]);
+    expect(notices(story)).toEqual([
+      'this would delete 3 of the 9 lines. Nothing was changed: enter /retain 1d again to confirm',
+    ]);
+    expect(asked(story.enter('/retain 1d'))).toEqual([['lobby', true]]);
+    // Once.
+    expect(asked(story.enter('/retain 1d'))).toEqual([['lobby', false]]);
+  });
+
+  test('deletes nothing if another limit, line or room came between', () => {
+    const again = '/retain 1d';
+    expect(asked(Story.online().enter(again).enter(again))).toEqual(Array(2).fill(['lobby', false]));
+    const told = () => {
+      const story = Story.online().hear(presence({ nick: 'alice', session: OWN, room: 'dev', index: 2 }));
+      story.press('M-1').enter(again).hear(refusal('1')).effects();
+      return story;
+    };
+    expect(asked(told().enter('/retain 2d'))).toEqual([['lobby', false]]);
+    expect(asked(told().enter('hi').enter(again))).toEqual([['lobby', false]]);
+    expect(asked(told().press('M-2').enter(again))).toEqual([['dev', false]]);
+  });
+});
+
+describe('an own post', () => {
+  const post = { type: 'post', command: { type: 'say', room: 'lobby', text: 'hi', kind: 'message' }, id: '1' };
+
+  test('is shown at once, then confirmed, then replaced by its line', () => {
+    const story = Story.online().enter('hi');
+    expect(story.effects()).toEqual([post]);
+    const echo = { id: '1', nick: 'alice', text: 'hi', state: 'queued', resends: 0, position: 0 };
+    expect(room(story).echoes).toEqual([echo]);
+    story.hear({ type: 'sent', posts: [{ id: '1', again: 0 }] });
+    expect(room(story).echoes).toEqual([{ ...echo, state: 'sent' }]);
+    story.hear({ type: 'sent', posts: [{ id: '1', again: 1 }] });
+    expect(room(story).echoes).toEqual([{ ...echo, state: 'sent', resends: 1 }]);
+    story.hear(ack('1', 7));
+    expect(room(story).echoes).toEqual([{ ...echo, state: 'committed', resends: 1, position: 7 }]);
+    story.hear(message({ session: OWN, nick: 'alice', text: 'hi', seq: 7, index: 2, position: 7 }));
+    expect(room(story).echoes).toEqual([]);
+  });
+
+  test('is replaced by its line also when that comes before the acknowledgement', () => {
+    const story = Story.online()
+      .enter('hi')
+      .hear(message({ session: OWN, text: 'hi', seq: 7, index: 2 }), ack('1', 7));
+    expect(room(story).echoes).toEqual([]);
+    expect([...room(story).lines].filter(({ type }) => type === 'message')).toHaveLength(1);
+  });
+
+  test('is told from another one with the same text', () => {
+    const story = Story.online().enter('hi').enter('hi').hear(ack('2', 8));
+    story.hear(message({ session: OWN, text: 'hi', seq: 8, index: 2, position: 8 }));
+    expect(room(story).echoes).toMatchObject([{ id: '1', position: 0 }]);
+  });
+
+  test('leaves earlier posts waiting when its line comes first', () => {
+    const story = Story.online().enter('hi').enter('there');
+    story.hear(message({ session: OWN, text: 'there', seq: 7, index: 2 }));
+    expect(room(story).echoes).toMatchObject([{ id: '1', text: 'hi' }]);
+  });
+
+  test('is not replaced by the same text of somebody else', () => {
+    const story = Story.online()
+      .enter('hi')
+      .hear(message({ text: 'hi', index: 2 }));
+    expect(room(story).echoes).toHaveLength(1);
+  });
+
+  test('becomes a line with the reason when it is refused', () => {
+    const story = Story.online().enter('hi').enter('there');
+    story.hear({ type: 'error', code: 'text-too-long', message: 'too long', id: '1' });
+    expect(room(story).echoes).toMatchObject([{ id: '2' }]);
+    const failed = {
+      type: 'failed',
+      nick: 'alice',
+      text: 'hi',
+      reason: 'not posted: too long',
+      time: TIME,
+    };
+    expect(room(story).lines.at(-1)).toEqual(failed);
+  });
+
+  test('is not called "not posted" when its outcome is unknown', () => {
+    const story = Story.online().enter('mine');
+    story.hear({ type: 'error', code: 'unconfirmed', id: '1', message: 'not confirmed: it may have been said or not' });
+    expect(room(story).lines.at(-1)).toMatchObject({ reason: 'not confirmed: it may have been said or not' });
+  });
+
+  test('is replaced by its line also when that comes with fetched lines', () => {
+    const story = Story.online().enter('mine').enter('more').hear(ack('1', 5));
+    const line = message({ index: 5, position: 5, text: 'mine', nick: 'alice', session: 'old' });
+    story.hear({ type: 'history', room: 'lobby', more: true, lines: [line] });
+    expect(room(story).echoes).toMatchObject([{ id: '2' }]);
+  });
+
+  test('with /msg is shown in the conversation, and the person stays in their room', () => {
+    const story = Story.online()
+      .hear(message({ room: '@Bob', index: 1 }))
+      .enter('/msg BOB psst');
+    expect(names(story)).toEqual(['lobby', '@Bob']);
+    expect(story.current).toBe('lobby');
+    expect(notices(story)).toEqual(['for BOB only: /msg BOB opens the conversation']);
+    story.hear(message({ room: '@Bob', session: OWN, text: 'psst', index: 2 }));
+    expect(room(story, '@Bob').echoes).toEqual([]);
+    story.enter('/msg bob again').hear({ type: 'error', code: 'x', message: 'nobody is called bob', id: '2' });
+    expect(notices(story).at(-1)).toBe('in @Bob, not posted: nobody is called bob: again');
+  });
+});
+
+test('an error that is about no post is shown in the current room', () => {
+  const story = Story.online().enter('/topic x').hear({ type: 'error', code: 'x', message: 'no', id: '1' });
+  story.hear({ type: 'error', code: 'x', message: 'neither' });
+  expect(notices(story)).toEqual(['error: no', 'error: neither']);
+});
+
+describe('a message of somebody else', () => {
+  function elsewhere(fields: Parameters<typeof message>[0]): RoomModel {
+    const story = Story.online().hear(message({ room: 'dev', index: 1, ...fields }));
+    return room(story, 'dev');
+  }
+
+  test('is unread in a room that is not shown', () => {
+    expect(elsewhere({})).toMatchObject({ unread: 1, mentions: 0 });
+    expect(room(Story.online().hear(message({ index: 2 })))).toMatchObject({ unread: 0 });
+  });
+
+  test.each(['alice: hi', 'hi Alice!', '@alice', 'is it alice?'])('mentions the person: %s', (text) => {
+    expect(elsewhere({ text }).mentions).toBe(1);
+  });
+
+  test.each(['malice', 'alice_2', 'alices', 'al ice', ''])('does not mention the person: %s', (text) => {
+    expect(elsewhere({ text }).mentions).toBe(0);
+  });
+
+  test('is not unread if it is from before the join, nor are own messages', () => {
+    expect(elsewhere({ earlier: true, text: 'alice' })).toMatchObject({ unread: 0, mentions: 0 });
+    expect(elsewhere({ session: OWN })).toMatchObject({ unread: 0 });
+  });
+
+  test('is read once its room is shown', () => {
+    const story = Story.online().hear(message({ room: '@bob', index: 1 }));
+    expect(room(story, '@bob')).toMatchObject({ unread: 1, mentions: 1 });
+    expect(room(story.press('M-2'), '@bob')).toMatchObject({ unread: 0, mentions: 0 });
+  });
+});
+
+describe('people', () => {
+  test('come, go and change their nicks', () => {
+    const story = Story.online();
+    story.hear(presence({ nick: 'bob', index: 2 }), presence({ nick: 'bob', index: 3 }));
+    expect(nicks(story)).toEqual(['alice', 'bob']);
+    story.hear(presence({ nick: 'bob', event: 'nick', text: 'rob', index: 4 }));
+    expect(nicks(story)).toEqual(['alice', 'rob']);
+    story.hear(presence({ nick: 'rob', event: 'leave', index: 5 }));
+    expect(nicks(story)).toEqual(['alice']);
+  });
+
+  test('are shown as offline or away until they are back, in all rooms, without a line', () => {
+    const story = Story.online().hear(presence({ nick: 'bob', index: 2 }), presence({ room: 'dev', index: 1 }));
+    const { lines } = room(story);
+    const bob = (event: Presence, nick = 'bob') => {
+      story.hear(presence({ nick, event, room: '', text: 'x', index: 0 }));
+      expect(nicks(story)).toEqual(['alice', 'bob']);
+      expect(room(story, 'dev').people).toEqual([room(story).people[1]]);
+      return room(story).people[1];
+    };
+    expect(bob('away')).toEqual({ nick: 'bob', away: true, offline: false, operator: false, bot: false });
+    expect(bob('offline')).toMatchObject({ offline: true });
+    expect(bob('online', 'zoe')).toMatchObject({ offline: true });
+    expect(bob('online')).toEqual({ nick: 'bob', away: false, offline: false, operator: false, bot: false });
+    expect(room(story).lines).toBe(lines);
+    const rows = ['', 'tea', 'offline'].map((text) =>
+      personRow(`n${text}`, text === 'offline' ? { online: false } : { away: text }),
+    );
+    story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    expect(room(story).people).toEqual([
+      { nick: 'n', away: false, offline: false, operator: false, bot: false },
+      { nick: 'ntea', away: true, offline: false, operator: false, bot: false },
+      { nick: 'noffline', away: false, offline: true, operator: false, bot: false },
+    ]);
+  });
+
+  test('have an @ while they are operators of the room', () => {
+    const story = Story.online({ columns: 120, rows: 24 });
+    const rows = [personRow('bob', { operator: true })];
+    story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    const shown = () => view(story.state, UNICODE_GLYPHS).people.join();
+    expect(shown()).toContain('@bob');
+    expect(
+      notices(story.enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows })).at(-1),
+    ).toContain('@bob');
+    story.hear(presence({ event: 'no-operator', index: 2, text: 'alice' }));
+    expect(shown()).not.toContain('@bob');
+    story.hear(presence({ event: 'operator', index: 3, text: 'alice' }));
+    expect(shown()).toContain('@bob');
+  });
+
+  test('are hidden from somebody who was kicked out until they join again', () => {
+    const story = Story.online().hear(presence({ nick: 'bob', index: 1 }));
+    story.hear(presence({ nick: 'alice', session: OWN, event: 'kick', by: 'op', index: 1 }));
+    expect(nicks(story)).toEqual([]);
+    story.effects();
+    story.hear(presence({ nick: 'alice', session: OWN, index: 1, position: 9 }));
+    expect(story.effects()).toMatchObject([{ question: { what: 'names', name: 'lobby' } }, {}]);
+  });
+
+  test('are not asked for after a kick, which the servers would refuse', () => {
+    const story = Story.online().hear(presence({ nick: 'alice', session: OWN, event: 'kick', by: 'op', position: 2 }));
+    const status = { type: 'status', server: 2, reason: '' } as const;
+    story.hear({ ...status, state: 'waiting' }, { ...status, state: 'online' });
+    expect(JSON.stringify(story.effects())).not.toContain('lobby');
+  });
+
+  test('a different nick from the server is announced', () => {
+    const story = new Story().hear({
+      type: 'welcome',
+      session: OWN,
+      server: 1,
+      person: 1,
+      nick: 'alice-2',
+      position: 0,
+      rooms: [],
+    });
+    expect(story.chat.nick).toBe('alice-2');
+    expect(notices(story)).toEqual(['your nick here is alice-2']);
+  });
+
+  test('the own nick changes when the log says so', () => {
+    const story = Story.online().enter('/nick alicia');
+    expect(story.chat.nick).toBe('alice');
+    story.hear(presence({ nick: 'alice', session: OWN, event: 'nick', text: 'alicia', index: 2 }));
+    expect(story.chat.nick).toBe('alicia');
+  });
+
+  test('/names lists people, also of a room that is not open, without opening it', () => {
+    const rows = [personRow('zoe', { away: 'away' })];
+    const story = Story.online().enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    expect(notices(story)).toEqual(['in #lobby\n  zoe: away']);
+    story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
+    expect(notices(story)).toHaveLength(1);
+    story.enter('/names dev').hear({ type: 'answer', what: 'names', name: 'dev', rows });
+    expect(names(story)).toEqual(['lobby']);
+    expect(notices(story)).toHaveLength(2);
+  });
+});
+
+describe('rooms', () => {
+  function two(): Story {
+    return Story.online()
+      .enter('/join dev')
+      .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
+  }
+
+  test('a room is shown once the log confirms the join', () => {
+    const story = Story.online().enter('/join dev');
+    expect(story.current).toBe('lobby');
+    expect(two().current).toBe('dev');
+  });
+
+  test('a room that is open already is shown at once', () => {
+    expect(two().enter('/join LOBBY').current).toBe('lobby');
+  });
+
+  test('a room that is joined again after a lost session is not brought to the front', () => {
+    const story = two()
+      .press('M-1')
+      .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 9 }));
+    expect(story.current).toBe('lobby');
+  });
+
+  test('a room gets its name as the log spells it', () => {
+    const story = new Story();
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
+    story.hear(presence({ room: 'Lobby', nick: 'alice', session: OWN }));
+    expect(names(story)).toEqual(['Lobby']);
+    expect(story.current).toBe('Lobby');
+  });
+
+  test('leaving a room closes it and shows the one before it', () => {
+    const story = two().hear(presence({ room: 'dev', nick: 'alice', session: OWN, event: 'leave', index: 2 }));
+    expect(names(story)).toEqual(['lobby']);
+    expect(story.current).toBe('lobby');
+  });
+
+  test('without a room the window says what to do, and shows the next one that is joined', () => {
+    const story = Story.online();
+    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
+    expect(story.current).toBe('');
+    story.effects();
+    story.enter('hello');
+    expect(story.effects()).toEqual([]);
+    expect(notices(story)).toEqual(['join a room first: /join NAME']);
+    story.hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }));
+    expect(names(story)).toEqual(['dev']);
+    expect(story.current).toBe('dev');
+  });
+
+  test('a conversation with an unconfirmed post cannot be closed', () => {
+    const story = Story.online().enter('/query bob').enter('my confession').enter('/leave');
+    expect(names(story)).toContain('@bob');
+    expect(notices(story).at(-1)).toContain('your last message to bob is not confirmed yet');
+    story.hear({ type: 'error', code: 'not-found', id: '1', message: 'nobody is called bob' });
+    expect(names(story.enter('/leave'))).toEqual(['lobby']);
+  });
+
+  test('closing a conversation sends nothing', () => {
+    const story = Story.online().enter('/msg @bob');
+    expect(story.current).toBe('@bob');
+    story.effects();
+    story.enter('/leave');
+    expect(story.effects()).toEqual([]);
+    expect(names(story)).toEqual(['lobby']);
+  });
+
+  test('a room from which somebody removed the person can be closed', () => {
+    const story = two().enter('/leave');
+    expect(names(story)).toEqual(['lobby', 'dev']);
+    const effect = story.effects().findLast(({ type }) => type === 'post');
+    const id = effect?.type === 'post' ? effect.id : '';
+    story.hear({ type: 'error', code: 'not-in-room', id, message: 'you are not in dev; /join it first' });
+    expect(names(story)).toEqual(['lobby']);
+  });
+
+  test('a line for another room is only for one that is open', () => {
+    const story = two().enter('/notice lobby done').enter('/notice attic done').enter('/notice @bob psst');
+    expect(names(story)).toEqual(['lobby', 'dev', '@bob']);
+    expect(notices(story).slice(-3)).toEqual([
+      'for #lobby: /join lobby shows it',
+      'you are not in attic; /join attic',
+      'for bob only: /msg bob opens the conversation',
+    ]);
+  });
+
+  test('keys switch between rooms', () => {
+    const story = two();
+    expect(story.press('C-n').current).toBe('lobby');
+    expect(story.press('C-n').current).toBe('dev');
+    expect(story.press('C-p').current).toBe('lobby');
+    expect(story.press('M-2').current).toBe('dev');
+    expect(story.press('M-9').current).toBe('dev');
+    expect(story.press('M-up').current).toBe('lobby');
+    expect(story.press('M-down').current).toBe('dev');
+  });
+
+  test('Alt-/ returns to the room before, and back', () => {
+    const story = two().enter('/query bob');
+    expect(story.press('M-/').current).toBe('dev');
+    expect(story.press('M-/').current).toBe('@bob');
+    story.press('M-/').enter('/msg @bob').enter('/leave');
+    expect(story.press('M-/').current).toBe('dev');
+  });
+});
+
+describe('earlier lines', () => {
+  /** The lobby from line 51 on. */
+  function late(): Story {
+    const story = new Story();
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: [] });
+    for (let index = 51; index <= 60; index += 1) story.hear(message({ index }));
+    story.effects();
+    return story;
+  }
+
+  const question = { type: 'history', room: 'lobby', before: 51, limit: 100 };
+  const asked = { type: 'ask', question, id: 'earlier lobby' };
+
+  test('are fetched once, before they are visible', () => {
+    const story = late().press('pageup', 'pageup');
+    expect(story.effects()).toEqual([asked]);
+  });
+
+  test('of a joined room come before notices, each once, and move nothing on the screen', () => {
+    const said = (index: number) => message({ index, position: index, text: `said ${index}`, earlier: true });
+    const types = (story: Story) =>
+      [...room(story).lines].map((line) => (line.type === 'message' ? line.text : line.type));
+    const story = new Story().enter('/ignore').hear(said(2), said(3), said(3));
+    expect(types(story)).toEqual(['said 2', 'said 3', 'notice']);
+    story
+      .hear(presence({ nick: 'alice', session: OWN, index: 3, position: 4 }))
+      .enter('/ignore')
+      .hear(said(3));
+    expect(types(story)).toEqual(['said 2', 'said 3', 'notice', 'presence', 'notice']);
+    for (const isFirst of [true, false]) {
+      const scrolled = new Story({ columns: 40, rows: 8 });
+      if (isFirst) scrolled.hear(said(2));
+      for (let at = 0; at < 20; at += 1) scrolled.hear({ type: 'error', code: 'x', message: `word ${at}`, id: '' });
+      if (!isFirst) scrolled.hear(presence({ nick: 'alice', session: OWN, index: 2, position: 3 }));
+      const rows = () => view(scrolled.state, UNICODE_GLYPHS).conversation.slice(0, -1);
+      const before = scrolled.press('pageup', 'pageup') && rows();
+      scrolled.hear(said(4));
+      expect(rows()).toEqual(before);
+    }
+  });
+
+  test('are inserted before the others, without duplicates', () => {
+    const story = late().press('pageup');
+    const lines = Array.from({ length: 5 }, (_, at) => message({ index: 47 + at }));
+    story.hear({ type: 'history', room: 'lobby', lines, more: true });
+    const indexes = [...room(story).lines].flatMap((line) => (line.type === 'message' ? [line.index] : []));
+    expect(indexes).toEqual([47, 48, 49, 50, 51, 52, 53, 54, 55, 56, 57, 58, 59, 60]);
+    story.effects();
+    story.press('pageup');
+    expect(story.effects()).toEqual([{ ...asked, question: { ...question, before: 47 } }]);
+  });
+
+  test('are fetched up to a join or leave, with the message right before it', () => {
+    const story = new Story().hear(presence({ index: 50, position: 90 }), message({ index: 51, position: 91 }));
+    story.effects();
+    expect(story.press('pageup').effects()).toEqual([asked]);
+    const lines = [message({ index: 50, position: 80 }), presence({ index: 50, position: 90 })];
+    story.hear({ type: 'history', room: 'lobby', lines, more: true });
+    const log = [...room(story).lines].flatMap((line) => ('position' in line ? [line.position] : []));
+    expect(log).toEqual([80, 90, 91]);
+  });
+
+  test('are not fetched when there are none', () => {
+    const story = late()
+      .press('pageup')
+      .hear({ type: 'history', room: 'lobby', lines: [], more: false, id: 'earlier lobby' });
+    story.effects();
+    story.press('pageup');
+    expect(story.effects()).toEqual([]);
+  });
+
+  test('are fetched again after an error', () => {
+    const story = late().press('pageup');
+    story.hear({ type: 'error', code: 'too-many-questions', message: 'no', id: 'earlier lobby' });
+    expect(room(story).earlier).toBe('unasked');
+    expect(notices(story)).toEqual(['error: no']);
+    story.effects();
+    expect(story.press('pageup').effects()).toEqual([asked]);
+  });
+
+  test('of a new conversation do not exist, which is no error', () => {
+    const story = Story.online().enter('/msg @zed').press('pageup');
+    expect(story.effects()).toMatchObject([{ question: { type: 'history', room: '@zed' }, id: 'earlier @zed' }]);
+    story.hear({ type: 'error', code: 'no-such-room', message: 'there is none', id: 'earlier @zed' });
+    expect(notices(story)).toEqual([]);
+    expect(story.press('pageup').effects()).toEqual([]);
+  });
+
+  test('do not reopen a room that was left meanwhile', () => {
+    const story = late().press('pageup');
+    story.hear(presence({ nick: 'alice', session: OWN, event: 'leave', index: 61 }));
+    story.hear({ type: 'history', room: 'lobby', lines: [message({ index: 50 })], more: true });
+    expect(names(story)).toEqual([]);
+  });
+});
+
+test.each([
+  ['who joins first has nothing to ask for', presence({ nick: 'alice', session: OWN, index: 0 })],
+  ['nothing is before the first line', message({ index: 1 })],
+])('%s', (_, first) => {
+  const story = new Story();
+  story.hear(first).effects();
+  expect(story.press('pageup').effects()).toEqual([]);
+});
+
+test('the number of kept lines is limited, also while somebody reads far above', () => {
+  const story = Story.online();
+  for (let index = 2; index <= MAX_LINES + 10; index += 1) story.hear(message({ index }));
+  expect(room(story).lines).toHaveLength(MAX_LINES);
+  expect(room(story).earlier).toBe('maybe');
+  story.press('pageup');
+  story.hear(message({ index: MAX_LINES + 11 }));
+  expect(room(story).lines).toHaveLength(MAX_LINES + 1);
+  const lines = Array.from({ length: 2 * MAX_LINES_SCROLLED }, (_, at) =>
+    message({ index: at - 2 * MAX_LINES_SCROLLED }),
+  );
+  story.hear({ type: 'history', room: 'lobby', lines, more: true });
+  expect(room(story).lines).toHaveLength(MAX_LINES_SCROLLED);
+  story.press('pagedown', 'pagedown');
+  expect(room(story)).toMatchObject({ scrolled: undefined, earlier: 'maybe' });
+  expect(room(story).lines).toHaveLength(MAX_LINES);
+});
+
+describe('leaving', () => {
+  test('Ctrl-C warns and keeps the draft, and leaves the second time', () => {
+    const story = Story.online().type('draft').press('C-c');
+    expect(story.effects()).toEqual([]);
+    expect(typed(story)).toBe('draft|');
+    expect(story.state.quitWarned).toBe(true);
+    expect(story.type('!').state.quitWarned).toBe(false);
+    story.press('C-c', 'C-c');
+    expect(story.effects()).toEqual([{ type: 'close' }]);
+    expect(story.press('C-c').effects()).toEqual([{ type: 'quit' }]);
+  });
+
+  test('/quit closes the session once, and no room', () => {
+    const story = Story.online().enter('/quit').enter('/quit');
+    expect(story.effects()).toEqual([{ type: 'close' }]);
+    expect(names(story)).toEqual(['lobby']);
+  });
+
+  test('Ctrl-D leaves on an empty line only', () => {
+    const story = Story.online().type('ab').press('home', 'C-d');
+    expect(typed(story)).toBe('|b');
+    expect(story.effects()).toEqual([]);
+    expect(story.press('C-d', 'C-d').effects()).toEqual([{ type: 'close' }]);
+  });
+});
+
+test('each room has its own draft and history', () => {
+  const story = Story.online()
+    .enter('said in the lobby')
+    .type('a draft')
+    .hear(presence({ room: 'dev', nick: 'alice', session: OWN, index: 1 }))
+    .press('M-2');
+  expect(typed(story)).toBe('|');
+  story.enter('said in dev').press('up');
+  expect(typed(story)).toBe('said in dev|');
+  expect(typed(story.press('M-1'))).toBe('a draft|');
+  expect(typed(story.press('up'))).toBe('said in the lobby|');
+  expect(typed(story.press('down'))).toBe('a draft|');
+  expect(typed(story.press('M-2'))).toBe('said in dev|');
+});
+
+describe('other keys', () => {
+  test.each([
+    ['C-z', { type: 'suspend' }],
+    ['C-l', { type: 'repaint' }],
+  ])('%s', (key, effect) => {
+    expect(Story.online().press(key).effects()).toEqual([effect]);
+  });
+
+  test('Alt-Enter makes a line break, Enter sends both lines', () => {
+    const story = Story.online().type('one').press('M-return').enter('two');
+    expect(story.effects()).toMatchObject([{ command: { text: 'one\ntwo' } }]);
+    expect(typed(story)).toBe('|');
+  });
+
+  test('Enter on a blank line posts nothing', () => {
+    expect(Story.online().enter('  ').effects()).toEqual([]);
+  });
+
+  test('a wrong command is explained, and is in the history', () => {
+    const story = Story.online().enter('/jion dev');
+    expect(notices(story)).toEqual(['there is no command /jion; /help lists all, and a second / in front posts it']);
+    expect(typed(story.press('up'))).toBe('/jion dev|');
+  });
+});
+
+test('a paste is one undo step, without colours and control characters', () => {
+  const story = Story.online().happen({ type: 'paste', time: TIME, text: '\u001b[31mone\r\n\ttwo\u0007\rthree' });
+  expect(typed(story)).toBe('one\n\ttwo\nthree|');
+  expect(story.effects()).toEqual([]);
+});
+
+test('a message of another session with the same nick is not taken for an own post', () => {
+  const story = Story.online().hear(presence({ nick: 'bob', session: OTHER, event: 'leave', index: 2 }));
+  expect(names(story)).toEqual(['lobby']);
+});
+
+describe('the topic', () => {
+  const answer = (topic: string) =>
+    ({
+      type: 'answer',
+      what: 'rooms',
+      name: 'lobby',
+      rows: [{ name: 'lobby', topic, members: 2, private: false }],
+    }) as const;
+  const lastWords = (story: Story) => [...room(story).lines].at(-1);
+
+  test('is printed on request, with who set it and when, if that line is loaded', () => {
+    const story = Story.online().hear(presence({ event: 'topic', text: 'The log', index: 2 }), answer('The log'));
+    expect(lastWords(story)).toMatchObject({
+      type: 'notice',
+      text: 'the topic of #lobby: The log, set by bob on 2026-11-23 at 09:10',
+    });
+    expect(lastWords(Story.online().hear(answer('')))).toMatchObject({ text: '#lobby has no topic' });
+  });
+
+  test('is in the title after the server was asked for it', () => {
+    const story = Story.online().hear(answer('of long ago'));
+    expect(lastWords(story)).toMatchObject({ text: 'the topic of #lobby: of long ago' });
+    expect(room(story).topic).toBe('of long ago');
+  });
+});

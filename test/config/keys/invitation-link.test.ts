@@ -1,0 +1,49 @@
+import { linkOf } from '../../../src/client/session/invitations';
+import { DEFAULT_URL, parseInvitation, wayInOf } from '../../../src/config/keys/invitation-link';
+import type { KeyFile } from '../../../src/config/keys/key-file';
+import { newKeyPair } from '../../../src/protocol/transport/security';
+
+const PAGE = 'https://chat.example.org/team/';
+const OWN = { join: 'ABCD-EFGH', nick: 'Zoë', room: 'c&c+#' };
+const PERSON = { code: 'ABCDEFGH', nick: OWN.nick, room: OWN.room };
+
+function keyFor([address = '', ...others]: readonly string[]): KeyFile {
+  const balancer = { address, others, publicKey: newKeyPair().publicKey };
+  return { cluster: 'team-1.b_c', holder: 'client', ...newKeyPair(), balancer, url: PAGE };
+}
+
+test.each([
+  [['tcp://node1:7400']],
+  [['tcp://10.0.0.1:7400', 'tcp://node-2.example.org:7408']],
+  [['tcp://[::1]:7400', 'tcp://[2001:db8::7]:7408']],
+])('a link to %j gives back the key file, the code, the nick and the room', (endpoints) => {
+  const key = keyFor(endpoints);
+  const link = linkOf(wayInOf(PAGE, endpoints, key), OWN);
+  expect(parseInvitation(` ${link}\n`)).toEqual({ ...PERSON, key });
+  // A browser leaves it as it is, and sends nothing of it but the address of the page.
+  expect([new URL(link).href, link.split('#')[0]]).toEqual([link, PAGE]);
+  expect(link).not.toMatch(/[[\]\s]/);
+});
+
+test('a link to a cluster without keys has only the code and the nick', () => {
+  const link = linkOf(wayInOf(DEFAULT_URL, ['tcp://node1:7400'], undefined), { join: 'ABCD', nick: 'bob' });
+  expect([link, parseInvitation(link)]).toEqual([`${DEFAULT_URL}/#join=ABCD/nick=bob`, { code: 'ABCD', nick: 'bob' }]);
+});
+
+describe('no key comes of a link', () => {
+  const endpoints = ['tcp://[::1]:7400', 'tcp://node2:7408'];
+  const link = linkOf(wayInOf(PAGE, endpoints, keyFor(endpoints)), OWN);
+
+  test('that is cut off anywhere', () => {
+    const cuts = Array.from(link, (_, length) => link.slice(0, length));
+    expect(cuts.filter((cut) => parseInvitation(cut)?.key)).toEqual([]);
+    expect(cuts.filter((cut) => cut.includes('/cluster') && parseInvitation(cut))).toEqual([]);
+  });
+
+  test.each([
+    ['without a code', link.replace('join=ABCDEFGH/', '')],
+    ['to a page on another host without TLS', link.replace('https:', 'http:')],
+    ['with an address that is none', link.replace(':7408', '')],
+    ['with too long a key', `${link}AAAA`],
+  ])('%s', (_, spoiled) => expect(parseInvitation(spoiled)).toBeUndefined());
+});

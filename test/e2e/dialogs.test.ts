@@ -1,0 +1,165 @@
+/** What members and operators do besides talking, by the buttons of the page alone. web.test.ts has new devices. */
+
+import type { Page } from 'playwright-core';
+import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say, sees, testPage } from './browser';
+
+const field = (page: Page, name: string | RegExp) => page.locator('dialog').getByRole('textbox', { name, exact: true });
+const flip = (page: Page, name: RegExp) => page.getByRole('switch', { name }).click();
+const says = (page: Page, text: string | RegExp) => sees(page, text, 'dialog');
+const isClosed = (page: Page) => page.locator('dialog').waitFor({ state: 'detached' });
+
+/** Types into a field and sends its form. */
+async function submit(page: Page, name: string | RegExp, text: string): Promise<void> {
+  await field(page, name).fill(text);
+  await page.keyboard.press('Enter');
+}
+
+/** Presses a button, and agrees to what it says will happen. */
+async function confirm(page: Page, name: string, question: RegExp): Promise<void> {
+  await press(page, name);
+  await page.getByRole('alertdialog', { name: question }).getByRole('button').last().click();
+}
+
+async function close(page: Page): Promise<void> {
+  await press(page, 'Close');
+  await page.locator('.sheet').waitFor({ state: 'detached' });
+  if (await page.locator('.drawer').isVisible()) await press(page, 'Close');
+  await isClosed(page);
+}
+
+testPage(
+  'an operator on a laptop and a member on a phone manage a room, its programs and its people',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const olga = await enter(await invite('olga'));
+    await ann.command('/people role olga operator');
+
+    // A private room, and a link that leads into it.
+    await press(olga, 'New room');
+    await olga.getByRole('radio', { name: /^Private/ }).check();
+    await submit(olga, 'Name', 'lobby');
+    await says(olga, /^The name #lobby is taken/);
+    expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby', private: false }] });
+    await submit(olga, 'Name', 'launch plan');
+    await sees(olga, 'launch-plan', 'h1');
+    await press(olga, 'Invite people');
+    await submit(olga, 'Their nick', 'bob');
+    const link = await field(olga, 'Link').inputValue();
+    await inspect(olga, 'invitation');
+    const bob = await enter(link, PHONE);
+    await sees(bob, 'launch-plan', 'h1');
+    expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby' }] });
+
+    // A member is offered only what a member may do.
+    await press(bob.locator('h1'), /launch-plan/);
+    await says(bob, 'Who can post');
+    expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['Leave']);
+    await press(bob, /^Locks/);
+    await submit(bob, 'Lock', 'staging');
+    await says(bob, 'holds it');
+    await inspect(bob, 'locks');
+    await press(bob, 'Back');
+    await says(bob, 'Who can post');
+    await close(bob);
+    await says(olga, 'bob has joined');
+    await close(olga);
+
+    // Addresses and tokens work until they are renewed or removed.
+    await openSettings(olga, 'Bots and webhooks');
+    await submit(olga, /^New webhook/, 'alerts');
+    const hook = await field(olga, 'Address').inputValue();
+    const post = async () => (await fetch(hook, { method: 'POST', body: 'the disk is full' })).ok;
+    expect(await post()).toBe(true);
+    await sees(bob, 'the disk is full');
+    await press(olga, 'Done');
+    await submit(olga, /^New bot/, 'deployer');
+    const headers = { authorization: `Bearer ${await field(olga, 'Token').inputValue()}` };
+    expect(await (await fetch(`http://127.0.0.1:${ports.web}/api/me`, { headers })).text()).toContain('deployer');
+    await press(olga, 'Done');
+    await confirm(olga, 'Renew: alerts', /stops working/);
+    expect(await field(olga, 'Address').inputValue()).not.toBe(hook);
+    expect(await post()).toBe(false);
+    await close(olga);
+    expect(await olga.evaluate('JSON.stringify(localStorage) + document.body.innerHTML')).not.toMatch(/hooks\/|synod_/);
+
+    // The keyboard: Esc ends the question and not the sheet, and the focus goes back.
+    await say(bob, 'the last line');
+    await sees(olga, 'the last line');
+    await press(olga, 'Room settings');
+    await olga.getByRole('spinbutton', { name: 'Lines' }).fill('1');
+    await olga.keyboard.press('Enter');
+    await olga.getByRole('alertdialog').waitFor();
+    await inspect(olga, 'room-settings');
+    await olga.keyboard.press('Escape');
+    await olga.locator('[name=count]:focus').waitFor();
+    expect(await olga.getByRole('alertdialog').count()).toBe(0);
+    await submit(olga, 'Name', 'launch');
+    await sees(bob, /^#?launch$/, 'h1');
+
+    // What an operator does about a person.
+    await press(olga, /^Members/);
+    await press(olga, /^bob/);
+    await flip(olga, /^Muted here/);
+    await sees(bob, /muted/);
+    await inspect(olga, 'person');
+    await confirm(olga, 'Release', /loses all locks/);
+    await press(olga, 'Kick');
+    await submit(olga, /^Reason/, 'until Monday');
+    await says(olga, 'Not in this room');
+    expect(await ann.command('/locks')).toMatchObject({ rows: [] });
+    await close(olga);
+    await sees(bob, 'You are no longer in #launch', '.question');
+    await say(bob, 'let me back');
+    await sees(bob, 'Not posted: you are not in launch.');
+
+    await press(bob, /^Rooms/);
+    await press(bob, 'Browse rooms');
+    await says(bob, 'lobby');
+    await inspect(bob, 'rooms');
+    await bob.getByRole('searchbox').fill('launch');
+    await press(bob, 'Join');
+    await says(bob, 'only for people who were invited');
+    await bob.getByRole('searchbox').fill('');
+    await press(bob, /^(Join|Open): lobby/);
+    await isClosed(bob);
+    await sees(bob, 'lobby', 'h1');
+    await press(bob, /^Rooms/);
+    await press(bob, /launch/);
+    await press(bob, 'Close the room');
+    await sees(bob, /olga|lobby/, 'h1');
+
+    await press(olga, 'Room settings');
+    await confirm(olga, 'Delete', /deletes #launch with/);
+    await isClosed(olga);
+
+    // Before a removal, the admin sees the person's webhooks, and keeps one working.
+    const cleo = cluster.client('cleo', await invite('cleo'));
+    await cleo.joined();
+    const { link: pager } = await cleo.command('/hook add pager');
+    await cleo.command('/bot add backups');
+    await openSettings(olga, 'People');
+    await press(olga, /^cleo/);
+    await press(olga, 'Remove');
+    await says(olga, 'backups');
+    await inspect(olga, 'removal');
+    await confirm(olga, 'Take over: pager', /stays the same/);
+    await olga.getByRole('button', { name: 'Take over: pager' }).waitFor({ state: 'detached' });
+    await submit(olga, /^Reason/, 'has left');
+    await says(olga, 'Let them back in');
+    expect(
+      (
+        await fetch(`http://127.0.0.1:${ports.web}/hooks/${String(pager).split('/').at(-1)}`, {
+          method: 'POST',
+          body: 'up',
+        })
+      ).ok,
+    ).toBe(true);
+    await press(olga, 'Back');
+    await press(olga, /^bob/);
+    await confirm(olga, 'Erase', /would remove bob/);
+    await sees(bob, /olga has removed you/, 'main');
+    await says(olga, 'Let them back in');
+  },
+  { closed: true },
+);

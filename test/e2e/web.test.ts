@@ -1,0 +1,836 @@
+/** The page in a real browser, on a real cluster. */
+
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
+import type { Page } from 'playwright-core';
+import { firstLoad, firstLoadBytes } from '../../bench/web/first-load';
+import { until } from '../protocol/transport/until';
+import {
+  addDevice,
+  cluster,
+  enter,
+  inspect,
+  invite,
+  join,
+  LAPTOP,
+  network,
+  offences,
+  openMenu,
+  openSettings,
+  PHONE,
+  ports,
+  press,
+  say,
+  sees,
+  shown,
+  takeLink,
+  testPage,
+  visit,
+} from './browser';
+import { ChatWindow } from './chat-window';
+import { synod } from './cluster';
+import { filesWith } from './files';
+import { IrcClient } from './irc-client';
+import { Conversation, closedLater } from './programs';
+
+const ROOT = path.join(__dirname, '../..');
+const STATUS = '.room [role=status]';
+
+const message = (page: Page, hasText: string, place = '.room') =>
+  page.locator(`${place} .message`).filter({ has: page.locator('.text', { hasText }) });
+const stored = (page: Page) => page.evaluate<string>('JSON.stringify(localStorage)');
+/** The page has its own files for times without a network. */
+const isKept = (page: Page) => page.evaluate('navigator.serviceWorker.ready.then(() => {})');
+
+async function search(page: Page, words: string): Promise<void> {
+  await press(page, 'Search');
+  await page.locator('.search input:focus').waitFor();
+  await page.keyboard.type(`${words}\n`);
+}
+
+async function widthOf(page: Page, picture: string): Promise<number> {
+  await page.locator(picture).waitFor();
+  return page.evaluate(`(async (one) => (await one.decode(), one.naturalWidth))(document.querySelector('${picture}'))`);
+}
+
+testPage(
+  'on a phone and on a laptop, people get in, talk, edit, search and add a device by buttons alone, while leaders are killed',
+  async () => {
+    let host = await enter(await invite('ann'));
+    const picture = {
+      name: 'sketch.png',
+      mimeType: 'image/png',
+      buffer: readFileSync(`${ROOT}/src/web/static/icon.png`),
+    };
+    for (const [nick, size, otherSize] of [
+      ['bob', PHONE, LAPTOP],
+      ['eve', LAPTOP, PHONE],
+    ] as const) {
+      await openSettings(host, 'Invite people');
+      await host.getByLabel('Their nick').fill(nick);
+      await press(host, 'Make a link');
+      const page = await enter(await takeLink(host), size);
+      await say(page, `helo from ${nick}`);
+      await message(host, `helo from ${nick}`).waitFor();
+
+      const { leader } = await cluster.untilServing();
+      const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, 'Send a file')]);
+      await Promise.all([
+        chooser.setFiles({ ...picture, name: `${nick}.png` }),
+        cluster.signal(`server ${leader}`, 'SIGKILL'),
+      ]);
+      expect(await widthOf(page, `[alt="${nick}.png"]`)).toBe(512);
+      await page.locator('.upload').waitFor({ state: 'detached' });
+      await openMenu(message(page, `helo from ${nick}`));
+      await press(page, 'Edit');
+      await say(page, `hello from ${nick}`);
+      await sees(host, `hello from ${nick} (edited)`);
+
+      await openMenu(message(host, `hello from ${nick}`));
+      await press(host, 'Open the thread');
+      await say(host, `welcome, ${nick}`, '.thread');
+      await press(message(page, `hello from ${nick}`), '1 reply');
+      await sees(page, `welcome, ${nick}`, '.thread');
+      await say(page, `thanks, says ${nick}`, '.thread');
+      await sees(host, `thanks, says ${nick}`, '.thread');
+      await inspect(page, `thread-${nick}`);
+      for (const one of [page, host]) await press(one.locator('.thread .bar'), /Back|Close/);
+
+      await search(page, `hello ${nick}`);
+      await page.click('.found .card');
+      await sees(page, `hello from ${nick}`, '.highlighted');
+
+      const device = await enter(await addDevice(page), otherSize);
+      await sees(device, `thanks, says ${nick}`);
+      expect((await shown(device)).split('\n').filter((line) => line.includes(nick))).toEqual([
+        `hello from ${nick} (edited)`,
+        `welcome, ${nick}`,
+        `thanks, says ${nick}`,
+      ]);
+      expect([
+        await device.locator(`[alt="${nick}.png"]`).count(),
+        await page.locator('.mark, .failed, .toast.error').count(),
+      ]).toEqual([1, 0]);
+      cluster.startServer(leader);
+      await Promise.all([host.close(), device.close(), cluster.untilEqual()]);
+      host = page;
+    }
+  },
+  { servers: 3 },
+);
+
+testPage(
+  'a phone, a laptop and the window talk while the leader, the balancer and the gateway die',
+  async () => {
+    const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'win', rows: 120 });
+    closedLater({ close: () => window.dispose() });
+    await window.until(/up to date/);
+    const pages = { bob: await enter(await invite('bob'), PHONE), eve: await enter(await invite('eve')) };
+    const conversation = new Conversation([
+      { nick: 'win', say: (text) => window.say(text), shown: () => window.text },
+      ...Object.entries(pages).map(([nick, page]) => ({
+        nick,
+        say: (text: string) => say(page, text),
+        shown: () => shown(page),
+      })),
+    ]);
+    const { leader } = await cluster.untilServing();
+    await conversation.talk(5, () => cluster.signal(`server ${leader}`, 'SIGKILL'));
+    await conversation.talk(4, () => cluster.signal('balancer', 'SIGKILL').then(() => cluster.startBalancer()));
+    await conversation.talk(4, () => cluster.restartGateway('SIGKILL'));
+    await conversation.expectComplete(() => cluster.history());
+    expect(await shown(pages.bob, '.toast, .outage, .failed')).toBe('');
+    const spoken = await pages.bob.locator('[role=log] p').allTextContents();
+    expect([spoken.includes('win: line-win-13.'), new Set(spoken).size]).toEqual([true, spoken.length]);
+  },
+  { servers: 3 },
+);
+
+testPage(
+  'a page keeps its connection to the gateway when that goes to another balancer',
+  async () => {
+    await cluster.signal('balancer 2', 'SIGKILL');
+    const page = await enter(await invite('bob'));
+    page.on('websocket', () => offences.push('connected again'));
+    await cluster.addBalancer(2);
+    await cluster.signal('balancer', 'SIGKILL');
+    await synod(['chat', '--plain', '--config', cluster.config], 'by the second one\n');
+    await sees(page, 'by the second one');
+  },
+  { balancers: 2 },
+);
+
+testPage('a link works once, until it is taken back; so does a device', async () => {
+  const refused = async (link: string, why: RegExp) => sees(await join(await visit(link)), why, 'main');
+  await sees(await visit(`http://127.0.0.1:${ports.web}`), /You need an invitation/, 'main');
+  expect((await synod(['invite', 'bob', '--config', cluster.config])).stderr).toMatch(/^synod: whoever uses.*\n$/);
+  const [single, unused] = [await invite('bob'), await invite('tom')];
+  // A filter of mail opens the link, and clicks on nothing.
+  const filter = await visit(single);
+  await sees(filter, 'You will be bob', 'main');
+  const loaded = await filter.evaluate<string[]>(
+    `performance.getEntriesByType('resource').map(({ name }) => name.split('/').at(-1))`,
+  );
+  expect(firstLoad()).toEqual(expect.arrayContaining(loaded));
+  expect(firstLoadBytes('br')).toBeLessThanOrEqual(150_000);
+  await inspect(filter, 'join');
+  const bob = await enter(single);
+  expect(bob.url()).not.toContain('join');
+  await sees(await join(filter), /used already/, 'main');
+  await bob.goto(unused);
+  await sees(await join(bob), /for somebody else/, 'main');
+  await bob.click('a');
+  await invite('tom', '--revoke');
+  await refused(unused, /taken back/);
+
+  const exported = `new Promise((resolve) => { indexedDB.open('synod').onsuccess = ({ target }) => {
+    target.result.transaction('keys').objectStore('keys').get('device').onsuccess = ({ target }) =>
+      crypto.subtle.exportKey('pkcs8', target.result.privateKey).then(resolve, ({ message }) => resolve(message)) } })`;
+  expect(await bob.evaluate(exported)).toContain('not extractable');
+
+  const phone = await enter(await addDevice(bob), { ...PHONE, userAgent: 'Android' });
+  await say(bob, 'for members only');
+  await sees(phone, 'for members only');
+  await phone.evaluate(`dispatchEvent(new Event('pagehide'))`);
+  expect(await stored(phone)).toContain('for members only');
+  await phone.fill('textarea', 'half a thought');
+  await say(bob, '/devices remove browser on Android');
+  await sees(phone, /bob has removed this device/, 'main');
+  expect(await phone.inputValue('textarea')).toBe('half a thought');
+  expect(await stored(phone)).not.toContain('for members only');
+  await inspect(phone, 'removed');
+  await phone.fill('input', /join=(\w+)/.exec(await addDevice(bob))?.[1] ?? '');
+  await phone.keyboard.press('Enter');
+  await sees(await join(phone), 'for members only');
+});
+
+testPage('nothing is lost to a silent network, closed tabs or a full storage', async () => {
+  const net = await network();
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const one = await enter(await invite('bob', '--url', net.url));
+  const tab = async () => {
+    const page = await one.context().newPage();
+    await page.goto(net.url);
+    return page;
+  };
+  const two = await tab();
+  await say(one, 'both tabs');
+  await sees(two, 'both tabs');
+  await isKept(one);
+  net.set('down');
+  await say(one, 'into the void');
+  await one.getByLabel('sent').waitFor();
+  await sees(two, 'No connection', STATUS);
+  await say(two, 'while offline');
+  await two.getByLabel('queued').waitFor();
+  await inspect(two, 'offline');
+  await Promise.all([one.close(), two.close()]);
+  ann.post('1', 'meanwhile');
+  net.reset();
+  const three = await tab();
+  await three.locator('.echo').waitFor();
+  net.set('up');
+  const all = ['both tabs', 'into the void', 'while offline', 'meanwhile'];
+  for (const text of all) await sees(three, text, '.message');
+
+  // An outbox that is still there would make room for the next one.
+  await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
+  await three.evaluate(
+    `for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
+  );
+  await say(three, 'with a full storage');
+  await sees(three, /storage of this browser is full/, '.toast');
+  await ann.sees(['with a full storage']);
+  expect(
+    ann
+      .transcript()
+      .map(({ text }) => text)
+      .sort(),
+  ).toEqual([...all, 'with a full storage'].sort());
+});
+
+testPage(
+  'without a network a phone opens with its rooms and last lines, and sends later; it says when WebSockets are refused',
+  async () => {
+    const [net, ann] = [await network(), cluster.client('ann')];
+    await ann.joined();
+    net.set('no WebSockets');
+    const page = await join(await visit(await invite('bob', '--url', net.url), PHONE));
+    await sees(page, 'WebSockets do not get through', 'main');
+    await inspect(page, 'no-websockets');
+    net.set('up');
+    await say(page, '/create plans');
+    await sees(page, '#plans', 'h1');
+    await say(page, 'the **plan**');
+    await message(page, 'the plan').waitFor();
+    for (const text of ['one', 'two']) ann.post(text, text, '@bob');
+    await sees(page, '2 unread', 'header');
+    await isKept(page);
+    await page.goto('about:blank');
+
+    net.set('down');
+    net.reset();
+    await ann.command('/delete #1', '@bob');
+    ann.post('three', 'three', '@bob');
+    await page.goto(net.url);
+    await sees(page, 'plan', '.past strong');
+    await sees(page, 'No connection', STATUS);
+    await press(page, /^Rooms/);
+    expect(await shown(page, 'nav li bdi')).toBe('lobby\nplans\nann');
+    await press(page, /ann/);
+    await say(page, 'from the tunnel');
+    await page.getByLabel('queued').waitFor();
+    expect(await shown(page, '.line .text')).toBe('one\ntwo\nfrom the tunnel');
+    await inspect(page, 'no-network');
+    await page.goBack();
+    await sees(page, '#plans', 'h1');
+    await press(page, 'Emoji');
+    await press(page, '😀');
+    await press(page, 'Send');
+
+    net.set('no WebSockets');
+    await page.evaluate(`dispatchEvent(new Event('online'))`);
+    await sees(page, 'WebSockets do not get through', STATUS);
+    net.set('up');
+    await page.evaluate(`dispatchEvent(new Event('online'))`);
+    for (const text of ['the plan', '😀']) await message(page, text).waitFor();
+    expect([await shown(page, '.line .text'), await shown(page, '.banner')]).toEqual(['the plan\n😀', '']);
+    await press(page, /^Rooms/);
+    await press(page, /ann/);
+    await message(page, 'from the tunnel').waitFor();
+    await sees(page, 'was deleted');
+    expect(await shown(page, '.line .text')).toBe('This message was deleted.\ntwo\nthree\nfrom the tunnel');
+  },
+);
+
+testPage(
+  'an open page notices a new version, and keeps that one for times without a network',
+  async () => {
+    const net = await network();
+    const page = await enter(await invite('bob', '--url', net.url));
+    await isKept(page);
+    await page.fill('textarea', 'half a thought');
+    const change = (name: string, end: string) => {
+      const file = path.join(cluster.folder, 'package/dist/web', name);
+      const text = readFileSync(file, 'utf8').replace(/version:"/, '$&next') + end;
+      writeFileSync(`${file}.gzip`, gzipSync(text));
+      writeFileSync(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }));
+    };
+    expect(await shown(page, '.banner')).toBe('');
+    change('main.js', ';window.isNext = true');
+    change('service-worker.js', '');
+    await cluster.restartGateway('SIGTERM');
+    await sees(page, 'There is a new version', STATUS);
+    await inspect(page, 'new-version');
+    await Promise.all([page.waitForEvent('load'), press(page, 'Reload')]);
+    const state = async () => [await page.inputValue('textarea'), await page.evaluate('window.isNext')];
+    await page.locator('header .members').waitFor();
+    expect([...(await state()), await shown(page, '.banner')]).toEqual(['half a thought', true, '']);
+    const isActive = `navigator.serviceWorker.ready.then(async (all) =>
+      (await caches.keys()).length === 2 && !all.installing && !all.waiting && all.active.state === 'activated')`;
+    await until('the new version is kept', () => page.evaluate(isActive));
+    net.set('down');
+    net.reset();
+    await page.reload();
+    expect(await state()).toEqual(['half a thought', true]);
+  },
+  {
+    prepare: () => {
+      const copy = path.join(cluster.folder, 'package');
+      for (const name of ['dist/program', 'dist/web', 'src/bin.js', 'package.json'])
+        cpSync(path.join(ROOT, name), path.join(copy, name), {
+          recursive: true,
+          filter: (file) => !/\.(map|ts)$/.test(file),
+        });
+      symlinkSync(path.join(ROOT, 'node_modules'), path.join(copy, 'node_modules'));
+      cluster.bin = path.join(copy, 'src/bin.js');
+    },
+  },
+);
+
+testPage('a page that slept for longer than its session lives goes on', async () => {
+  const ann = cluster.client('ann');
+  await ann.joined();
+  const net = await network();
+  const page = await enter(await invite('bob', '--url', net.url));
+  const link = await addDevice(page);
+  net.set('down');
+  net.reset();
+  await say(page, 'before sleep');
+  await ann.until(({ nick, event }) => nick === 'bob' && event === 'offline', 'bob is offline');
+  // With one session for each person, another device ends that of the page.
+  cluster.configure(({ limits }) => Object.assign(limits, { sessionsPerPerson: 1 }));
+  for (const id of cluster.serverIds) await cluster.signal(`server ${id}`, 'SIGTERM');
+  for (const id of cluster.serverIds) cluster.startServer(id);
+  await cluster.untilServing();
+  const identity = path.join(cluster.folder, 'bob.pem');
+  // The link of a page is enough for a terminal.
+  const env = { ...process.env, XDG_DATA_HOME: cluster.folder };
+  const other = await synod(['chat', link, '--identity', identity], 'during sleep\n', env);
+  expect(other.status).toBe(0);
+  net.set('up');
+  await sees(page, 'before sleep', '.message');
+  expect(await shown(page)).toBe('during sleep\nbefore sleep');
+});
+
+testPage(
+  'a secret is answered, edited and deleted, and is in no byte anywhere, also on a server that was away',
+  async () => {
+    const SECRET = 'tulip-4711';
+    const [backup, data] = [
+      path.join(cluster.folder, 'backup'),
+      (id: number) => path.join(cluster.folder, `server-${id}`),
+    ];
+    const backUp = async () => expect((await synod(['backup', backup, '--config', cluster.config])).status).toBe(0);
+    const page = await enter(await invite('bob'));
+    const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'ann' });
+    closedLater({ close: () => window.dispose() });
+    await window.until(/up to date/);
+    window.say(`teh password is ${SECRET}`);
+    await window.until(/✓ ann: teh password/);
+    window.say('s/teh/the/');
+    await sees(page, `the password is ${SECRET} (edited)`);
+    await page.hover('.message');
+    await press(page, 'Reply');
+    await page.keyboard.type('delete that');
+    await page.keyboard.press('Enter');
+    await window.until(/┌ ann: the password is tulip/);
+    await page.click('.message .quote');
+    await sees(page, SECRET, '.thread');
+    await inspect(page, 'reply');
+    await page.fill('.thread textarea', 'typing');
+    await window.until(/bob is typing/);
+    await page.fill('.thread textarea', '');
+    await page.evaluate(`dispatchEvent(new Event('pagehide'))`);
+    expect(await stored(page)).toContain(SECRET);
+    await backUp();
+    await cluster.untilEqual();
+    for (const folder of [backup, ...cluster.serverIds.map(data)]) expect(filesWith(folder, SECRET)).not.toEqual([]);
+
+    const { leader } = await cluster.untilServing();
+    await cluster.signal(`server ${leader}`, 'SIGKILL');
+    window.write('\u001bx\r');
+    await window.until(/erased on 2 of 3 servers/);
+    await sees(page, 'This message was deleted.');
+    expect(filesWith(cluster.folder, SECRET).filter((file) => !file.startsWith(backup))).toEqual(
+      filesWith(data(leader), SECRET),
+    );
+    cluster.startServer(leader);
+    await backUp();
+    await until('the secret is in no file', () => filesWith(cluster.folder, SECRET).length === 0);
+    const inBrowser = JSON.stringify([await page.content(), await page.context().storageState({ indexedDB: true })]);
+    expect(
+      [inBrowser, window.text, (await synod(['export', backup])).stdout].filter((one) => one.includes(SECRET)),
+    ).toEqual([]);
+  },
+  { servers: 3 },
+);
+
+testPage('code, emphasis and long messages are drawn; levels, the inbox and conversations of three work', async () => {
+  await cluster.client('ann').joined();
+  const page = await enter(await invite('bob'));
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  const trace = Array.from({ length: 50 }, (_, at) => `\tat frame${at}  (<b>.js:${at})`).join('\n');
+  const post = (input: string, ...flags: string[]) =>
+    synod(['post', '--config', cluster.config, '--nick', 'builder', ...flags], input);
+  expect(
+    (await post('**bold**, *soft*, `code` and [a plan](https://example.org) for @bob\n> quoted\n- one\n- two')).status,
+  ).toBe(0);
+  expect((await post(`${trace}\n`, '--code')).status).toBe(0);
+  await page.getByRole('button', { name: 'Show 41 more lines' }).waitFor();
+  expect(await page.locator('.text :is(strong, em, a, blockquote, li > div)').allTextContents()).toEqual([
+    'bold',
+    'soft',
+    'a plan',
+    'quoted',
+    'one',
+    'two',
+  ]);
+  await press(page, /^Inbox/);
+  await sees(page, 'bold, soft, code and a plan for @bob', '.inbox');
+  await say(page, '```js\nif (a <b> c) return "<i>&amp;";\n```');
+  await sees(page, '"<i>&amp;"', '.hljs-string');
+  expect(await shown(page, '.message pre:has(.language) code')).toBe('if (a <b> c) return "<i>&amp;";');
+  await inspect(page, 'markdown');
+  await press(page, 'Show 41 more lines');
+  await sees(page, 'frame49');
+  await openMenu(message(page, 'frame49'));
+  await inspect(page, 'menu');
+  await press(page, 'Copy code');
+  await sees(page, /copied/i, '.toast');
+  expect(await page.evaluate('navigator.clipboard.readText()')).toBe(trace);
+  await press(page, 'Which messages notify you');
+  await press(page, 'Mute');
+  await page.locator('nav').getByLabel('muted').waitFor();
+  expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);
+  await press(page.locator('nav'), /ann, builder/);
+  await sees(page, 'the three of us');
+});
+
+testPage(
+  'history loads as one scrolls, and search and links lead to a line, also in a room that one is not in',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    for (let number = 1; number <= 600; number += 1) ann.post(`${number}`, `number ${number}.`);
+    ann.write(JSON.stringify({ type: 'react', room: 'lobby', index: 77, emoji: '🎉' }));
+    await ann.allAcked();
+    const page = await enter(await invite('bob', '--room', 'other'));
+    await say(page, `synod://lobby/${ann.transcript()[519]?.position}`);
+    await page.click('.message .text a');
+    await sees(page, 'number 520.', '.highlighted');
+    await page.press('.to-end', 'Enter');
+    await sees(page, 'number 600.', '.lines:focus');
+    // A slow finger leaves the end, also if the lines are drawn again after each of its steps.
+    await until('the end is left', async () => {
+      await page.evaluate(`{
+        document.querySelector('.lines').scrollTop -= 3;
+        dispatchEvent(new StorageEvent('storage', { key: 'preferences' }));
+      }`);
+      await page.evaluate('new Promise((drawn) => setTimeout(drawn, 100))');
+      return page.locator('.to-end').isVisible();
+    });
+    await page.press('.to-end', 'Enter');
+    await page.press('textarea', 'PageUp');
+    await page.locator('.to-end').waitFor();
+
+    const topOf = async (text: string) => (await page.locator('.lines').getByText(text).boundingBox())?.y;
+    await search(page, 'number 77.');
+    await page.click('.found .card');
+    await sees(page, 'number 77.', '.highlighted');
+    await sees(page, 'number 1.');
+    await page.click('.highlighted [title="🎉 ann"]');
+    await sees(page, '🎉 2', '.highlighted [aria-pressed=true]');
+    await page.hover('.highlighted');
+    await press(page, 'React');
+    await page.getByLabel('Find an emoji').fill('eyes');
+    await inspect(page, 'emoji');
+    await page.keyboard.press('Enter');
+    await ann.until(({ nick, emoji, target }) => nick === 'bob' && emoji === '👀' && target === 77, 'the reaction');
+    await sees(page, '👀 1');
+    const top = await topOf('number 77.');
+    expect(top).toBeGreaterThan(100);
+    expect(top).toBeLessThan(800);
+    ann.post('new', `see synod://lobby/${ann.transcript()[299]?.position}`);
+    await sees(page, '1 new below', 'main');
+    expect(await topOf('number 77.')).toBe(top);
+    const date = await page.locator('.day h2').first().boundingBox();
+    expect(date?.y).toBeGreaterThan((await page.locator('.lines').boundingBox())?.y ?? Number.NaN);
+    await inspect(page, 'search');
+    await page.click('.to-end');
+    await page.click('.message .text a');
+    await sees(page, 'number 300.', '.highlighted');
+
+    const seen = new Set<string>();
+    await page.hover('.lines');
+    for (const [by, last] of [
+      [700, 'number 600'],
+      [-700, 'number 1'],
+    ] as const) {
+      for (let turns = 0; !seen.has(last) && turns < 1000; turns += 1) {
+        await page.mouse.wheel(0, by);
+        for (const text of (await shown(page)).match(/number \d+/g) ?? []) seen.add(text);
+      }
+      expect(seen).toContain('number 450');
+    }
+    expect(seen.size).toBe(600);
+    expect(await page.locator('.row').count()).toBeLessThan(200);
+  },
+);
+
+testPage('what Safari and other browsers lack, or do differently, does no harm; a link can be shared', async () => {
+  const page = await visit(await invite('bob'));
+  await page.evaluate(`{
+    delete Navigator.prototype.storage;
+    navigator.share = async ({ url }) => { window.shared = url };
+    document.styleSheets[0].insertRule('textarea { field-sizing: fixed !important }');
+    addEventListener('keydown', (event) => event.key === 'Escape' && event.target.type === 'search' && event.preventDefault(), true);
+  }`);
+  await (await join(page)).locator('header .members').waitFor();
+  expect(offences).toEqual([]);
+
+  const heightOfInput = async () => (await page.locator('textarea').boundingBox())?.height ?? 0;
+  const oneLine = await heightOfInput();
+  await page.fill('textarea', 'without a break '.repeat(30));
+  expect(await heightOfInput()).toBeGreaterThan(1.5 * oneLine);
+
+  // The Enter that chooses a word of an input method.
+  await page.fill('textarea', '日本');
+  await page.dispatchEvent('textarea', 'keydown', { key: 'Enter', keyCode: 229 });
+  await page.keyboard.type('語\n');
+  await message(page, '語').waitFor();
+  expect([await shown(page), await heightOfInput()]).toEqual(['日本語', oneLine]);
+
+  await openSettings(page, 'People');
+  await page.press('dialog [type=search]', 'Escape');
+  await page.locator('dialog').waitFor({ state: 'detached' });
+
+  await press(page, 'Invite people');
+  await page.getByLabel('Their nick').fill('eve');
+  await press(page, 'Make a link');
+  await press(page, 'Share');
+  expect(await page.evaluate('window.shared')).toBe(await takeLink(page));
+});
+
+testPage(
+  'the keyboard is enough, text stays text, and axe finds nothing at any size',
+  async () => {
+    const [ann, dana] = [cluster.client('ann'), cluster.client('דנה')];
+    await Promise.all([ann.joined(), dana.joined()]);
+    const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
+    const { keyboard } = page;
+    const markup = '<b>bold?</b> javascript:void(0) https://example.org/"title="x';
+    ann.post('1', markup);
+    await sees(page, 'bold?');
+    expect([await shown(page), await shown(page, '.message .text a'), await page.locator('.text b').count()]).toEqual([
+      markup,
+      'https://example.org/',
+      0,
+    ]);
+    await say(page, 'x'.repeat(65_537));
+    await sees(page, /1 bytes too long/, '.toast');
+    await keyboard.press('Backspace');
+    await keyboard.press('Enter');
+    await ann.sees(['x'.repeat(65_536)]);
+    await inspect(page, 'long');
+    for (const key of [...'/clear', 'Enter', ...'an', 'Tab', ...'hi', 'Shift+Enter', ...'there', 'Enter'])
+      await keyboard.press(key);
+    await ann.sees(['ann: hi\nthere']);
+    dana.post('1', '3 things for bob');
+
+    await keyboard.type('/set notify desktop\n');
+    await sees(page, 'notify: desktop', '.toast');
+    await sees(page, '3 things');
+    const worker = page.context().serviceWorkers()[0] ?? (await page.context().waitForEvent('serviceworker'));
+    await worker.evaluate(`{
+    const show = registration.showNotification.bind(registration);
+    registration.showNotification = (title, how) => show(title, how).then(() => { self.notified = title + ': ' + how.body });
+  }`);
+    ann.post('2', 'psst', '@bob');
+    await sees(page, '1 unread', 'nav');
+    await until('there is a notification', async () => (await worker.evaluate('self.notified')) === 'ann: psst');
+    await inspect(page, 'laptop');
+    await keyboard.press('Alt+ArrowDown');
+    await sees(page, 'psst');
+    await page.locator('.lines .new').waitFor();
+    await keyboard.type('yes?\n');
+    await ann.sees(['yes?'], '@bob');
+
+    await message(page, 'yes?').waitFor();
+    await keyboard.press('ArrowUp');
+    await keyboard.type('!\n');
+    await sees(page, 'yes?! (edited)');
+    await keyboard.press('Control+k');
+    await page.getByRole('combobox').pressSequentially('lob');
+    await inspect(page, 'switcher');
+    await keyboard.press('Enter');
+    await sees(page, '#lobby', 'h1');
+    for (const key of ['Shift+Tab', 'Shift+Tab', 'ArrowUp', 'Enter']) await keyboard.press(key);
+    await page.locator('.menu :focus').waitFor();
+    await keyboard.press('Enter');
+    await dana.until(({ nick, emoji }) => nick === 'bob' && emoji === '👍', 'the reaction');
+    await sees(page, '3 things', '.message:focus');
+    await keyboard.type('/help\n');
+    await sees(page, '/join', 'dialog');
+    await keyboard.press('Escape');
+    await page.locator('textarea:focus').waitFor();
+
+    const phone = await enter(await addDevice(page), PHONE);
+    await phone.fill('textarea', '/j');
+    await inspect(phone, 'phone');
+    await phone.fill('textarea', '');
+    await phone.evaluate(`document.documentElement.style.fontSize = '200%'`);
+    await inspect(phone, 'phone-large');
+    for (const name of ['Rooms', 'Members', 'Search']) {
+      await press(phone, new RegExp(`^${name}`));
+      await phone.locator('dialog, .panel').waitFor();
+      await inspect(phone, `phone-large-${name}`);
+      await phone.goBack();
+    }
+  },
+  { showsNotifications: true },
+);
+
+testPage(
+  'on a phone, Back undoes each step, the input stays above the keyboard, and covered lines stay unread',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const page = await enter(await invite('bob'), PHONE);
+    await press(page, 'Rooms');
+    await page.locator('nav').waitFor();
+    ann.post('1', 'unseen');
+    await sees(page, '1 unread', 'nav');
+    await page.goBack();
+    await page.locator('dialog').waitFor({ state: 'detached' });
+    await press(page, /^Rooms/);
+    await page.locator('nav').waitFor();
+    expect(await shown(page, 'nav .count')).toBe('');
+    await page.goBack();
+    ann.post('2', 'psst', '@bob');
+    await sees(page, 'in @ann, ann: psst', '[role=log]');
+    await page.evaluate(`location.hash = 'synod://ann+bob/999'`);
+    await sees(page, 'psst', '.highlighted');
+    expect(await page.getAttribute('.highlighted a', 'href')).toMatch(/^#synod:..bob\+ann.\d+$/);
+
+    await openMenu(message(page, 'psst'));
+    await inspect(page, 'phone-menu');
+    await press(page, 'Open the thread');
+    await openMenu(message(page, 'psst', '.thread'));
+    for (const top of ['.thread', '.room:has-text("psst")', '.room:has-text("unseen")']) {
+      await page.goBack();
+      await page.locator(`body:not(:has(dialog)) ${top}`).waitFor();
+    }
+
+    // Android makes the window smaller. iOS leaves it as it is, and tells what part of it is in view.
+    const endsAt = (bottom: number) =>
+      until(`the input ends at ${bottom}`, async () => {
+        const { y = 0, height = 0 } = (await page.locator('.composer').boundingBox()) ?? {};
+        return y + height <= bottom && y + height > bottom - 20;
+      });
+    await page.setViewportSize({ width: 390, height: 500 });
+    await endsAt(500);
+    await page.setViewportSize(PHONE.viewport);
+    await page.evaluate(`Object.defineProperties(visualViewport, { height: { value: 450 }, offsetTop: { value: 100 } })
+    .dispatchEvent(new Event('resize'))`);
+    await endsAt(550);
+    expect((await page.locator('header').boundingBox())?.y).toBe(100);
+  },
+);
+
+testPage(
+  'tabs share their settings; after a reload a room that was left stays left, and what was read stays read',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const one = await enter(await invite('bob', '--room', 'other'));
+    const two = await one.context().newPage();
+    await two.goto(`http://127.0.0.1:${ports.web}`);
+    await sees(two, 'has joined');
+    await say(one, '/set joins off');
+    await two.locator('.presence').waitFor({ state: 'detached' });
+    await two.close();
+    await say(one, '/set joins -');
+    await sees(one, 'joins: on', '.toast');
+    await say(one, '/set');
+    await sees(one, 'your settings', 'dialog');
+    expect(await shown(one, 'dialog')).not.toContain('theme');
+    await press(one, 'Close');
+    await say(one, '/leave');
+    await sees(one, 'You are in no room');
+    await one.reload();
+    await sees(one, '#lobby', 'h1');
+    await one.locator('header .members').waitFor();
+
+    ann.post('1', 'psst', '@bob');
+    await sees(one, '1 unread', 'nav');
+    await one.evaluate('WebSocket.prototype.send = () => {}; 0');
+    await one.click('nav .count');
+    await sees(one, 'psst');
+    await one.reload();
+    await say(one, 'back');
+    await sees(one, 'back', '.message');
+    await sees(one, 'ann', 'nav li');
+    expect(await shown(one, 'nav li')).toBe('#lobby\n@ann');
+  },
+);
+
+testPage(
+  'a page asks before it makes a room, and ends with a sentence when its person is recovered or removed',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const lost = await enter(await invite('bob'));
+    await say(lost, '/join ann');
+    await sees(lost, 'Did you mean', '.question');
+    await inspect(lost, 'missing-room');
+    await press(lost, '@ann');
+    await sees(lost, '@ann', 'h1');
+    // Any site could have such a link.
+    await lost.goto('about:blank');
+    await lost.goto(`http://127.0.0.1:${ports.web}/#room=trap`);
+    await sees(lost, '#lobby', 'h1');
+    await say(lost, '/join plans');
+    await lost.getByRole('button', { name: 'Create the public room' }).click();
+    await sees(lost, '#plans', 'h1');
+    expect(await ann.command('/rooms')).toMatchObject({ rows: [{ name: 'lobby' }, { name: 'plans' }] });
+
+    const { link } = await ann.command('/people recover bob');
+    await sees(lost, /ann has recovered the account of bob/, 'main');
+    await lost.reload();
+    await sees(lost, /no longer a device of bob/, 'main');
+    const page = await enter(`http://127.0.0.1:${ports.web}/${new URL(String(link)).hash}`);
+    expect(await shown(page, 'nav li')).toMatch(/^#lobby.*\n#plans.*\n@ann/);
+
+    const json = cluster.client('bob', await addDevice(page), '--identity', path.join(cluster.folder, 'bob.pem'));
+    await openSettings(page, 'Devices');
+    await press(page, 'Make a password');
+    const password = await page.getByRole('textbox', { name: 'Password', exact: true }).inputValue();
+    const irc = closedLater(new IrcClient('bob', [`PASS bob:${password}`]));
+    await Promise.all([irc.enter(ports.irc), json.joined()]);
+    await ann.command('/people remove bob');
+    ann.post('1', 'without him');
+    const told = 'ann has removed you from this chat';
+    await Promise.all([sees(page, told, 'main'), irc.until(/^\*closed/), json.exited, ann.allAcked()]);
+    for (const got of [await page.innerText('body'), irc.lines.join(), JSON.stringify(json.events)]) {
+      expect([got.includes(told), got.includes('without him')]).toEqual([true, false]);
+    }
+  },
+  { closed: true },
+);
+
+testPage('a pasted picture is shown from its preview, sound plays, and a search leads to its line', async () => {
+  await cluster.client('ann').joined();
+  const [page, phone] = [await enter(await invite('bob')), await enter(await invite('carol'), PHONE)];
+  await page.evaluate(`(async () => {
+    const canvas = new OffscreenCanvas(2400, 1200), context = canvas.getContext('2d'), clipboardData = new DataTransfer();
+    for (let at = 0; at < 600; at += 1) {
+      context.fillStyle = 'hsl(' + (at % 90 + 180) + ' 60% 55% / 0.4)';
+      context.beginPath(), context.arc((at * 977) % 2400, (at * at * 31) % 1200, 90, 0, 7), context.fill();
+    }
+    clipboardData.items.add(new File([await canvas.convertToBlob()], 'Réunion.png', { type: 'image/png' }));
+    document.querySelector('textarea').dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  })()`);
+  expect(await widthOf(phone, 'figure img')).toBeLessThan(1000);
+  expect(await page.locator('figure img').boundingBox()).toMatchObject({ width: 480, height: 240 });
+  await page.click('figure img');
+  expect(await widthOf(page, '.viewer img')).toBe(2400);
+  await inspect(page, 'viewer');
+  await press(page, 'Close');
+
+  const head = '52494646a43e000057415645666d74201000000001000100401f0000401f00000100080064617461803e0000';
+  const sound = Buffer.concat([Buffer.from(head, 'hex'), Buffer.alloc(16_000, 128)]);
+  await page.locator('[type=file]').setInputFiles([
+    { name: 'beep', mimeType: 'text/plain', buffer: sound },
+    { name: 'logo.png', mimeType: 'image/png', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>') },
+  ]);
+  await sees(page, 'logo.png');
+  expect(
+    await page.evaluate("(async (one) => (await one.play(), one.duration))(document.querySelector('audio'))"),
+  ).toBe(2);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('link', { name: 'logo.png' }).click(),
+  ]);
+  expect([download.suggestedFilename(), await page.locator('figure img').count()]).toEqual(['logo.png', 1]);
+
+  await search(page, 'reun has:file');
+  expect(await page.locator('.found mark').innerText()).toBe('Réunion');
+  await inspect(page, 'files');
+  await inspect(phone, 'files-phone');
+  await page.click('.found .card');
+  await page.locator('.highlighted img').waitFor();
+  await phone.click('figure img');
+  await openMenu(page.locator('.highlighted .message'));
+  await press(page, 'Delete');
+  await press(page.locator('.question'), 'Delete');
+  await phone.locator('figure img').waitFor({ state: 'detached' });
+  await phone.locator('.viewer').waitFor({ state: 'detached' });
+  await page.locator('.found .card').waitFor({ state: 'detached' });
+  await isKept(page);
+  const cached = `caches.keys().then(([name]) => caches.open(name)).then((cache) => cache.keys()).then((all) => all.map(({ url }) => url).join())`;
+  expect(await page.evaluate(cached)).toContain('/main.js');
+  expect(await page.evaluate(cached)).not.toContain('/files/');
+});

@@ -1,0 +1,241 @@
+/** The link of a gateway against the real core of a balancer, with one server that a test speaks for. */
+import fc from 'fast-check';
+import { Balancer } from '../../src/balancer/core';
+import type { BalancerEffect } from '../../src/balancer/effects';
+import { defaultLimits } from '../../src/config/limits';
+import { GatewayLink } from '../../src/gateway/shared-connection';
+import { thisMachine } from '../../src/lib/machine';
+import type { Frames, OnLink } from '../../src/protocol/transport/transport';
+import { decodeBundle, encodeBundle } from '../../src/protocol/wire/bundles';
+import {
+  decodeClient,
+  decodeToClient,
+  encodeClient,
+  encodeToClient,
+  PROTOCOL_VERSION,
+} from '../../src/protocol/wire/frames';
+import { LIMITS, NOTHING } from '../balancer/world';
+
+const HELLO = [encodeClient({ type: 'hello', version: PROTOCOL_VERSION, cluster: '', previous: 0 }), NOTHING];
+
+class Scene {
+  /** What the server has attached, with the number of its last payload. */
+  readonly attached = new Map<number, number>();
+  /** The bytes of each message that has crossed the link. */
+  readonly crossed: number[] = [];
+  /** For each of the next messages, in either direction: whether it gets lost. */
+  losses: boolean[] = [];
+  isGatewayStopped = false;
+  private nowMs = 0;
+  private agenda: (() => void)[] = [];
+  private unread: Frames[] = [];
+  private beat = () => {};
+  private toGateway: (frames: Frames) => unknown = () => {};
+  readonly balancer: Balancer;
+  private readonly link: GatewayLink;
+
+  constructor(limits = LIMITS) {
+    let token = 0;
+    const options = { cluster: 'test', serverIds: [1], hasSiblings: false, instance: '0'.repeat(16), pid: 1, limits };
+    this.balancer = new Balancer({ ...options, newToken: () => ++token }, 0);
+    const connectDealer = (_: string, onFrames: (frames: Frames) => unknown, onLink: OnLink) => {
+      this.toGateway = onFrames;
+      this.agenda.push(() => onLink('up'));
+      return { send: (frames: Frames) => this.cross(frames, () => this.toBalancer(frames)), close: () => {} };
+    };
+    const every = (_: number, act: () => void) => {
+      this.beat = act;
+      return () => {};
+    };
+    const timers = { ...thisMachine.timers, every, soon: (act: () => void) => void this.agenda.push(act) };
+    const where = { endpoints: [''], cluster: 'test', transport: { connectDealer, keyAt: () => '' } };
+    this.link = new GatewayLink({ ...where, machine: { ...thisMachine, timers }, limits: defaultLimits().client });
+    this.pass(1);
+  }
+
+  /** It says hello whenever a session would. */
+  client(ready: () => Promise<void> | undefined = () => undefined) {
+    const client = { attachment: 0, hellos: 0, numbers: [] as number[], close: () => dealer.close() };
+    const hello = () => {
+      client.hellos += 1;
+      dealer.send(HELLO);
+    };
+    const dealer = this.link.open(
+      ([route = NOTHING]) => {
+        const frame = decodeToClient(route);
+        if (frame?.type === 'attached') client.attachment = frame.attachment;
+        if (frame?.type !== 'data') return undefined;
+        client.numbers.push(frame.number);
+        return ready();
+      },
+      (state) => {
+        client.attachment = 0;
+        if (state === 'up') hello();
+      },
+    );
+    this.drain();
+    return client;
+  }
+
+  /** The server sends the same to all its clients. */
+  deliver(bytes: number): void {
+    const to = Array.from(this.attached, ([attachment, last]) => ({ attachment, number: last + 1 }));
+    for (const { attachment, number } of to) this.attached.set(attachment, number);
+    this.perform(this.balancer.onServer('server', { type: 'data', to }, new Uint8Array(bytes), this.nowMs));
+    this.drain();
+  }
+
+  pass(seconds: number): void {
+    const beat = {
+      type: 'beat',
+      version: PROTOCOL_VERSION,
+      cluster: 'test',
+      server: 1,
+      instance: '1'.repeat(16),
+    } as const;
+    const serves = { serving: true, leads: true, majority: true, established: true, clients: 0 };
+    for (let quarter = 1; quarter <= 4 * seconds; quarter += 1) {
+      this.nowMs += 250;
+      this.perform(this.balancer.onServer('server', { ...beat, ...serves }, NOTHING, this.nowMs));
+      this.perform(this.balancer.tick(this.nowMs));
+      if (quarter % 4 === 0 && !this.isGatewayStopped) this.beat();
+      this.drain();
+    }
+  }
+
+  private drain(): void {
+    if (!this.isGatewayStopped) for (const frames of this.unread.splice(0)) this.toGateway(frames);
+    for (let act = this.agenda.shift(); act; act = this.agenda.shift()) act();
+  }
+
+  private cross(frames: Frames, arrive: () => void): void {
+    this.crossed.push(frames.reduce((bytes, { length }) => bytes + length, 0));
+    if (!this.losses.shift()) this.agenda.push(arrive);
+  }
+
+  private toBalancer(frames: Frames): void {
+    const { balancer, nowMs } = this;
+    const bundle = decodeBundle(frames);
+    const frame = decodeClient(frames[0] as Uint8Array);
+    this.perform(
+      bundle ? balancer.onBundle('gateway', bundle, nowMs) : balancer.onClient('gateway', frame, NOTHING, nowMs),
+    );
+  }
+
+  private perform(effects: readonly BalancerEffect[]): void {
+    const send = (frames: Frames) =>
+      this.cross(frames, () => (this.isGatewayStopped ? this.unread.push(frames) : this.toGateway(frames)));
+    for (const effect of [...effects, ...this.balancer.flush()]) {
+      if (effect.type === 'toLink') send(encodeBundle(effect.bundle));
+      if (effect.type === 'toClient') send([encodeToClient(effect.frame), NOTHING]);
+      if (effect.type === 'toServer' && effect.frame.type === 'attach') this.attached.set(effect.frame.attachment, 0);
+      if (effect.type === 'toServer' && effect.frame.type === 'gone') this.attached.delete(effect.frame.attachment);
+    }
+  }
+}
+
+function crowd(scene: Scene, length: number) {
+  return Array.from({ length }, () => scene.client());
+}
+
+test('a payload for all clients crosses once, and at rest only the heartbeat does', () => {
+  const scene = new Scene();
+  const clients = crowd(scene, 50);
+  scene.crossed.length = 0;
+  scene.deliver(5000);
+  expect(scene.crossed.reduce((sum, bytes) => sum + bytes)).toBeLessThan(6000);
+  scene.pass(1);
+  scene.crossed.length = 0;
+  scene.pass(20);
+  expect(scene.crossed.filter((bytes) => bytes === 9)).toHaveLength(40);
+  expect(scene.crossed.length).toBeLessThan(45);
+  for (const client of clients) expect(client).toMatchObject({ hellos: 1, numbers: [1] });
+  expect(scene.attached.size).toBe(50);
+});
+
+test('whatever gets lost, in the end the server has just the clients that are open', () => {
+  const step = fc.oneof(fc.constantFrom('open', 'close', 'deliver', 'second', 'stop'), fc.array(fc.boolean()));
+  const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
+    const scene = new Scene();
+    const clients = crowd(scene, 2);
+    for (const one of steps) {
+      if (one === 'open') clients.push(scene.client());
+      else if (one === 'close') clients.shift()?.close();
+      else if (one === 'deliver') scene.deliver(6000);
+      else if (one === 'second') scene.pass(1);
+      else if (one === 'stop') {
+        scene.isGatewayStopped = true;
+        scene.pass(11);
+        expect(scene.attached.size).toBe(0);
+        scene.isGatewayStopped = false;
+      } else scene.losses = [...one];
+    }
+    scene.pass(30);
+    expect(new Set(scene.attached.keys())).toEqual(new Set(clients.map(({ attachment }) => attachment)));
+  });
+  fc.assert(property);
+});
+
+test('clients are told when the balancer is silent, and come back with it', () => {
+  const scene = new Scene();
+  const client = scene.client();
+  scene.losses = Array(5).fill(true);
+  scene.pass(4);
+  expect(client.attachment).toBe(0);
+  scene.pass(2);
+  expect([...scene.attached.keys()]).toEqual([client.attachment]);
+});
+
+test('a client that does not read holds up no other, and finds a gap before the last payload', async () => {
+  const scene = new Scene();
+  let readOn = () => {};
+  const stuck = new Promise<void>((resolve) => {
+    readOn = resolve;
+  });
+  const [slow, quick] = [scene.client(() => stuck), scene.client()];
+  for (let count = 0; count < 30; count += 1) scene.deliver(50_000);
+  expect([slow.numbers, quick.numbers.length]).toEqual([[1], 30]);
+  readOn();
+  await new Promise(setImmediate);
+  expect(slow.numbers).toEqual([1, ...quick.numbers.slice(10)]);
+});
+
+test('a gateway that does not read is sent a bounded amount, and its clients are attached again when it does', () => {
+  const scene = new Scene();
+  const clients = crowd(scene, 20);
+  scene.isGatewayStopped = true;
+  for (let count = 0; count < 100; count += 1) scene.deliver(50_000);
+  expect(scene.crossed.reduce((sum, bytes) => sum + bytes)).toBeLessThan(9 * LIMITS.clientQueueBytes);
+  expect(scene.attached.size).toBe(0);
+  scene.isGatewayStopped = false;
+  scene.pass(3);
+  expect([...scene.attached.keys()]).toEqual(clients.map(({ attachment }) => attachment));
+});
+
+test('a link that has ended while it had more to read than its tokens cover begins again', () => {
+  const scene = new Scene({ ...LIMITS, checkBytes: 1000 });
+  crowd(scene, 20);
+  scene.isGatewayStopped = true;
+  for (let count = 0; count < 300; count += 1) scene.deliver(2000);
+  scene.pass(11);
+  scene.isGatewayStopped = false;
+  scene.pass(5);
+  expect(scene.attached.size).toBe(20);
+});
+
+test('a link that sends too much for channels without a client ends', () => {
+  const scene = new Scene();
+  const client = scene.client();
+  const parcels = Array(LIMITS.framesAtOnce + 4 * LIMITS.clients + 1).fill({
+    routes: [{ channel: 9, route: NOTHING }],
+    payload: NOTHING,
+  });
+  const effects = scene.balancer.onBundle('gateway', { link: 1, number: 3, parcels }, 1000);
+  expect(effects).toMatchObject([{ frame: { type: 'gone', attachment: client.attachment } }]);
+});
+
+test('a link brings no more clients than the balancer takes', () => {
+  const scene = new Scene();
+  crowd(scene, LIMITS.clients + 1);
+  expect(scene.attached.size).toBe(LIMITS.clients);
+});

@@ -1,0 +1,98 @@
+/** What a starting server accepts of its store. */
+
+import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
+import { loadStored } from '../../../src/store/data-folder/stored';
+import { History } from '../../../src/store/history/history';
+import { writeVolume } from '../../../src/store/history/segment';
+import { MemoryDisk } from '../../../src/store/journal/memory-disk';
+import { finish } from '../../../src/store/journal/work';
+import { BALLOT, played, roundsOf, STATE } from '../../server/rounds';
+import { storageOn } from '../../server/storage';
+
+const rounds = roundsOf(10);
+
+/** A store with some rounds and snapshots. @param committed how many rounds the log says are committed */
+async function storeWith(snapshots: readonly number[], { first = 0, committed = rounds.length } = {}) {
+  const disk = new MemoryDisk();
+  const storage = await storageOn(disk);
+  await storage.load();
+  const accepted = rounds.slice(first, committed).map((value, at) => ({ round: first + at, ballot: BALLOT, value }));
+  await storage.write([{ state: { ...STATE, committed }, accepted, cut: first }]);
+  for (const round of snapshots) {
+    const { chat, runs } = played(rounds.slice(0, round));
+    const history = new History([], 0);
+    history.append(runs);
+    const events = history.takeVolume();
+    const volumes = events ? [(await finish(writeVolume(events), storage)).info] : [];
+    const head = { round, position: chat.position, size: 0, volumes };
+    await storage.keep('snapshots', round, snapshotChunks(head, chat.beginSnapshot()));
+  }
+  await storage.close();
+  return { disk, load: async () => loadStored(await storageOn(disk)) };
+}
+
+async function remove(disk: MemoryDisk, folder: 'history' | 'snapshots', at: number): Promise<void> {
+  const name = (await disk.list(folder))[at];
+  await disk.remove(`${folder}/${name}`);
+}
+
+test('the latest snapshot counts', async () => {
+  const { load } = await storeWith([5, 8]);
+  expect((await load()).snapshot).toMatchObject({ round: 8, position: 6 });
+});
+
+test('if the latest snapshot is gone, the one before counts', async () => {
+  const { disk, load } = await storeWith([5, 8]);
+  await remove(disk, 'snapshots', 1);
+  expect((await load()).snapshot?.round).toBe(5);
+});
+
+test('a volume of its own history that is missing does not stop a server, but it has to get it again', async () => {
+  const { disk, load } = await storeWith([5], { first: 5 });
+  const [name] = await disk.list('history');
+  await remove(disk, 'history', 0);
+  const { snapshot, missing } = await load();
+  expect(snapshot?.round).toBe(5);
+  expect(missing).toEqual([expect.objectContaining({ name: `history/${name}` })]);
+});
+
+test('a snapshot of a peer does not count before all of its volumes are there', async () => {
+  const { disk, load } = await storeWith([8], { committed: 3 });
+  expect((await load()).snapshot?.round).toBe(8);
+  await remove(disk, 'history', 0);
+  expect((await load()).snapshot).toBeUndefined();
+});
+
+test('a snapshot that lacks volumes gives way to an older one that has them: the log has the rest', async () => {
+  const { disk, load } = await storeWith([5], { first: 5 });
+  const [own] = await disk.list('history');
+  const storage = await storageOn(disk);
+  const { chat } = played(rounds.slice(0, 8));
+  const volumes = [{ name: `history/${'0'.repeat(15)}-${'f'.repeat(32)}`, bytes: 1, after: 0, through: chat.position }];
+  const head = { round: 8, position: chat.position, size: 0, volumes };
+  await storage.keep('snapshots', 8, snapshotChunks(head, chat.beginSnapshot()));
+  expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [] });
+  await disk.remove(`history/${own}`);
+  // The newer one lacks the events after round 5 as well.
+  expect(await load()).toMatchObject({ snapshot: { round: 5 }, missing: [{ name: `history/${own}` }] });
+});
+
+test('the only snapshot after an erasure counts, though it lacks a volume and the log on disk is not as far', async () => {
+  const { disk, load } = await storeWith([8], { first: 5, committed: 6 });
+  await remove(disk, 'history', 0);
+  expect(await load()).toMatchObject({ snapshot: { round: 8 }, missing: [expect.anything()] });
+});
+
+test('a snapshot that lacks volumes gives way to a log that has all rounds', async () => {
+  const { disk, load } = await storeWith([5]);
+  await remove(disk, 'history', 0);
+  expect(await load()).toMatchObject({ snapshot: undefined, missing: [] });
+});
+
+test('a log that begins after the last snapshot counts as damage', async () => {
+  const { load } = await storeWith([3], { first: 5 });
+  await expect(load()).rejects.toMatchObject({
+    code: 'corrupt',
+    message: expect.stringContaining('the log begins at round 5, and no snapshot from there on can be used'),
+  });
+});

@@ -1,0 +1,100 @@
+/** Whatever is damaged in the volumes: all that is left stays where it was, and nothing takes the place of what is lost. */
+import fc from 'fast-check';
+import { type ChatEvent, eventsOf } from '../../../src/chat/events';
+import { checkHistory, type RoomLines } from '../../../src/store/history/check';
+import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
+import { History } from '../../../src/store/history/history';
+import { isLine, readMissed, readPage } from '../../../src/store/history/reading';
+import { type Events, type VolumeInfo, writeVolume } from '../../../src/store/history/segment';
+import { MemoryDisk } from '../../../src/store/journal/memory-disk';
+import { memoryStorage } from '../../../src/store/journal/server-storage';
+import { finish, type Work } from '../../../src/store/journal/work';
+import { eventsFrom, happenings, isTurn, runsFrom } from './events';
+
+const EVERYTHING = { before: Number.POSITIVE_INFINITY, limit: 1e6, floor: 0 };
+const PAGE = { events: 1e6, bytes: 1e9 };
+
+/** Where a bit is flipped: the volume, and the place in it, as shares of all. */
+const flips = fc.array(fc.tuple(fc.nat(999), fc.nat(999)), { minLength: 1, maxLength: 4 });
+
+test('repaired volumes have every line that can be read, and one of its own kind for each other', async () => {
+  await fc.assert(
+    fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
+      const disk = new MemoryDisk();
+      const storage = memoryStorage(disk);
+      const run = <Result>(work: Work<Result>) => finish(work, storage);
+      const events = eventsFrom(all);
+      const history = new History([], 0);
+      const keep = async () => {
+        const taken = history.takeVolume();
+        if (taken) history.onKept(await run(writeVolume(taken)));
+      };
+      for (const one of runsFrom(events)) {
+        history.append([one]);
+        if (isTurn(one, every)) await keep();
+      }
+      await keep();
+      const { volumes } = history;
+      for (const [volume, place] of places) {
+        const { name, bytes } = volumes[Math.floor((volume * volumes.length) / 1000)] as VolumeInfo;
+        const file = await disk.open(name, false);
+        const at = Math.floor((place * bytes) / 1000);
+        await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
+      }
+      const rooms: readonly RoomLines[] = [...new Set(events.map(({ room }) => room))].map((room) => {
+        const { index: lines, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
+        const floor = { position: 0, index: 0, time: 0 };
+        return { room, lines, lastPosition: position, lastTime: time, floor };
+      });
+      const found = await run(checkHistory(volumes, rooms));
+      expect(found.problems).toEqual([]);
+      let { holes } = found;
+      const repaired: VolumeInfo[] = [];
+      for (const info of volumes) {
+        const rest = found.damaged.includes(info) ? await run(withoutDamage(info, holes)) : { volume: { info }, holes };
+        holes = rest.holes;
+        if (rest.volume) repaired.push(rest.volume.info);
+      }
+      expect(holes).toEqual([]);
+      expect(await run(checkHistory(repaired, rooms))).toMatchObject({ problems: [], holes: [], damaged: [] });
+      const after = new History(repaired, events.length);
+      for (const { room } of rooms) {
+        const own = events.filter((event) => event.room === room);
+        const isLost = (index: number) =>
+          found.holes.some((hole) => hole.room === room && hole.from <= index && index <= hole.to);
+        const page = eventsOf((await run(readPage(after, { room, ...EVERYTHING }))).runs);
+        const should = own.filter(isLine).map(({ index, text }) => [index, isLost(index) ? 'lost' : text]);
+        expect(page.filter(isLine).map(({ kind, index, text }) => [index, kind === 'lost' ? kind : text])).toEqual(
+          should,
+        );
+        const positions = page.map(({ position }) => position);
+        expect(positions).toEqual([...new Set(positions)].sort((a, b) => a - b));
+        const atPosition = new Map(own.map((event) => [event.position, event]));
+        for (const event of page) if (event.kind !== 'lost') expect(event).toEqual(atPosition.get(event.position));
+        // Whoever was away goes on without them.
+        const isLeft = (event: ChatEvent) => event.kind !== 'lost';
+        const missed = await run(readMissed(after, [{ room, from: 1, to: 1e9 }], 0, PAGE));
+        expect(missed.events).toEqual(page.filter(({ position }) => position <= missed.through).filter(isLeft));
+      }
+    }),
+    { numRuns: 25 },
+  );
+});
+
+test('a flipped bit costs one chunk, and not all that are read with it', async () => {
+  const disk = new MemoryDisk();
+  const storage = memoryStorage(disk);
+  const history = new History([], 0);
+  // Each of these lines fills a block and a chunk.
+  const events = eventsFrom(Array.from({ length: 100 }, () => ({ room: 0, kind: 0, text: 'x'.repeat(40_000) })));
+  history.append(runsFrom(events));
+  const { info } = await finish(writeVolume(history.takeVolume() as Events), storage);
+  await (await disk.open(info.name, false)).write(100_000, [Buffer.from('y')]);
+  const found: number[] = [];
+  const isWhole = await finish(
+    readBlocks(info, ({ lines }) => found.push(lines)),
+    storage,
+  );
+  expect(isWhole).toBe(false);
+  expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
+});

@@ -1,0 +1,65 @@
+/** Places of a room, wherever its lines lie. */
+import fc from 'fast-check';
+import type { ChatEvent } from '../../../src/chat/events';
+import { LINES } from '../../../src/chat/kinds';
+import { firstLine, positionOf, type RoomSpan } from '../../../src/store/history/places';
+import { eventsFrom, happenings } from './events';
+import { filled, forget } from './store';
+
+const ROOM = 'lobby';
+
+function spanOf(events: readonly ChatEvent[], floorAt: number): RoomSpan {
+  const own = events.filter(({ room }) => room === ROOM);
+  const floor = own.filter(({ position }) => position <= floorAt).at(-1) ?? { index: 0, position: 0 };
+  return { room: ROOM, lines: own.at(-1)?.index ?? 0, floor };
+}
+
+const shape = fc.record({
+  every: fc.integer({ min: 1, max: 200 }),
+  late: fc.nat(3),
+  floorAt: fc.oneof(fc.constant(0), fc.nat(300)),
+});
+
+test('the first line after a time or a position, and the position of each, are those of the lines one by one', () => {
+  fc.assert(
+    fc.property(happenings, shape, (all, { floorAt, ...filling }) => {
+      const events = eventsFrom(all.map((one) => ({ ...one, room: one.room % 2 })));
+      const span = spanOf(events, floorAt);
+      const { store, history } = filled(events, filling);
+      forget(history, store, ROOM, span.floor);
+      const lines = events.filter(({ room, kind }) => room === ROOM && LINES.has(kind));
+      const kept = lines.filter(({ index }) => index > span.floor.index);
+      const first = (isReached: (line: Pick<ChatEvent, 'position' | 'time'>) => boolean) =>
+        store.run(firstLine(span, history, isReached));
+      for (const at of [0, 1000, 1010, 1020, 5000]) {
+        expect(first(({ time }) => time >= at)).toBe(kept.find(({ time }) => time >= at)?.index ?? span.lines + 1);
+      }
+      for (const line of kept) {
+        expect(store.run(positionOf(span, history, line.index))).toBe(line.position);
+        expect(first(({ position }) => position >= line.position)).toBe(line.index);
+      }
+    }),
+    { numRuns: 30 },
+  );
+});
+
+test('of a room that has let go of everything the state says it', () => {
+  const events = eventsFrom(Array.from({ length: 50 }, () => ({ room: 0, kind: 0, text: 'x' })));
+  const span = spanOf(events, 50);
+  const { store, history } = filled(events, { every: 10, late: 0 });
+  forget(history, store, ROOM, span.floor);
+  expect(history.volumes).toEqual([]);
+  expect(store.run(positionOf(span, history, 50))).toBe(50);
+  expect(store.run(positionOf(span, history, 49))).toBeUndefined();
+  expect(store.run(firstLine(span, history, () => true))).toBe(51);
+});
+
+test('in a large room it is found in a few steps', () => {
+  const events = eventsFrom(Array.from({ length: 20_000 }, () => ({ room: 0, kind: 0, text: 'x' })));
+  const { store, history } = filled(events, { every: 500, late: 0 });
+  const span = spanOf(events, 0);
+  const before = store.reads;
+  expect(store.run(firstLine(span, history, ({ position }) => position >= 4321))).toBe(4321);
+  expect(store.reads - before).toBeLessThan(15);
+  expect(store.run(positionOf(span, history, 4321))).toBe(4321);
+});

@@ -1,0 +1,187 @@
+/** A page comes with the later events that have its lines as their target. */
+
+import fc from 'fast-check';
+import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
+import { editedLine, MAX_LATER, readPageWithLater } from '../../../src/store/history/reading';
+import { readVolume, writeVolume } from '../../../src/store/history/segment';
+import { MAX_OF_AUTHOR } from '../../../src/store/history/targets';
+import { erase, filled, forget } from './store';
+
+class Room {
+  readonly events: ChatEvent[] = [];
+  lines = 0;
+
+  say(count: number): this {
+    for (let left = count; left > 0; left -= 1) {
+      this.lines += 1;
+      this.add({ kind: 'message', text: `line ${this.lines}` });
+    }
+    return this;
+  }
+
+  mark(target: number, author = 1): this {
+    return this.add({ kind: 'tags', text: '', target, author, details: `{"at":${this.events.length}}` });
+  }
+
+  add(fields: Partial<ChatEvent> & Pick<ChatEvent, 'kind' | 'text'>): this {
+    const position = this.events.length + 1;
+    const who = { session: '0'.repeat(16), nick: 'ann', author: 1, seq: 0 };
+    this.events.push({ position, round: position, time: 0, room: 'lobby', index: this.lines, ...who, ...fields });
+    return this;
+  }
+}
+
+const pageOf = (before: number, limit: number) => ({ room: 'lobby', before, limit, floor: 0 });
+const briefly = (events: readonly ChatEvent[]) =>
+  events.map(({ position, target, details }) => [position, target, details]);
+
+test('wherever they lie, and no others', () => {
+  const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 40 }), fc.nat()), { minLength: 1, maxLength: 25 });
+  const filling = fc.record({ every: fc.integer({ min: 20, max: 200 }), late: fc.nat(2) });
+  fc.assert(
+    fc.property(steps, filling, fc.nat(), fc.integer({ min: 1, max: 200 }), (all, how, at, limit) => {
+      const room = new Room();
+      for (const [lines, target] of all) room.say(lines).mark(1 + (target % room.lines), target % 3);
+      const { history, store } = filled(room.events, how);
+      const before = 2 + (at % room.lines);
+      const { later } = store.run(readPageWithLater(history, pageOf(before, limit)));
+      const expected = room.events.filter(({ target }) => target && target < before && target >= before - limit);
+      expect(briefly(eventsOf(later))).toEqual(briefly(expected));
+    }),
+    { numRuns: 40 },
+  );
+});
+
+test('an old page takes as many reads, however much was said and marked since', () => {
+  const reads = [2, 40].map((volumes) => {
+    const room = new Room().say(200).mark(7);
+    for (let left = volumes; left > 0; left -= 1) room.say(200).mark(room.lines - 50);
+    const { history, store } = filled(room.mark(8).say(200).events, { every: 200, late: 0 });
+    store.reads = 0;
+    expect(store.run(readPageWithLater(history, pageOf(51, 50))).later).toHaveLength(2);
+    return store.reads;
+  });
+  expect(reads).toEqual([3, 3]);
+});
+
+test('what happens while the page is read is in it', () => {
+  const room = new Room().say(10).mark(3).say(30);
+  const { history, store } = filled(room.events, { every: 20, late: 0 });
+  const work = readPageWithLater(history, pageOf(6, 5));
+  function* withMarks() {
+    let step = work.next();
+    while (!step.done) {
+      history.append([runOf(room.mark(4).events.at(-1) as ChatEvent)]);
+      step = work.next(yield step.value);
+    }
+    return step.value;
+  }
+  const { later } = store.run(withMarks());
+  expect(briefly(eventsOf(later))).toEqual(briefly(room.events.filter(({ target }) => target)));
+  expect(later.length).toBeGreaterThan(2);
+});
+
+test('one author cannot crowd out the events of others', () => {
+  const room = new Room().say(5).mark(5, 2);
+  for (let left = 2 * MAX_LATER; left > 0; left -= 1) room.mark(5);
+  const { history, store } = filled(room.events, { every: 400, late: 0 });
+  const { later } = store.run(readPageWithLater(history, pageOf(6, 5)));
+  expect([later.length, later[0]?.author, later.at(-1)?.position]).toEqual([1 + MAX_OF_AUTHOR, 2, history.position]);
+});
+
+test('lines with very many of them make a shorter page, and the next one has the rest', () => {
+  const room = new Room().say(100);
+  for (let author = 1; author <= 30; author += 1) for (let line = 1; line <= 100; line += 1) room.mark(line, author);
+  const { history, store } = filled(room.events, { every: 1000, late: 0 });
+  const page = store.run(readPageWithLater(history, pageOf(101, 100)));
+  const lines = eventsOf(page.runs).filter(({ kind }) => kind === 'message');
+  expect([lines.length, page.more, page.later.length]).toEqual([68, true, 68 * 30]);
+  const rest = store.run(readPageWithLater(history, pageOf(lines[0]?.index ?? 0, 100)));
+  expect([rest.more, rest.later.length]).toEqual([false, 32 * 30]);
+});
+
+test('an index goes with the events that its room has deleted', () => {
+  const room = new Room().say(5);
+  for (let left = 95; left > 0; left -= 1) room.mark(2);
+  const { history, store } = filled(room.events, { every: 100, late: 0 });
+  expect(history.volumes.flatMap((info) => store.run(readVolume(info)))).toHaveLength(2);
+  forget(history, store, 'lobby', { position: 100, index: 5 });
+  expect(history.volumes).toEqual([]);
+});
+
+test('indexes do not keep a volume whose room has deleted all of it', () => {
+  const room = new Room().say(640);
+  for (let line = 1; line < 640; line += 64) room.mark(line);
+  const { history, store } = filled(room.events, { every: 650, late: 0 });
+  forget(history, store, 'lobby', { position: 650, index: 640 });
+  expect(history.volumes).toEqual([]);
+});
+
+test('many of them do not push other events out of a page', () => {
+  const room = new Room().say(1).add({ kind: 'topic', text: 'new' });
+  for (let left = 50; left > 0; left -= 1) room.mark(1);
+  const { history, store } = filled(room.events, { every: 1000, late: 0 });
+  const { runs } = store.run(readPageWithLater(history, pageOf(2, 1)));
+  expect(runs.map(({ kind }) => kind)).toEqual(['message', 'topic', 'tags', 'tags', 'tags']);
+});
+
+test('a page and a search have the latest text of a line, which no reactions crowd out', () => {
+  const room = new Room().say(100);
+  for (const text of ['second', 'third']) room.add({ kind: 'edit', target: 7, text }).say(50);
+  for (let left = 2 * MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(7);
+  const { history, store } = filled(room.events, { every: 120, late: 0 });
+  const { runs, later } = store.run(readPageWithLater(history, pageOf(9, 3)));
+  expect(eventsOf(runs).map(({ text, details }) => [text, details])).toEqual([
+    ['line 6', undefined],
+    ['third', '{"edited":true}'],
+    ['line 8', undefined],
+  ]);
+  expect(later.map(({ kind }) => kind)).not.toContain('edit');
+  expect(store.run(editedLine(history, pageOf(10, 10).room, 7))?.texts.at(0)).toBe('third');
+});
+
+test('a line comes with the indexes of its replies', () => {
+  const room = new Room().say(300);
+  room.lines += 1;
+  room.add({ kind: 'message', text: 'an answer', target: 2 }).say(100);
+  const { history, store } = filled(room.events, { every: 100, late: 0 });
+  const { later } = store.run(readPageWithLater(history, pageOf(3, 1)));
+  expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"line":301}' }]);
+});
+
+test('erasing leaves no byte of a line or its edits, and changes nothing else, however the volumes lie', () => {
+  const steps = fc.array(fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat()), { minLength: 1, maxLength: 12 });
+  const gone = fc.record({ lines: fc.array(fc.nat(), { maxLength: 5 }), floor: fc.nat(), since: fc.nat(6) });
+  fc.assert(
+    fc.property(steps, fc.integer({ min: 10, max: 150 }), gone, (all, every, how) => {
+      const room = new Room();
+      for (const [lines, at] of all) {
+        const target = 1 + (at % room.say(lines).lines);
+        room.add({ kind: 'edit', target, text: `line ${target} again` });
+      }
+      const { history, store } = filled(room.events, { every, late: 0 });
+      const rest = history.takeVolume();
+      if (rest) history.onKept(store.run(writeVolume(rest)));
+      const lines = room.events.filter(({ kind }) => kind === 'message');
+      const floor = how.floor % Math.ceil(lines.length / 2);
+      const deleted = how.lines.map((at) => lines[at % lines.length] as ChatEvent);
+      const read = () =>
+        eventsOf(store.run(readPageWithLater(history, pageOf(1000, 1000))).runs).filter(({ kind }) => kind !== 'edit');
+      const isDeleted = ({ index }: ChatEvent) => deleted.some((one) => one.index === index);
+      const expected = read()
+        .slice(floor)
+        .map((line) => (isDeleted(line) ? { ...line, kind: 'deleted', text: '', details: undefined } : line));
+      // A floor by the number of lines has only the least position that is possible.
+      const floors = [{ room: 'lobby', from: { position: 0, index: 0 }, to: { position: floor, index: floor } }];
+      erase(history, store, { floors, lines: deleted.map((line) => ({ ...line, by: 1 })) }, how.since * every);
+      expect(read()).toEqual(expected);
+      expect(history.volumes.filter(({ after }) => after >= how.since * every).length).toBeLessThan(2);
+      const bytes = Buffer.concat(history.volumes.flatMap(({ name }) => store.files.get(name) ?? [])).toString(
+        'latin1',
+      );
+      const left = new Set(Array.from(bytes.matchAll(/line (\d+) again/g), ([, index]) => Number(index)));
+      expect(lines.filter((line) => left.has(line.index) && (isDeleted(line) || line.index <= floor))).toEqual([]);
+    }),
+    { numRuns: 60 },
+  );
+});

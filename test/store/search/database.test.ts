@@ -1,0 +1,116 @@
+/** The index on a real disk: what is left in its files, and what it makes of damaged ones. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { Erasure, type StoredErasure } from '../../../src/chat/erasure';
+import { runOf } from '../../../src/chat/events';
+import { NO_SESSION } from '../../../src/chat/ids';
+import { ANYTHING } from '../../../src/chat/search-query';
+import { encodeBlocks } from '../../../src/store/history/block';
+import { Events } from '../../../src/store/history/segment';
+import { IndexDatabase } from '../../../src/store/search/database';
+import { NO_PROGRESS } from '../../../src/store/search/tasks';
+import { filesWith } from '../../e2e/files';
+
+const LINES = 1500;
+/** Each line has its own word. FTS5 leaves out the start that a word shares with the one before, so the end has to tell it. */
+const endOf = (line: number) => `q${line}q${line}q`;
+const wordOf = (line: number) => `${(line * 7919).toString(36)}zzzzzzzz${endOf(line)}`;
+
+let folder: string;
+let database: IndexDatabase;
+let nowMs = () => 0;
+
+const open = () => new IndexDatabase({ folder, partSize: 20_000, nowMs: () => nowMs() });
+
+function add(from: number, to: number, erasures: readonly StoredErasure[] = []): void {
+  const events = new Events(from - 1);
+  for (let index = from; index <= to; index += 1) {
+    const who = { session: NO_SESSION, nick: 'ann', author: 1 + (index % 10), seq: index };
+    events.add(
+      runOf({
+        kind: 'message',
+        position: index,
+        index,
+        round: 0,
+        time: index,
+        room: 'lobby',
+        ...who,
+        text: `all ${wordOf(index)}`,
+      }),
+    );
+  }
+  database.run({ type: 'add', blocks: encodeBlocks(events.searchedAfter(0)), position: to, epoch: '', erasures });
+}
+
+function find(text: string, before = 1e9) {
+  return database.run({ ...ANYTHING, type: 'find', text, rooms: ['lobby'], author: 0, before, limit: LINES });
+}
+
+beforeEach(() => {
+  folder = mkdtempSync(path.join(tmpdir(), 'synod-index-'));
+  nowMs = () => 0;
+  database = open();
+  for (let from = 1; from < LINES; from += 100) add(from, from + 99);
+});
+afterEach(() => {
+  database.close();
+  rmSync(folder, { recursive: true });
+});
+
+const floor = (index: number) => ({ position: index, index });
+
+test.each<[string, Partial<StoredErasure>, (line: number) => boolean]>([
+  [
+    'lines',
+    { lines: [7, 800].map((index) => ({ room: 'lobby', ...floor(index), by: 1 })) },
+    (line) => line === 7 || line === 800,
+  ],
+  ['what is below a floor', { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] }, (line) => line <= 700],
+  ['all of an author', { authors: [{ author: 1, through: 1000 }] }, (line) => line % 10 === 0 && line <= 1000],
+])('after erasing %s, no file has one of those words', (_, what, isGone) => {
+  expect(filesWith(folder, endOf(7))).not.toEqual([]);
+  database.run({ type: 'erase', erasure: { ...new Erasure().stored, ...what }, round: 9 });
+  const left = Array.from({ length: LINES }, (_, at) => LINES - at).filter((line) => !isGone(line));
+  expect(find('all').found?.places.map(({ line }) => line)).toEqual(left);
+  const bytes = filesWith(folder, '').map((file) => readFileSync(file, 'latin1'));
+  const inFiles = new Set(Array.from(bytes.join().matchAll(/q(\d+)q\1q/g), ([, line]) => Number(line)));
+  expect([...inFiles].filter(isGone)).toEqual([]);
+});
+
+test('what is erased, and still in a volume, is not added', () => {
+  const lines = [{ room: 'lobby', ...floor(LINES + 1), by: 1 }];
+  add(LINES + 1, LINES + 2, [{ ...new Erasure().stored, lines }]);
+  expect([1, 2].map((more) => filesWith(folder, endOf(LINES + more)).length)).toEqual([0, 1]);
+});
+
+test('the next process goes on where a killed one was', () => {
+  database.close();
+  mkdirSync(path.join(folder, 'index.db.lock'));
+  database = open();
+  expect(find(wordOf(5))).toMatchObject({ progress: { position: LINES }, found: { places: [{ line: 5 }] } });
+});
+
+test.each([0, 0.5, 0.9])('damage at %d of the file is found, and leaves an empty index', (share) => {
+  database.close();
+  const file = path.join(folder, 'index.db');
+  const bytes = readFileSync(file);
+  const at = 4096 * Math.floor((share * bytes.length) / 4096);
+  writeFileSync(file, bytes.fill(0x55, at, at + 8192));
+  database = open();
+  let result = database.run({ type: 'look' });
+  while (!result.isChecked) result = database.run({ type: 'check' });
+  expect(result).toMatchObject({ progress: NO_PROGRESS, failure: expect.any(String) });
+  add(1, 5);
+  expect(find('all').found?.places).toHaveLength(5);
+});
+
+test('a search that takes long stops after each part, and says where to go on', () => {
+  let ms = 0;
+  nowMs = () => (ms += 1000);
+  const answers = [find('all').found];
+  for (let before = answers[0]?.before; before; before = answers.at(-1)?.before)
+    answers.push(find('all', before).found);
+  expect(answers.length).toBeGreaterThan(2);
+  expect(new Set(answers.flatMap((one) => one?.places.map(({ line }) => line))).size).toBe(LINES);
+});

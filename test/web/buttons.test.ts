@@ -1,0 +1,99 @@
+/** Nobody needs a slash command in the page. A new command fails here until it has a button, or a reason why it needs none. */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { GroupCommand } from '../../src/chat/commands';
+import { COMMANDS } from '../../src/client/commands/table';
+import { relative } from '../../src/web/dialogs/format';
+
+const SHEETS = path.join(__dirname, '../../src/web/dialogs');
+const textOf = (file: string) => readFileSync(path.join(SHEETS, file), 'utf8');
+
+/** The sheet of each command, and what its buttons, switches or lists say there. */
+const BUTTONS: Readonly<Record<string, readonly [sheet: string, ...labels: string[]]>> = {
+  join: ['rooms', 'Join', 'Open'],
+  create: ['rooms', 'Create the room'],
+  rooms: ['rooms', 'Find a room', 'archived'],
+  leave: ['room', 'Leave'],
+  topic: ['room', 'Topic'],
+  retain: ['room', 'Keep at most'],
+  rules: ['room', 'Private', 'Moderated', 'Open topic', 'New people start here', 'Archive'],
+  rename: ['room', 'Rename'],
+  'delete-room': ['room', 'Delete'],
+  level: ['room', 'Notify me of'],
+  names: ['members', 'Find a member'],
+  invite: ['members', 'Invite', 'Take back'],
+  msg: ['person', 'Message'],
+  people: ['person', 'Operator of the cluster', 'Recover', 'Remove', 'Erase'],
+  whois: ['person', 'Rooms'],
+  op: ['person', 'Operator of the room'],
+  voice: ['person', 'Voice'],
+  kick: ['person', 'Kick'],
+  mute: ['person', 'Muted here', 'Mute', 'Unmute'],
+  nick: ['profile', 'Nick'],
+  away: ['profile', 'Set away', 'I am back'],
+  set: ['profile', 'Notify me', 'Show who joins and leaves', 'Words that count as a mention'],
+  ignore: ['profile', 'Ignore', 'Stop ignoring'],
+  status: ['profile', 'Servers'],
+  audit: ['profile', 'Audit log'],
+  devices: ['devices', 'Add a device', 'Remove', 'Make a password', 'Make a token'],
+  hook: ['programs', 'Webhooks', 'Renew', 'Remove'],
+  bot: ['programs', 'Bots', 'Let in here'],
+  lock: ['locks', 'Take', 'Wait in line'],
+  unlock: ['locks', 'Release', 'Stop waiting', 'End'],
+  locks: ['locks', 'In use'],
+};
+
+const TALKING = 'it is part of talking, and is beside the lines or the input';
+const PROGRAMS = 'only programs need it';
+
+const NOT_IN_SHEETS: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    COMMANDS.flatMap(({ name, onLine }) => (onLine ? [[name, 'it is in the menu of a line']] : [])),
+  ),
+  ...{ upload: TALKING, save: TALKING, inbox: TALKING, search: TALKING, retry: TALKING, cancel: TALKING },
+  goto: 'links, results of a search and the inbox lead to lines',
+  open: 'a link opens with a click',
+  me: 'it is a way to write, as *italics* are',
+  notice: PROGRAMS,
+  why: 'it explains Paxos to the curious, and changes nothing',
+  clear: 'a page has no screen to clear',
+  quit: 'the tab closes',
+  help: 'it lists slash commands',
+};
+
+const PUSHES = 'they follow from the switch for notifications';
+
+/** Commands of the log that no sheet sends. */
+const NOT_SENT: Readonly<Record<string, string>> = {
+  ...{ lines: TALKING, direct: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
+  ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },
+  ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },
+  ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-call': PUSHES, pushed: PUSHES },
+  slow: 'only clients of 0.2.0 send it',
+  tags: 'only IRC clients have them',
+  close: 'the session ends by itself',
+  depart: 'only guests send it, and the page has none',
+};
+
+test('each slash command has a button in a sheet, or a reason', () => {
+  const listed = [...Object.keys(BUTTONS), ...Object.keys(NOT_IN_SHEETS)];
+  expect(listed.sort()).toEqual(COMMANDS.map(({ name }) => name).sort());
+  const missing = Object.values(BUTTONS).flatMap(([sheet, ...labels]) => {
+    const text = textOf(`${sheet}.tsx`);
+    return labels.filter((label) => !new RegExp(`(['"]|>\\s*)${label}(['"]|\\s*<)`).test(text));
+  });
+  expect(missing).toEqual([]);
+});
+
+test('each command of the log is sent by a sheet, or has a reason', () => {
+  const all = readdirSync(SHEETS).map(textOf).join('\n');
+  const isSent = (type: string) => new RegExp(`\\b(post|invite|join)\\([^{)]*\\{\\s*type: [^,}]*'${type}'`).test(all);
+  const types = GroupCommand.members.map(({ type }) => type as string);
+  expect(types.filter((type) => !isSent(type)).sort()).toEqual(Object.keys(NOT_SENT).sort());
+});
+
+test('times are told from now', () => {
+  const times = [-5000, -300_000, 7 * 86_400_000 - 2000];
+  expect(times.map((time) => relative(time, 0))).toEqual(['just now', '5 minutes ago', 'in 7 days']);
+});

@@ -1,0 +1,66 @@
+/** What the page shows without a network. */
+import { say } from '../../src/client/commands/actions';
+import type { ChatModel } from '../../src/client/model/model';
+import { onEvent } from '../../src/client/model/on-event';
+import { roomsOf } from '../../src/client/model/rooms';
+import { run } from '../../src/client/model/run-command';
+import { opening } from '../../src/client/model/update';
+import type { ClientEvent } from '../../src/client/session/events';
+import { lastSeenOf, withLastSeen, withoutLastSeen } from '../../src/web/last-seen';
+import { message, OWN, presence, TIME } from '../client/terminal/window-model';
+
+const fresh = () => opening({ nick: '', room: 'dev', isDefaultRoom: true, greeting: [] }, TIME).model;
+const welcome = (rooms: readonly string[]) =>
+  ({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms }) as const;
+const hear = (model: ChatModel, events: readonly ClientEvent[]) =>
+  events.reduce((next, event) => onEvent(next, event).model, model);
+const shown = (model: ChatModel) =>
+  roomsOf(model).map(({ name, lines }) => [
+    name,
+    ...[...lines].flatMap((line) => (line.type === 'past' ? line.text : [])),
+  ]);
+const kept = (model: ChatModel) => JSON.parse(JSON.stringify(lastSeenOf(model)));
+
+test('rooms and lines come back in their order, and go when the servers answer', () => {
+  const before = hear(fresh(), [
+    welcome(['lobby', 'dev', '@bob']),
+    message({ room: 'lobby', index: 1, position: 1, text: 'one' }),
+    message({ room: 'lobby', index: 2, position: 2, text: '', deleted: true }),
+    message({ room: '@bob', index: 1, position: 3, text: 'two' }),
+  ]);
+  const offline = withLastSeen(fresh(), kept(before));
+  expect([offline.nick, offline.current.name]).toEqual(['alice', 'dev']);
+  expect(shown(offline)).toEqual([['lobby', 'one'], ['dev'], ['@bob', 'two']]);
+  expect(shown(hear(withoutLastSeen(offline), [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
+});
+
+test('the last room is not joined again, which would make it anew if it was deleted', () => {
+  const offline = withLastSeen(fresh(), kept(hear(fresh(), [welcome(['lobby', 'dev'])])));
+  expect(run(offline, say('dev', 'late', 'message')).effects).toMatchObject([{ command: { text: 'late' } }]);
+  expect(onEvent(offline, welcome([])).effects).toEqual([]);
+  expect(shown(hear(offline, [welcome(['lobby'])]))).toEqual([['lobby']]);
+});
+
+test('a room is not kept after a kick, as no deletion there would be heard of', () => {
+  const own = { room: 'dev', nick: 'alice', session: OWN };
+  const kicked = hear(fresh(), [
+    welcome(['dev']),
+    message({ room: 'dev', index: 1, position: 1, text: 'one' }),
+    presence({ ...own, event: 'kick', by: 'op', position: 2 }),
+  ]);
+  const back = hear(kicked, [presence({ ...own, position: 3 })]);
+  expect([kicked, back].map((model) => kept(model).rooms.length)).toEqual([0, 1]);
+});
+
+test('the last lines are kept, and long ones do not fill the storage', () => {
+  const rooms = Array.from({ length: 20 }, (_, at) => `room${at}`);
+  const lines = (room: string, text: (index: number) => string) =>
+    Array.from({ length: 40 }, (_, at) => message({ room, index: at + 1, position: at + 1, text: text(at + 1) }));
+  const long = rooms.flatMap((room) => lines(room, () => 'x'.repeat(9000)));
+  const seen = kept(hear(fresh(), [welcome(['dev', ...rooms]), ...lines('dev', String), ...long]));
+  expect(shown(withLastSeen(fresh(), seen))[0]).toEqual([
+    'dev',
+    ...Array.from({ length: 30 }, (_, at) => `${at + 11}`),
+  ]);
+  expect(JSON.stringify(seen).length).toBeLessThan(400_000);
+});

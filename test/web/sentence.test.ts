@@ -1,0 +1,37 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { sentence } from '../../src/web/sentence';
+
+test.each([
+  ['you have no such device; /devices lists them', 'You have no such device.'],
+  [
+    'bob belongs to somebody else; for a new link to the same person: synod people recover bob',
+    'bob belongs to somebody else.',
+  ],
+  ['the name #ops is taken; choose another one', 'The name #ops is taken; choose another one.'],
+  [
+    'a room that new people start in (/autojoin) cannot be private',
+    'A room that new people start in cannot be private.',
+  ],
+  ['you joined #ops: /join ops shows it', 'You joined #ops.'],
+  ['the name is not valid; use a-z and _.:/-', 'The name is not valid; use a-z and _.:/-'],
+  ['there is no #anm. Did you mean ann?', 'There is no #anm. Did you mean ann?'],
+  ['the topic is now https://example.org/plan', 'The topic is now https://example.org/plan'],
+])('a notice names no command: %s', (notice, words) => {
+  expect(sentence(notice)).toBe(words);
+});
+
+test('somebody who types commands is told of them', () => {
+  expect(sentence('you are not in ops; /join ops', true)).toBe('You are not in ops; /join ops');
+});
+
+test('no refusal of the chat names a command in a way that the page would show', () => {
+  const folder = path.join(__dirname, '../../src/chat');
+  const refusals = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .flatMap((file) => [...readFileSync(path.join(folder, file), 'utf8').matchAll(/message(?::| =)\s+(['`])(.+)\1/g)])
+    .map(([, , text = '']) => text.replace(/\$\{.*?\}/g, 'x'));
+  const namesCommand = (text: string) => /[ (]\/[a-z]|synod [a-z]/.test(text);
+  expect(refusals.filter(namesCommand).length).toBeGreaterThan(15);
+  expect(refusals.map((text) => sentence(text)).filter(namesCommand)).toEqual([]);
+});
