@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { cyclesAmong, packagesBehind, type SourceFile, violationsOf } from './architecture';
+import { cyclesAmong, LAYERS, packagesBehind, type SourceFile, violationsOf } from './architecture';
 
 const SRC = path.join(__dirname, '..', 'src');
 
@@ -18,6 +18,10 @@ test('the source keeps the rules', () => {
   const files = sources();
   expect(files.length).toBeGreaterThan(50);
   expect(files.flatMap(violationsOf)).toEqual([]);
+});
+
+test('src has only the folders of the architecture', () => {
+  expect(readdirSync(SRC).sort()).toEqual([...LAYERS, 'bin.js'].sort());
 });
 
 test('the chat has no import cycle, not even one of types', () => {
@@ -38,43 +42,60 @@ describe('a rule sees what breaks it', () => {
   test.each([
     ['paxos/replica.ts', `import { ChatState } from '../chat/state';`, 'paxos may not import chat'],
     ['chat/apply.ts', `import type { Ballot } from '../paxos/ballot';`, 'chat may not import paxos'],
-    ['paxos/replica.ts', `import { scan } from '../wire/scan';`, 'paxos may not import wire'],
+    ['paxos/replica.ts', `import { scan } from '../protocol/wire/scan';`, 'paxos may not import protocol/wire'],
     ['lib/rate.ts', `import { runServer } from '../server/process';`, 'lib may not import server'],
-    ['config/load.ts', `import { runServer } from '../server/process';`, 'config may import only types of server'],
-    ['config/load.ts', `export * from '../server/limits';`, 'config may import only types of server'],
-    ['config/load.ts', `import { type ServerLimits, runServer } from '../server/process';`, 'only types of server'],
-    ['config/load.ts', `import '../server/process';`, 'config may import only types of server'],
+    [
+      'config/load.ts',
+      `import { runServer } from '../server/process';`,
+      'config may not import server, which is above it',
+    ],
+    ['server/core.ts', `import { type Router, bind } from '../protocol/transport/zeromq';`, 'may import only types of'],
+    ['config/load.ts', `export * from '../server/limits';`, 'config may not import server, which is above it'],
+    [
+      'config/load.ts',
+      `import { type ServerLimits, runServer } from '../server/process';`,
+      'config may not import server',
+    ],
+    ['config/load.ts', `import '../server/process';`, 'config may not import server, which is above it'],
     [
       'protocol/wire/peer.ts',
-      `import { Replica } from '../paxos/replica';`,
+      `import { Replica } from '../../paxos/replica';`,
       'wire may import only ballot, messages of paxos',
     ],
     [
       'protocol/wire/frames.ts',
       `import type { Router } from '../transport/transport';`,
-      'wire may not import transport',
+      'wire may not import protocol/transport',
     ],
     [
       'store/journal/disk.ts',
-      `import { Replica } from '../paxos/replica';`,
-      'storage may import only ballot, messages of paxos',
+      `import { Replica } from '../../paxos/replica';`,
+      'store/journal may import only ballot, messages of paxos',
     ],
     [
       'web/chat.ts',
       `import type { Key } from '../client/terminal/input/keys';`,
       'only session/, model/, commands/, text/',
     ],
-    ['client/model/room.ts', `import type { Editor } from '../terminal/input/editor';`, 'what the page shares may not'],
-    ['balancer/core.ts', `import { createPeerCodec } from '../wire/peer';`, 'only frames, bundles of wire'],
+    [
+      'client/model/room.ts',
+      `import type { Editor } from '../terminal/input/editor';`,
+      'what the web app shares may not',
+    ],
     [
       'balancer/core.ts',
-      `import type { PeerEnvelope } from '../wire/peer';`,
-      'balancer may import only frames, bundles of wire',
+      `import { createPeerCodec } from '../protocol/wire/peer';`,
+      'only frames, bundles of protocol/wire',
+    ],
+    [
+      'balancer/core.ts',
+      `import type { PeerEnvelope } from '../protocol/wire/peer';`,
+      'balancer may import only frames, bundles of protocol/wire',
     ],
     [
       'client/session/session.ts',
       `import { apply } from '../../chat/apply';`,
-      'client may import only names, commands, ids, text, events, kinds, queries, limits, digest, birth, epochs, erasure, scrub, refusals, cluster, levels, attachments, mentions of chat',
+      'client may import only names, commands, ids, text, events, kinds, queries, limits, digest, log-id, epochs, erasure, scrub, refusals, cluster, levels, attachments, mentions, search-query, search-words of chat',
     ],
     [
       'client/session/session.ts',
@@ -84,8 +105,8 @@ describe('a rule sees what breaks it', () => {
     ['server/core.ts', `import { Session } from '../client/session';`, 'server may not import client'],
     [
       'server/core.ts',
-      `import { Journal } from '../storage/journal';`,
-      'server may import only storage, work of storage',
+      `import { Journal } from '../store/journal/journal';`,
+      'server may import only storage, work of store/journal',
     ],
     ['server/core.ts', `const late = import('../cli/server');`, 'server may not import cli'],
     ['server/core.ts', `type Late = import('../cli/server').Server;`, 'server may not import cli'],
@@ -101,9 +122,9 @@ describe('a rule sees what breaks it', () => {
       'gateway may not import gateway/irc',
     ],
     ['nowhere/file.ts', `import { invariant } from '../lib/assert';`, 'nowhere may not import lib'],
-    ['server/process.ts', `import { Dealer } from 'zeromq';`, 'zeromq lives in transport/'],
-    ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in transport/'],
-    ['storage/records.ts', `import { Packr } from 'msgpackr';`, 'msgpackr lives in wire/'],
+    ['server/process.ts', `import { Dealer } from 'zeromq';`, 'zeromq lives in protocol/transport/'],
+    ['server/process.ts', `const zmq = require('zeromq');`, 'zeromq lives in protocol/transport/'],
+    ['store/journal/records.ts', `import { Packr } from 'msgpackr';`, 'msgpackr lives in protocol/wire/'],
     ['client/model/room.ts', `import blessed from 'neo-blessed';`, 'neo-blessed lives in client/terminal/'],
     ['protocol/wire/peer.ts', `import { z } from 'zod';`, 'zod lives in config/'],
     ['lib/log.ts', `import _ from 'lodash';`, 'lodash is no package'],
@@ -114,15 +135,15 @@ describe('a rule sees what breaks it', () => {
 
 describe('a rule lets pass what keeps it', () => {
   test.each([
-    ['protocol/wire/peer.ts', `import type { Ballot } from '../paxos/ballot'; import { scan } from './scan';`],
-    ['protocol/wire/peer.ts', `import { type Ballot, type Round } from '../paxos/ballot';`],
+    ['protocol/wire/peer.ts', `import type { Ballot } from '../../paxos/ballot'; import { scan } from './scan';`],
+    ['protocol/wire/peer.ts', `import { type Ballot, type Round } from '../../paxos/ballot';`],
     [
       'client/session/session.ts',
       `import type { EventKind } from '../../chat/events'; import { fold } from '../../chat/names';`,
     ],
     ['client/terminal/painter.ts', `import blessed from 'neo-blessed';`],
-    ['balancer/core.ts', `import { PROTOCOL_VERSION } from '../wire/frames';`],
-    ['config/limits.ts', `import type { ServerLimits } from '../server/limits';`],
+    ['balancer/core.ts', `import { PROTOCOL_VERSION } from '../protocol/wire/frames';`],
+    ['server/core.ts', `import type { ServerLimits } from '../config/server-limits';`],
     ['main.ts', `import { Command } from 'commander'; import { run } from './cli/server';`],
   ])('%s: %s', (name, text) => {
     expect(violationsOf({ path: name, text })).toEqual([]);
@@ -148,7 +169,7 @@ const LINTED: readonly (readonly [string, string, string])[] = [
   ['lib/prng.ts', `const seed = crypto.getRandomValues(bytes);`, 'noRestrictedGlobals'],
   ['chat/digest.ts', `const bytes = Buffer.from(text);`, 'noRestrictedGlobals'],
   ['server/process.ts', `if (bad) process.exit(1);`, 'noJsRestrictedProperties'],
-  ['transport/outbox.ts', `const now = Date.now();`, 'noJsRestrictedProperties'],
+  ['protocol/transport/outbox.ts', `const now = Date.now();`, 'noJsRestrictedProperties'],
   ['server/core.ts', `import { readFile } from 'node:fs/promises';`, 'noRestrictedImports'],
   ['client/model/room.ts', `const hours = new Date(time).getHours();`, 'noRestrictedGlobals'],
   ['paxos/log.ts', `let bytes: Buffer;`, 'noRestrictedGlobals'],

@@ -24,7 +24,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'queries',
   'limits',
   'digest',
-  'birth',
+  'log-id',
   'epochs',
   'erasure',
   'scrub',
@@ -33,72 +33,88 @@ const WHAT_IS_SAID: readonly string[] = [
   'levels',
   'attachments',
   'mentions',
+  'search-query',
+  'search-words',
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
 /** Of the client: what runs in a browser as well. */
 const SHARED_CLIENT: readonly string[] = ['session/', 'model/', 'commands/', 'text/'];
 /** Other parts may import the types of any file of a part of which they may import some files. */
-const TYPES_COUNT: readonly string[] = ['balancer', 'page'];
+const TYPES_COUNT: readonly string[] = ['balancer', 'web'];
 
-/** Imports point downward only. What is not here is not allowed; a part may always import itself. */
+/** The folders of src/, from the bottom. No import runs upward. */
+export const LAYERS: readonly string[] = [
+  'lib',
+  'paxos',
+  'chat',
+  'protocol',
+  'store',
+  'config',
+  'balancer',
+  'server',
+  'client',
+  'web',
+  'gateway',
+  'monitor',
+  'backup',
+  'cli',
+  'main.ts',
+];
+
+/** What each part may import of those below it. Anything else is not allowed; a part may always import itself. */
 const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   lib: {},
   paxos: { lib: 'all' },
-  generated: {},
-  chat: { lib: 'all', generated: ['name-data'] },
-  wire: {
+  'lib/generated': {},
+  chat: { lib: 'all', 'lib/generated': ['name-data'] },
+  'protocol/wire': {
     lib: 'all',
     paxos: ['ballot', 'messages'],
     chat: [...WHAT_IS_SAID, 'features/push', 'features/people'],
-    search: ['query'],
   },
-  search: { lib: 'all', chat: NAMES_AND_SAID, history: ['block'] },
-  transport: { lib: 'all' },
-  storage: { lib: 'all', paxos: ['ballot', 'messages'] },
+  'store/search': { lib: 'all', chat: NAMES_AND_SAID, 'store/history': ['block'] },
+  'protocol/transport': { lib: 'all' },
+  'store/journal': { lib: 'all', paxos: ['ballot', 'messages'] },
   // The limits of every part are made in one place, from one file.
   config: {
     lib: 'all',
-    wire: ['limits'],
+    'protocol/wire': ['limits'],
     paxos: ['options'],
     chat: ['limits', 'access'],
-    transport: 'types',
-    server: 'types',
-    balancer: 'types',
-    client: 'types',
+    'protocol/transport': 'types',
   },
-  keys: { lib: 'all', config: 'all', transport: ['security'] },
-  history: { lib: 'all', chat: WHAT_IS_SAID, storage: ['storage', 'work'] },
-  balancer: { lib: 'all', wire: ['frames', 'bundles'], transport: 'types', config: 'types' },
-  'data-folder': {
+  'config/keys': { lib: 'all', config: 'all', 'protocol/transport': ['security'] },
+  'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'work'] },
+  balancer: { lib: 'all', 'protocol/wire': ['frames', 'bundles'], 'protocol/transport': 'types', config: ['balancer-limits', 'schema'] },
+  'store/data-folder': {
     lib: 'all',
     paxos: ['ballot'],
     chat: 'all',
-    wire: 'all',
-    history: 'all',
-    storage: ['storage', 'work'],
+    'protocol/wire': 'all',
+    'store/history': 'all',
+    'store/journal': ['storage', 'work'],
   },
   server: {
     lib: 'all',
-    'data-folder': 'all',
+    'store/data-folder': 'all',
     paxos: 'all',
     chat: 'all',
-    wire: 'all',
-    history: 'all',
-    search: ['words', 'query', 'tasks'],
-    transport: 'types',
-    storage: ['storage', 'work'],
+    'protocol/wire': 'all',
+    'store/history': 'all',
+    'store/search': ['tasks'],
+    'protocol/transport': 'types',
+    'store/journal': ['storage', 'work'],
     config: 'types',
   },
   // A client may not know how the state machine works, but what a name and a text may be.
   client: {
-    generated: 'all',
+    'lib/generated': 'all',
     lib: 'all',
-    wire: 'all',
+    'protocol/wire': 'all',
     paxos: ['ballot'],
-    transport: 'types',
-    config: ['preferences'],
-    search: ['words', 'query'],
+    'protocol/transport': 'types',
+    config: ['preferences', 'client-limits'],
     chat: NAMES_AND_SAID,
   },
   // Each of a gateway's people is a client. What gateways share knows no protocol, and IRC and the web do not know each other.
@@ -106,23 +122,23 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     client: ['session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
-    keys: ['token'],
-    wire: ['bundles', 'frames'],
-    transport: 'types',
+    'config/keys': ['token'],
+    'protocol/wire': ['bundles', 'frames'],
+    'protocol/transport': 'types',
   },
   'gateway/push': {
     lib: 'all',
     gateway: ['remember'],
     client: ['session/', 'text/notes'],
     chat: ['events'],
-    wire: ['pushes'],
+    'protocol/wire': ['pushes'],
   },
   'gateway/irc': {
     lib: 'all',
     gateway: 'all',
-    'gateway/push': ['page-message'],
+    'gateway/push': ['web-message'],
     client: ['session/chat-session', 'commands/devices', 'text/'],
-    wire: 'types',
+    'protocol/wire': 'types',
     chat: [...NAMES_AND_SAID, 'features/'],
   },
   'gateway/http': {
@@ -130,28 +146,27 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     gateway: 'all',
     client: ['session/', 'commands/'],
     chat: ['attachments', 'commands', 'kinds', 'limits', 'people', 'queries'],
-    keys: ['token'],
+    'config/keys': ['token'],
     'gateway/webhooks': 'all',
-    wire: ['client', 'frames'],
-    transport: 'types',
+    'protocol/wire': ['client', 'frames'],
+    'protocol/transport': 'types',
   },
-  page: {
+  web: {
     lib: 'all',
     client: SHARED_CLIENT,
     chat: ['names', 'commands', 'levels', 'limits', 'attachments', 'queries', 'features/push'],
-    config: ['preferences'],
-    generated: ['emoji-names', 'emoji-groups'],
-    transport: 'types',
-    'gateway/http': 'types',
+    config: ['preferences', 'client-limits'],
+    'lib/generated': ['emoji-names', 'emoji-groups'],
+    'protocol/transport': 'types',
   },
   // Looks at the other parts from outside.
   monitor: {
     lib: 'all',
-    wire: ['client', 'frames'],
-    keys: ['public-keys'],
+    'protocol/wire': ['client', 'frames'],
+    'config/keys': ['public-keys'],
     client: ['text/cluster'],
     config: 'types',
-    transport: ['lookup', 'names', 'security', 'transport'],
+    'protocol/transport': ['lookup', 'names', 'security', 'transport'],
     server: 'types',
     balancer: 'types',
   },
@@ -159,56 +174,57 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     paxos: ['ballot'],
     chat: 'all',
-    wire: 'all',
-    history: 'all',
-    storage: 'all',
-    transport: 'types',
-    config: ['json'],
-    'data-folder': 'all',
-    server: ['reports/backup-questions', 'perform', 'round-error'],
+    'protocol/wire': 'all',
+    'store/history': 'all',
+    'store/journal': 'all',
+    'protocol/transport': 'types',
+    config: ['json', 'problems'],
+    'gateway/irc': ['text'],
+    'store/data-folder': 'all',
+    server: ['reports/backup-requests', 'perform', 'round-error'],
   },
-  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/inert'] },
-  transfer: {
+  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
+  'backup/import': {
     lib: 'all',
     'gateway/webhooks': ['slack-message'],
     chat: 'all',
-    history: 'all',
+    'store/history': 'all',
     backup: 'all',
-    storage: ['work'],
+    'store/journal': ['work'],
     config: ['problems'],
-    'data-folder': 'types',
+    'store/data-folder': 'types',
     'gateway/irc': ['text'],
     client: ['text/emoji'],
   },
   cli: {
     backup: 'all',
-    transfer: 'all',
+    'backup/import': 'all',
     lib: 'all',
     monitor: 'all',
     gateway: 'all',
     'gateway/irc': 'all',
     'gateway/http': 'all',
     'gateway/push': 'all',
-    'data-folder': 'all',
+    'store/data-folder': 'all',
     config: 'all',
-    keys: 'all',
-    wire: 'all',
+    'config/keys': 'all',
+    'protocol/wire': 'all',
     paxos: ['ballot'],
-    history: 'all',
-    transport: 'all',
-    storage: 'all',
+    'store/history': 'all',
+    'protocol/transport': 'all',
+    'store/journal': 'all',
     server: 'all',
-    search: ['query', 'thread'],
+    'store/search': ['thread'],
     balancer: 'all',
     client: 'all',
     chat: NAMES_AND_SAID,
   },
   // What other programs import.
-  library: {
+  'client/library': {
     lib: 'all',
     config: ['limits', 'problems'],
-    keys: ['identity', 'key-file', 'token'],
-    transport: ['zeromq'],
+    'config/keys': ['identity', 'key-file', 'token'],
+    'protocol/transport': ['zeromq'],
     client: ['session/'],
     chat: NAMES_AND_SAID,
   },
@@ -217,19 +233,19 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
 
 /** Each third-party package has one home. */
 const HOMES: Readonly<Record<string, readonly string[]>> = {
-  zeromq: ['transport/'],
+  zeromq: ['protocol/transport/'],
   uqr: ['cli/chat/invite.ts', 'web/dialogs/secret.tsx'],
   'node-sqlite3-wasm': ['store/search/database.ts'],
-  msgpackr: ['wire/'],
-  'fs-native-extensions': ['storage/'],
-  zod: ['config/', 'keys/', 'backup/', 'transfer/'],
+  msgpackr: ['protocol/wire/'],
+  'fs-native-extensions': ['store/journal/'],
+  zod: ['config/', 'backup/'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/terminal/'],
   'markdown-it': ['client/text/markdown.ts'],
-  preact: ['page/'],
+  preact: ['web/'],
   'highlight.js/': ['web/view/highlighter.tsx'],
-  'preact/hooks': ['page/sheets/'],
-  '@noble/hashes/sha2.js': ['page/'],
+  'preact/hooks': ['web/dialogs/'],
+  '@noble/hashes/sha2.js': ['web/'],
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],
   ws: ['gateway/websockets.ts'],
@@ -309,6 +325,8 @@ function layering(file: SourceFile, { from, typesOnly }: Import): readonly strin
   if (!from.startsWith('.')) return [];
   const [part] = partOf(file.path);
   const [other, rest] = partOf(target(file, from));
+  const layerOf = (name: string) => LAYERS.indexOf(name.replace(/\/.*/, ''));
+  if (layerOf(other) > layerOf(part)) return [`${part} may not import ${other}, which is above it (${from})`];
   if (other === part) return part === 'client' ? sharedClient(file, rest, from) : [];
   const grant = MAY_IMPORT[part]?.[other];
   if (grant === undefined) return [`${part} may not import ${other} (${from})`];
@@ -319,7 +337,9 @@ function layering(file: SourceFile, { from, typesOnly }: Import): readonly strin
 
 function sharedClient(file: SourceFile, imported: string, from: string): readonly string[] {
   const isShared = (name: string) => isIn({ path: name }, SHARED_CLIENT);
-  return isShared(partOf(file.path)[1]) && !isShared(imported) ? [`what the page shares may not import ${from}`] : [];
+  return isShared(partOf(file.path)[1]) && !isShared(imported)
+    ? [`what the web app shares may not import ${from}`]
+    : [];
 }
 
 function packages(file: SourceFile, { from }: Import): readonly string[] {
