@@ -1,0 +1,161 @@
+/** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` begins a cluster from such a folder. */
+
+import { existsSync } from 'node:fs';
+import { copyCluster } from '../../backup/copy';
+import { withBackup } from '../../backup/folder';
+import { refuseUsedFolder, restoreServer } from '../../backup/restore';
+import { copyStopped } from '../../backup/stopped';
+import { originOf } from '../../chat/log-id';
+import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { keyFileOf, serverHolder } from '../../config/keys/holders';
+import { ConfigError } from '../../config/problems';
+import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { counted } from '../../lib/format';
+import { freshRandom, thisMachine } from '../../lib/machine';
+import { loadLog } from '../../store/data-folder/examine';
+import type { Snapshot } from '../../store/data-folder/snapshot-file';
+import { type ConfigFlags, configOf, tell, transportOf } from '../context';
+import { identityOf, openFolderOf } from '../folders';
+import { isOnThisHost } from '../maintain/verify';
+import { type SecurityFlags, statusKeys } from '../security';
+
+/** Numbers that are given out within one millisecond run a little ahead of the clock. */
+const CLOCK_SLACK_MS = 60_000;
+
+export interface BackupFlags extends ConfigFlags, SecurityFlags {
+  readonly withoutMajority?: boolean;
+  readonly id?: number;
+  readonly before?: number;
+}
+
+/** @returns what to print */
+export async function backup(folder: string, flags: BackupFlags): Promise<string> {
+  const config = configOf(flags);
+  if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
+  if (flags.before !== undefined) {
+    throw new ExitError(EXIT.usage, '--before needs the data folder of a stopped server; name that server with --id');
+  }
+  const keys = statusKeys(config, flags, tell);
+  if (!keys.servers) throw new ConfigError([`${config.keys}: found no key of a server; run this on a server's host`]);
+  const transport = transportOf(config, freshRandom(), keys.security);
+  try {
+    const { withoutMajority = false } = flags;
+    const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
+    const options = { cluster: config.cluster, servers, machine: thisMachine, withoutMajority };
+    const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
+    if (withoutMajority) tell(`this is what server ${server} knows; later lines may have been acknowledged`);
+    const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
+    return `${folder}: ${contentOf(snapshot)}\ncopied ${megabytes(fetchedBytes)} from server ${server}, and ${checked}`;
+  } finally {
+    await transport.close();
+  }
+}
+
+async function backupStopped(folder: string, config: ClusterConfig, id: number, before?: number): Promise<string> {
+  const server = config.servers.find((one) => one.id === id);
+  if (!server) throw noServer(config, `has the id ${id}`);
+  const { dataDir } = server;
+  const storage = await openFolderOf(config, server);
+  try {
+    const { log, damage } = await loadLog(storage);
+    if (damage !== undefined) tell(`${dataDir}: the journal is damaged; the backup ends where the damage begins`);
+    const snapshot = await withBackup(folder, 'write', (into) =>
+      copyStopped(into, { id, dataDir, storage, log }, before),
+    );
+    if (config.servers.length > 1 && snapshot.round !== before) {
+      tell(`this is what server ${id} knows; another one may have later rounds`);
+    }
+    const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
+    return `${folder}: ${contentOf(snapshot)}\ncopied from ${dataDir}, and ${checked}`;
+  } finally {
+    await storage.close();
+  }
+}
+
+function noServer({ file, servers }: ClusterConfig, what: string): ExitError {
+  const ids = servers.map(({ id }) => id).join(', ');
+  return new ExitError(EXIT.usage, `${file}: no server ${what}; name one of ${ids} with --id`);
+}
+
+interface RestoreFlags extends ConfigFlags {
+  readonly id?: number;
+  readonly fenceAbove?: number;
+}
+
+/** @returns what to print */
+export async function restore(folder: string, flags: RestoreFlags): Promise<string> {
+  const config = configOf(flags);
+  if (config.storage === 'memory') {
+    throw new ConfigError([
+      `${config.file}: storage: found "memory", but a restored cluster needs "disk"; change it there`,
+    ]);
+  }
+  const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
+  if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
+  for (const server of here) await refuseUsedFolder(server.dataDir, identityOf(config, server));
+  if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
+    const why = 'a restored cluster begins anew with its "servers"';
+    throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
+  }
+  const lines: string[] = [];
+  let [time, lastNumber] = [0, 0];
+  await withBackup(folder, 'read', async (from) => {
+    for (const server of here) {
+      const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server), flags.fenceAbove);
+      ({ time, lastNumber } = snapshot.chat);
+      if (lines.length === 0) lines.push(`${folder}: ${contentOf(snapshot)}`);
+      lines.push(`server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.birth)}`);
+    }
+  });
+  const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
+  const undone = [
+    `all that happened after ${new Date(time).toISOString()} is undone:`,
+    '  people and devices that were removed since, and devices from before a recover, get in again; remove them again',
+    '  whoever used an invitation or added a device since is out, and needs a new link',
+    '  all open invitations have ended',
+    '  all locks have ended; people who held one have to take it again',
+  ];
+  return [...lines, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
+}
+
+/** A backup cannot know who took a lock after it was made, or with which fencing number. So the operator has to see to both. */
+function lockAdvice(lastNumber: number): readonly string[] {
+  const nowMs = thisMachine.clock.wallMs();
+  const isAhead = lastNumber > nowMs + CLOCK_SLACK_MS;
+  return [
+    'if programs use locks, then before you start the cluster:',
+    '  stop every program that holds a lock, or wait until its lease is over (30 s by default, at most an hour):',
+    '    a holder that cannot reach the restored cluster runs until its lease is over, and the next one may begin before that',
+    `  fencing numbers go on above ${lastNumber}, and above the servers' clocks in milliseconds (here ${nowMs})`,
+    ...(isAhead ? ['    WARNING: they are ahead of this clock, so the clock does not keep them from going back'] : []),
+    '    if a clock was ever ahead or is behind now, a higher number may have been given out since the backup;',
+    '    find the highest that your programs have seen, and restore again on every host with --fence-above NUMBER',
+  ];
+}
+
+/** A host may not know itself by the name that the others use. But its folder has the key of only one server. */
+function serversHere(config: ClusterConfig): readonly ServerConfig[] {
+  const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
+  if (withKey.length === 1) return withKey;
+  return config.servers.filter((server) => existsSync(server.dataDir) || isOnThisHost(server));
+}
+
+/** What a backup has, for people. */
+export function contentOf({ chat, file, volumes }: Snapshot): string {
+  const all = [...chat.roomsByKey.values()].filter(({ key, isDeleted }) => key !== AUDIT_ROOM && !isDeleted);
+  const conversations = all.filter(({ key }) => isConversation(key)).length;
+  const kept = all.reduce((sum, { lines, floor }) => sum + lines - floor.index, 0);
+  return [
+    chat.nicks.size === 1 ? '1 person' : `${chat.nicks.size} people`,
+    counted(all.length - conversations, 'room'),
+    counted(conversations, 'conversation'),
+    counted(kept, 'line'),
+    megabytes(volumes.reduce((sum, { bytes }) => sum + bytes, file.bytes)),
+    `as of ${new Date(chat.time).toISOString()}`,
+  ].join(', ');
+}
+
+function megabytes(bytes: number): string {
+  return `${(bytes / 1e6).toFixed(1)} MB`;
+}

@@ -1,0 +1,47 @@
+/** `synod export` prints a backup as JSON Lines. `synod import` makes a backup of such lines, or of a Slack export. */
+
+import { exportBackup } from '../../backup/export/export';
+import { withBackup } from '../../backup/folder';
+import { importFiles } from '../../backup/import/import';
+import { EXIT } from '../../lib/exit';
+import { thisMachine } from '../../lib/machine';
+import { keyText } from '../../lib/signer';
+import { type IdentityFlags, signerFor } from '../chat/identity';
+import { type ConfigFlags, configOf, tell } from '../context';
+import { contentOf } from './backup';
+
+/** So much is printed at once, in UTF-16 units. */
+const PRINTED_AT_ONCE = 64 * 1024;
+
+export interface ImportFlags extends ConfigFlags, IdentityFlags {
+  readonly out: string;
+  readonly me?: string;
+}
+
+/** @returns the exit status */
+export function exportChat(folder: string): Promise<number> {
+  const print = (text: string) => new Promise((resolve) => process.stdout.write(text, resolve));
+  return withBackup(folder, 'read', async (backup) => {
+    let text = '';
+    for await (const record of exportBackup(backup)) {
+      text += `${JSON.stringify(record)}\n`;
+      if (text.length < PRINTED_AT_ONCE) continue;
+      await print(text);
+      text = '';
+    }
+    await print(text);
+    return EXIT.ok;
+  });
+}
+
+/** @returns what to print */
+export async function importChat(place: string, flags: ImportFlags): Promise<string> {
+  const { limits, access } = configOf(flags);
+  const me = { key: keyText(signerFor(flags).key), nick: flags.me };
+  const volumeBytes = limits.server.snapshotBytes;
+  const options = { limits: limits.chat, access, me, volumeBytes, machine: thisMachine, tell };
+  const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(place, backup, options));
+  const isUnclaimed = [...snapshot.chat.people.values()].some(({ state }) => state === 'invited');
+  const invite = isUnclaimed ? '; then give each person their nick with synod invite NICK' : '';
+  return `${flags.out}: ${contentOf(snapshot)}\nbegin the cluster from it with synod restore${invite}`;
+}
